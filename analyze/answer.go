@@ -22,7 +22,8 @@ type Heading struct {
 	Inventory Inventory `json:"-"`
 }
 
-func heading(version string, s *snapshots.Snapshot) Heading {
+// NewHeading is that of an answer about a capture.
+func NewHeading(version string, s *snapshots.Snapshot) Heading {
 	return Heading{
 		SchemaVersion: SchemaVersion,
 		Tool:          Tool{Name: toolName, Version: version},
@@ -51,7 +52,8 @@ func (parts *undecidedParts) add(part, reason string, missing ...snapshots.Kind)
 	*parts = append(*parts, u)
 }
 
-func gapsOf(s *snapshots.Snapshot) []Gap {
+// GapsOf lists what a capture lacks.
+func GapsOf(s *snapshots.Snapshot) []Gap {
 	gaps := make([]Gap, len(s.Gaps))
 	for i, gap := range s.Gaps {
 		gaps[i] = Gap{Kind: gap.Key, Source: gap.Source, Reason: gap.Reason, Null: gap.Null, Damaged: gap.Damaged}

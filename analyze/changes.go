@@ -279,5 +279,5 @@ type Diff struct {
 
 // NewDiff compares two results.
 func NewDiff(version string, before, after *Result) *Diff {
-	return &Diff{heading(version, after.Snapshot), before.Name, before.Condition, after.Condition, describeServices(after.Snapshot), Compare(PictureOf(before), PictureOf(after))}
+	return &Diff{NewHeading(version, after.Snapshot), before.Name, before.Condition, after.Condition, describeServices(after.Snapshot), Compare(PictureOf(before), PictureOf(after))}
 }

@@ -50,8 +50,8 @@ func nodeNames(ids []cluster.NodeID) []string {
 // Words that name many nodes.
 var scopeWords = map[string]cluster.Scope{"zone": cluster.ZoneScope, "region": cluster.RegionScope}
 
-// nodesOf reads the words by which a user names nodes: "N3", a name, "zone:eu.a" or "region:eu".
-func nodesOf(s *snapshots.Snapshot, words []string) (nodeList, error) {
+// NodesOf reads the words by which a user names nodes: "N3", a name, "zone:eu.a" or "region:eu".
+func NodesOf(s *snapshots.Snapshot, words []string) (nodeList, error) {
 	listed := false
 	if s.Nodes != nil {
 		_, listed = s.Nodes.Unreadable()

@@ -67,7 +67,7 @@ const (
 
 // NewRemovable judges the nodes that the words name, as for NewWhatIf, or all. The error is that of NewWhatIf.
 func NewRemovable(version string, s *snapshots.Snapshot, words []string) (*Removable, error) {
-	ids, err := nodesOf(s, words)
+	ids, err := NodesOf(s, words)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +83,7 @@ func NewRemovable(version string, s *snapshots.Snapshot, words []string) (*Remov
 		r.undecided.add("capacity", fmt.Sprintf("there are more than %d nodes. Name some to see whether enough nodes would remain", nodesOfMany))
 		r.restKnown = false
 	}
-	answer := &Removable{Heading: heading(version, s), Condition: r.now, Nodes: []NodeRemoval{}, Undecided: r.undecided, Gaps: gapsOf(s)}
+	answer := &Removable{Heading: NewHeading(version, s), Condition: r.now, Nodes: []NodeRemoval{}, Undecided: r.undecided, Gaps: GapsOf(s)}
 	for _, id := range ids {
 		removal := r.removal(id)
 		if !all {

@@ -65,7 +65,7 @@ func (r *ReplicationAnswer) Possible() bool {
 
 // NewReplicationAnswer judges a default replication. The words name nodes that are taken as silent, as for NewWhatIf.
 func NewReplicationAnswer(version string, s *snapshots.Snapshot, replication cluster.Replication, words []string) (*ReplicationAnswer, error) {
-	silent, err := nodesOf(s, words)
+	silent, err := NodesOf(s, words)
 	if err != nil {
 		return nil, err
 	}
@@ -81,8 +81,8 @@ func NewReplicationAnswer(version string, s *snapshots.Snapshot, replication clu
 		undecided.add("partitions", "no node has the role worker")
 	}
 	return &ReplicationAnswer{
-		Heading: heading(version, s), Without: orEmpty(silent), Replication: replication.String(),
-		Logs: nodesetsWith(s, replication, silent), Partitions: partitions, Undecided: undecided, Gaps: gapsOf(s),
+		Heading: NewHeading(version, s), Without: orEmpty(silent), Replication: replication.String(),
+		Logs: nodesetsWith(s, replication, silent), Partitions: partitions, Undecided: undecided, Gaps: GapsOf(s),
 	}, nil
 }
 

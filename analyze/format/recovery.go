@@ -6,25 +6,25 @@ import (
 	"math"
 	"slices"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/recovery"
 	"restate-lint/internal/wording"
 )
 
 // Recovery prints for people how a cluster can be recovered.
-func (t Text) Recovery(w io.Writer, r *analyze.Recovery) error {
-	return write(t, w, r, func(p *page, r *analyze.Recovery) {
+func (t Text) Recovery(w io.Writer, r *recovery.Plan) error {
+	return write(t, w, r, func(p *page, r *recovery.Plan) {
 		p.inventory(r.ClusterName, &r.Inventory)
 		p.line("")
 		p.wrapped("", r.Headline)
 		if len(r.Copies) > 1 {
 			p.line("")
-			table(p, []string{"FOLDER", "NODE", "RECORDS", "METADATA-TERM", "LAST-WRITE", "IS"}, r.Copies, func(c *analyze.Copy) []string {
+			table(p, []string{"FOLDER", "NODE", "RECORDS", "METADATA-TERM", "LAST-WRITE", "IS"}, r.Copies, func(c *recovery.Copy) []string {
 				return []string{c.Folder, c.Node, fmt.Sprint(c.Records), fmt.Sprint(c.Term), fmt.Sprint(c.Index), string(c.Use)}
 			}, allShows)
 		}
-		if slices.ContainsFunc(r.Partitions, func(left analyze.PartitionLeft) bool { return left.Cut }) {
+		if slices.ContainsFunc(r.Partitions, func(left recovery.PartitionLeft) bool { return left.Cut }) {
 			p.line("")
-			table(p, []string{"PARTITION", "KEEPS-UNTIL", "LOSES"}, r.Partitions, func(left *analyze.PartitionLeft) []string {
+			table(p, []string{"PARTITION", "KEEPS-UNTIL", "LOSES"}, r.Partitions, func(left *recovery.PartitionLeft) []string {
 				gone, until := "", "LSN "+fmt.Sprint(left.Until)
 				if left.Saved != nil {
 					until = wording.Minute(*left.Saved)
@@ -48,8 +48,8 @@ func (t Text) Recovery(w io.Writer, r *analyze.Recovery) error {
 }
 
 // Recovered prints for people what became of a recovery.
-func (t Text) Recovered(w io.Writer, r *analyze.Recovered) error {
-	return write(t, w, r, func(p *page, r *analyze.Recovered) {
+func (t Text) Recovered(w io.Writer, r *recovery.Outcome) error {
+	return write(t, w, r, func(p *page, r *recovery.Outcome) {
 		p.inventory(r.ClusterName, &r.Inventory)
 		p.line("")
 		p.wrapped("", r.Headline)

@@ -15,8 +15,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/recovery"
 	"restate-lint/internal/committed"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -65,8 +65,8 @@ Afterwards, --verify compares a capture of the cluster with the plan, and says w
 					return env.verify(c, s, c.String("verify"))
 				}
 				dir := c.String("output")
-				plan, err := analyze.NewRecovery(Version, s, capture.FS, lost, wording.ShellPath(cmp.Or(dir, "plan")))
-				if errors.Is(err, analyze.ErrNoRecovery) {
+				plan, err := recovery.NewPlan(Version, s, capture.FS, lost, wording.ShellPath(cmp.Or(dir, "plan")))
+				if errors.Is(err, recovery.ErrNoRecovery) {
 					return clean, &exit{code: unreadable, message: s.Name.String() + ": " + format.Clean(err.Error())}
 				} else if err != nil {
 					return clean, missingEvidence(s, "--lost", err)
@@ -83,7 +83,7 @@ Afterwards, --verify compares a capture of the cluster with the plan, and says w
 					if err := format.EncodeJSON(&text, plan); err != nil {
 						return clean, err
 					}
-					plan.Files[analyze.PlanFile] = bytes.Clone(text.Bytes())
+					plan.Files[recovery.PlanFile] = bytes.Clone(text.Bytes())
 					text.Reset()
 					if err := (format.Text{}).Recovery(&text, plan); err != nil {
 						return clean, err
@@ -104,7 +104,7 @@ const mostPlan = 64 << 20
 
 // verify compares a cluster with the plan in a directory.
 func (env *Environment) verify(c *cli.Context, s *snapshots.Snapshot, dir string) (exitCode, error) {
-	file, err := os.Open(filepath.Join(dir, analyze.PlanFile))
+	file, err := os.Open(filepath.Join(dir, recovery.PlanFile))
 	if err != nil {
 		return clean, usagef("--verify: %s: %v", shown(dir), committed.Reason(err))
 	}
@@ -113,8 +113,8 @@ func (env *Environment) verify(c *cli.Context, s *snapshots.Snapshot, dir string
 	if err != nil {
 		return clean, fmt.Errorf("%s: %w", shown(dir), committed.Reason(err))
 	}
-	result, err := analyze.NewRecovered(Version, s, text)
-	if errors.Is(err, analyze.ErrOtherPlan) {
+	result, err := recovery.Verify(Version, s, text)
+	if errors.Is(err, recovery.ErrOtherPlan) {
 		return clean, usagef("--verify: %s %v", shown(dir), err)
 	} else if err != nil {
 		return clean, missingEvidence(s, "--verify", err)

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/recovery"
 )
 
 // Most disks are gone for good. The cluster works again by nothing but the printed plan.
@@ -86,7 +86,7 @@ func TestRecovery(t *testing.T) {
 			h.save()
 			requests.send(5)
 			test.before(h)
-			r := &recovery{hands: h, t: t, left: test.left, bucket: bucket}
+			r := &rescuer{hands: h, t: t, left: test.left, bucket: bucket}
 			late := 0 // requests that nothing has
 			if r.copies = t.TempDir(); strings.Contains(test.name, "while it ran") {
 				r.copy(1)
@@ -128,8 +128,8 @@ func TestRecovery(t *testing.T) {
 	}
 }
 
-// A recovery is somebody who follows the plan.
-type recovery struct {
+// A rescuer is somebody who follows the plan.
+type rescuer struct {
 	*hands
 	t      *testing.T
 	left   []int
@@ -141,14 +141,14 @@ type recovery struct {
 }
 
 // copy copies the data directory of a node, which may run.
-func (r *recovery) copy(id int) {
+func (r *rescuer) copy(id int) {
 	if _, said, err := r.run(fmt.Sprintf("cp -r %s/. %s", r.Dir(id), r.copies)); err != nil {
 		r.t.Logf("copied what was there: %s", said) // databases remove files
 	}
 }
 
 // lose ends all nodes, and leaves only the copies. It returns what to say of them.
-func (r *recovery) lose(how string) string {
+func (r *rescuer) lose(how string) string {
 	var lost []string
 	for id := 1; id <= len(r.Cluster.nodes); id++ {
 		switch left := slices.Contains(r.left, id); {
@@ -193,7 +193,7 @@ func (r *recovery) lose(how string) string {
 }
 
 // follow asks for a plan, and does its steps.
-func (r *recovery) follow(lost string) (plan analyze.Recovery) {
+func (r *rescuer) follow(lost string) (plan recovery.Plan) {
 	r.rounds++
 	r.plan, r.aside = filepath.Join(r.t.TempDir(), "plan"), r.t.TempDir()
 	printed, said, err := r.run("restate-lint recover --format json" + lost + " --output " + r.plan + " " + r.copies)
@@ -231,7 +231,7 @@ func (r *recovery) follow(lost string) (plan analyze.Recovery) {
 	return plan
 }
 
-func (r *recovery) nodes(text string) (ids []int) {
+func (r *rescuer) nodes(text string) (ids []int) {
 	for _, match := range nodeID.FindAllStringSubmatch(text, -1) {
 		var id int
 		_, _ = fmt.Sscan(match[1], &id)
@@ -270,7 +270,7 @@ func (h *hands) miss(id int) {
 }
 
 // settings lets all nodes keep the metadata in the bucket.
-func (r *recovery) settings() {
+func (r *rescuer) settings() {
 	more, err := os.ReadFile(filepath.Join(r.plan, "restate.toml"))
 	if err != nil {
 		r.t.Fatal(err)
@@ -297,7 +297,7 @@ func (r *recovery) settings() {
 }
 
 // do is what a step says besides its command.
-func (r *recovery) do(text string) {
+func (r *rescuer) do(text string) {
 	move := func(from, to string, names ...string) {
 		for _, name := range names {
 			if err := os.Rename(filepath.Join(from, name), filepath.Join(to, name)); err != nil {

@@ -1,4 +1,4 @@
-package analyze
+package recovery
 
 import (
 	"bytes"
@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -17,20 +18,20 @@ import (
 	"restate-lint/snapshots/reading"
 )
 
-// NewRecovery plans the recovery of a cluster from copies of its data directories and snapshots. The words name the nodes that are gone for good, as for
+// NewPlan plans the recovery of a cluster from copies of its data directories and snapshots. The words name the nodes that are gone for good, as for
 // NewWhatIf. The databases are in the file system. The steps name the files in a directory, a word of the shell.
-func NewRecovery(version string, s *snapshots.Snapshot, fsys fs.FS, words []string, dir string) (*Recovery, error) {
-	r := &Recovery{
-		Heading: heading(version, s), Fingerprint: s.Fingerprint().String(), Lost: []string{}, Left: []string{}, Copies: []Copy{}, Partitions: []PartitionLeft{},
-		Steps: []condition.Step{}, Promises: []Promise{}, Gaps: gapsOf(s), captured: s, dir: dir,
+func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, words []string, dir string) (*Plan, error) {
+	r := &Plan{
+		Heading: analyze.NewHeading(version, s), Fingerprint: s.Fingerprint().String(), Lost: []string{}, Left: []string{}, Copies: []Copy{}, Partitions: []PartitionLeft{},
+		Steps: []condition.Step{}, Promises: []Promise{}, Gaps: analyze.GapsOf(s), captured: s, dir: dir,
 	}
 	if !s.OnlyRepository() {
-		gone, err := nodesOf(s, words)
+		gone, err := analyze.NodesOf(s, words)
 		if err != nil {
 			return nil, err
 		}
 		r.Copies = copiesOf(s, fsys)
-		if r.suffices(gone) {
+		if r.suffices(nodeList(gone)) {
 			return r, nil
 		}
 	}
@@ -66,7 +67,7 @@ func NewRecovery(version string, s *snapshots.Snapshot, fsys fs.FS, words []stri
 }
 
 // place decides who begins with the partitions and their logs: the nodes that have some, or else those that begin anew. Without any copy, N1 begins alone.
-func (r *Recovery) place() error {
+func (r *Plan) place() error {
 	s, one := r.captured, cluster.Replication{Node: 1}
 	if len(r.left) == 0 {
 		r.servers = metadata.Group{Nodes: nodeList{1}, Replication: one}
@@ -117,16 +118,16 @@ func logReplication(s *snapshots.Snapshot) (newest cluster.Replication) {
 	return newest
 }
 
-// PlanFile is the plan itself, for Recovered.
+// PlanFile is the plan itself, for Outcome.
 const PlanFile = "plan.json"
 
 // What does not depend on the cluster: how the settings change, and scripts that make the metadata store and the rules.
 var (
-	//go:embed recovery/restate.toml
+	//go:embed files/restate.toml
 	settings []byte
-	//go:embed recovery/put.sh
+	//go:embed files/put.sh
 	putScript []byte
-	//go:embed recovery/rules.sh
+	//go:embed files/rules.sh
 	rulesScript []byte
 )
 
@@ -134,7 +135,7 @@ var (
 const mostVersions = 100_000
 
 // files are what the steps need, by their names: the documents, and the script that puts them.
-func (r *Recovery) files() (map[string][]byte, error) {
+func (r *Plan) files() (map[string][]byte, error) {
 	s := r.captured
 	begin := make([]metadata.Partition, len(r.Partitions))
 	for i := range r.Partitions {
@@ -181,7 +182,7 @@ func (r *Recovery) files() (map[string][]byte, error) {
 }
 
 // plan are the steps, as they work with Restate 1.8.1.
-func (r *Recovery) plan() (steps []condition.Step) {
+func (r *Plan) plan() (steps []condition.Step) {
 	s := r.captured
 	add := func(step condition.Step, promises ...Promise) {
 		for _, promise := range promises {

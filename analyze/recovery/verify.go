@@ -1,4 +1,4 @@
-package analyze
+package recovery
 
 import (
 	"encoding/json"
@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"restate-lint/analyze"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -14,9 +15,9 @@ import (
 	"restate-lint/snapshots/worlds"
 )
 
-// A Recovered compares a cluster with the plan of its recovery.
-type Recovered struct {
-	Heading
+// A Outcome compares a cluster with the plan of its recovery.
+type Outcome struct {
+	analyze.Heading
 	// Complete is false if something is missing that the plan promised, or steps are left.
 	Complete bool   `json:"complete"`
 	Headline string `json:"headline"`
@@ -28,15 +29,15 @@ type Recovered struct {
 	// Tell is what the users of partitions have to know, in sentences.
 	Tell  []string         `json:"tell"`
 	Steps []condition.Step `json:"steps"`
-	Gaps  []Gap            `json:"gaps"`
+	Gaps  []analyze.Gap    `json:"gaps"`
 }
 
 // ErrOtherPlan says that a plan is not one for the cluster, or none at all.
 var ErrOtherPlan = errors.New("is no plan for this cluster")
 
-// NewRecovered compares a cluster with a plan, which is the JSON of a Recovery.
-func NewRecovered(version string, s *snapshots.Snapshot, text []byte) (*Recovered, error) {
-	var plan Recovery
+// Verify compares a cluster with a plan, which is the JSON of a Plan.
+func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error) {
+	var plan Plan
 	if err := json.Unmarshal(text, &plan); err != nil || len(plan.Partitions) == 0 {
 		return nil, ErrOtherPlan
 	}
@@ -48,12 +49,12 @@ func NewRecovered(version string, s *snapshots.Snapshot, text []byte) (*Recovere
 		planned[p.Partition] = true
 	}
 	if s.Nodes == nil {
-		return nil, fmt.Errorf("%w, which was not captured", ErrNoNodes)
+		return nil, fmt.Errorf("%w, which was not captured", analyze.ErrNoNodes)
 	} else if plan.Fingerprint != s.Fingerprint().String() {
 		return nil, ErrOtherPlan
 	}
 	none := []cluster.PartitionID{}
-	r := &Recovered{Heading: heading(version, s), Stopped: none, Short: none, Unknown: none, Tell: []string{}, Gaps: gapsOf(s)}
+	r := &Outcome{Heading: analyze.NewHeading(version, s), Stopped: none, Short: none, Unknown: none, Tell: []string{}, Gaps: analyze.GapsOf(s)}
 	now := condition.Of(s)
 	r.Steps = plan.unfinished(s)
 	for _, p := range plan.Partitions {
@@ -97,7 +98,7 @@ func NewRecovered(version string, s *snapshots.Snapshot, text []byte) (*Recovere
 }
 
 // unfinished are the steps of a plan that a cluster still needs.
-func (r *Recovery) unfinished(s *snapshots.Snapshot) (steps []condition.Step) {
+func (r *Plan) unfinished(s *snapshots.Snapshot) (steps []condition.Step) {
 	evidence := worlds.Gather(s)
 	kept := func(p Promise) bool {
 		switch p.Of {
@@ -121,7 +122,7 @@ func (r *Recovery) unfinished(s *snapshots.Snapshot) (steps []condition.Step) {
 }
 
 // tell says to the users of which partitions what is lost.
-func (r *Recovery) tell() (sentences []string) {
+func (r *Plan) tell() (sentences []string) {
 	var complete []cluster.PartitionID
 	lost := make(map[string][]cluster.PartitionID)
 	for _, p := range r.Partitions {

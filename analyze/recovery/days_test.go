@@ -1,4 +1,4 @@
-package analyze
+package recovery
 
 import (
 	"fmt"
@@ -17,7 +17,7 @@ import (
 )
 
 // recovered plans a recovery from one of the days in testdata: copies of real clusters as people brought them, of which only what is read here is left.
-func recovered(t *testing.T, day string, lost ...string) (*Recovery, *snapshots.Snapshot) {
+func recovered(t *testing.T, day string, lost ...string) (*Plan, *snapshots.Snapshot) {
 	t.Helper()
 	captures, err := reading.Find("testdata/days/" + day + ".tar.zst")
 	if err != nil {
@@ -27,7 +27,7 @@ func recovered(t *testing.T, day string, lost ...string) (*Recovery, *snapshots.
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := NewRecovery("", s, captures[0].FS, lost, "plan")
+	r, err := NewPlan("", s, captures[0].FS, lost, "plan")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func TestWorstDays(t *testing.T) {
 
 // play follows a plan on paper. The documents that it puts must give a cluster that works, reads every record that is left from somebody who has it, and
 // loses nothing when the empty servers come. No step removes anything.
-func play(t *testing.T, r *Recovery, before *snapshots.Snapshot) {
+func play(t *testing.T, r *Plan, before *snapshots.Snapshot) {
 	t.Helper()
 	if len(r.Files) == 0 {
 		t.Fatalf("there is no plan: %s", r.Headline)

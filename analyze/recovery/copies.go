@@ -1,4 +1,4 @@
-package analyze
+package recovery
 
 import (
 	"cmp"
@@ -151,3 +151,15 @@ func (c *Copy) readPartitions(fsys fs.FS) {
 
 // errSeveral says that each partition has a database of its own.
 var errSeveral = errors.New("folders such as db-0 cannot be read here")
+
+type nodeList []cluster.NodeID
+
+func (list nodeList) has(id cluster.NodeID) bool { return slices.Contains(list, id) }
+
+func nodeNames(ids []cluster.NodeID) []string {
+	names := make([]string, len(ids))
+	for i, id := range ids {
+		names[i] = id.String()
+	}
+	return names
+}

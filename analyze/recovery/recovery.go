@@ -1,4 +1,5 @@
-package analyze
+// Package recovery plans how a cluster works again that lost too many of its disks for good, and compares the cluster with that plan afterwards.
+package recovery
 
 import (
 	"bytes"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"restate-lint/analyze"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -21,9 +23,9 @@ import (
 	"restate-lint/snapshots/worlds"
 )
 
-// A Recovery is how to make a cluster work again that lost too many of its disks for good, and what that saves.
-type Recovery struct {
-	Heading
+// A Plan is how to make a cluster work again that lost too many of its disks for good, and what that saves.
+type Plan struct {
+	analyze.Heading
 	// Fingerprint is that of the cluster, which it keeps.
 	Fingerprint string `json:"cluster_fingerprint"`
 	// Headline says whether there is nothing for it but a recovery.
@@ -38,8 +40,8 @@ type Recovery struct {
 	// Steps are the plan. Nothing of it was done.
 	Steps []condition.Step `json:"steps"`
 	// Promises are what the cluster has once all steps are done, besides its partitions.
-	Promises []Promise `json:"promises"`
-	Gaps     []Gap     `json:"gaps"`
+	Promises []Promise     `json:"promises"`
+	Gaps     []analyze.Gap `json:"gaps"`
 
 	// Files are what the steps need, by their names.
 	Files map[string][]byte `json:"-"`
@@ -57,7 +59,7 @@ type Recovery struct {
 
 // suffices finds out who is left, and reports whether the cluster works again once all nodes run that still have their disks. Gone are those of which
 // somebody said that they have none.
-func (r *Recovery) suffices(gone nodeList) bool {
+func (r *Plan) suffices(gone nodeList) bool {
 	s := r.captured
 	var copied, replaced nodeList
 	for i := range r.Copies {
@@ -147,7 +149,7 @@ const (
 func everyNode(*snapshots.Node) bool { return true }
 
 // strangers are the folders of servers that somebody started in the place of lost ones.
-func (r *Recovery) strangers() (folders []string) {
+func (r *Plan) strangers() (folders []string) {
 	for _, c := range r.Copies {
 		if c.Use == OtherCluster || c.Use == EmptyCopy {
 			folders = append(folders, c.Folder)
@@ -190,7 +192,7 @@ func stops(s *snapshots.Snapshot, gone nodeList) string {
 
 // judgeSnapshots finds out whether the snapshots are of the same cluster. If the copies are of a new one that took its name, only the snapshots count: nobody
 // registered a service there.
-func (r *Recovery) judgeSnapshots() error {
+func (r *Plan) judgeSnapshots() error {
 	s := r.captured
 	if s.Repository == nil || len(s.Repository.Latest) == 0 {
 		if len(r.left) == 0 && !slices.ContainsFunc(r.lost, func(id cluster.NodeID) bool { return !slices.Contains(r.Lost, id.String()) }) {
@@ -219,14 +221,14 @@ func (r *Recovery) judgeSnapshots() error {
 	r.captured = &snapshots.Snapshot{Name: s.Name, Repository: s.Repository}
 	r.left, r.lost = nil, nil
 	r.Left = []string{}
-	r.Gaps = []Gap{} // what was not captured is what is new
+	r.Gaps = []analyze.Gap{} // what was not captured is what is new
 	r.Fingerprint = first.String()
 	r.Headline = "Only snapshots are left."
 	return nil
 }
 
 // missing are the copies that may change the plan, each as the end of a sentence.
-func (r *Recovery) missing(fsys fs.FS) (missing []string) {
+func (r *Plan) missing(fsys fs.FS) (missing []string) {
 	s := r.captured
 	if s.Nodes == nil {
 		return nil
@@ -283,7 +285,7 @@ func incomplete(s *snapshots.Snapshot) string {
 }
 
 // table are the partitions of the cluster. Without the partition table, snapshots tell how many there are: all have as many keys.
-func (r *Recovery) table() (partitions []metadata.Partition, err error) {
+func (r *Plan) table() (partitions []metadata.Partition, err error) {
 	for p := range r.captured.Partitions.All() {
 		partitions = append(partitions, metadata.Partition{Partition: *p})
 	}
@@ -329,7 +331,7 @@ func firstKey(id, count uint64) uint64 {
 
 // keep finds out what each partition keeps. It begins with its newest store, and goes on with its log. Where that breaks, or ends before a newer
 // snapshot, the partition begins with the snapshot.
-func (r *Recovery) keep(fsys fs.FS, partitions []metadata.Partition) (missing []string, err error) {
+func (r *Plan) keep(fsys fs.FS, partitions []metadata.Partition) (missing []string, err error) {
 	s := r.captured
 	for _, d := range s.Documents {
 		var text bytes.Buffer
@@ -390,14 +392,14 @@ func (r *Recovery) keep(fsys fs.FS, partitions []metadata.Partition) (missing []
 }
 
 // read takes over what a partition knows of a document. Of a registry in the compact encoding, a part cannot be read.
-func (r *Recovery) read(kind snapshots.Kind, payload []byte) {
+func (r *Plan) read(kind snapshots.Kind, payload []byte) {
 	if value, err := restatectl.New(string(kind), payload); err == nil && value.Err == nil && payload[0] != restatectl.CodecSchema {
 		r.renew(&metadata.Document{Key: string(kind), Text: value.Text, Version: cluster.Version(value.Version)})
 	}
 }
 
 // renew takes over a service registry or a rule book if it is newer.
-func (r *Recovery) renew(d *metadata.Document) {
+func (r *Plan) renew(d *metadata.Document) {
 	newest := &r.services
 	if d.Key == string(snapshots.RuleBook) {
 		newest = &r.rules
@@ -408,7 +410,7 @@ func (r *Recovery) renew(d *metadata.Document) {
 }
 
 // losses says in sentences what is lost of partitions.
-func (r *Recovery) losses() (text string) {
+func (r *Plan) losses() (text string) {
 	var whole, shorter, open, empty []cluster.PartitionID
 	var last, oldest time.Time
 	for _, p := range r.Partitions {
