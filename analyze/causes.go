@@ -126,12 +126,10 @@ func names(now worlds.Worlds, f *rules.Finding, what thing) (list []string) {
 		for _, related := range slices.Concat(f.Related, []rules.Related{{At: f.At}}) {
 			list = append(list, string(related.At.File)+related.At.Pointer)
 		}
-	case what == theNode && subject.Node != "":
-		list = append(list, subject.Node)
-	case what == theAddress:
-		if id, err := cluster.ParseNodeID(subject.Node); err == nil && s.Nodes.Get(id) != nil {
-			list = append(list, string(s.Nodes.Get(id).Address))
-		}
+	case what == theNode && subject.Node != nil:
+		list = append(list, subject.Node.String())
+	case what == theAddress && subject.Node != nil && s.Nodes.Get(*subject.Node) != nil:
+		list = append(list, string(s.Nodes.Get(*subject.Node).Address))
 	case what == theNode && subject.Segment != nil:
 		for _, id := range nodeset(s.Logs.Get(*log), *subject.Segment) {
 			list = append(list, id.String())
@@ -142,7 +140,7 @@ func names(now worlds.Worlds, f *rules.Finding, what thing) (list []string) {
 		list = append(list, string(snapshots.BifrostConfig))
 	case what == theDocument && subject.Partition != nil:
 		list = append(list, string(snapshots.PartitionTable))
-	case what == theDocument && subject.Node != "":
+	case what == theDocument && subject.Node != nil:
 		list = append(list, string(snapshots.NodesConfig))
 	case log != nil && (what == theLog || what == theStoppedLog && !writes(now, *log) || what == theClosedLog && writes(now, *log)):
 		list = append(list, strconv.Itoa(int(*log)))
@@ -192,8 +190,8 @@ func repair(now worlds.Worlds, found, effects []*rules.Finding) {
 func repairOf(findings ...*rules.Finding) *worlds.Repair {
 	repair := new(worlds.Repair)
 	for _, f := range findings {
-		if id, err := cluster.ParseNodeID(f.Subject.Node); err == nil {
-			repair.Nodes = append(repair.Nodes, id)
+		if f.Subject.Node != nil {
+			repair.Nodes = append(repair.Nodes, *f.Subject.Node)
 		}
 		switch {
 		case f.Rule == "metadata-quorum":

@@ -71,7 +71,7 @@ func (m *madeUp) files() fstest.MapFS {
 				}
 			}
 			params, _ := json.Marshal(map[string]any{
-				"loglet_id": cluster.NewLogletID(cluster.LogID(log), cluster.SegmentIndex(i)), "sequencer": "N1:1", "replication": replication, "nodeset": segment.nodeset,
+				"loglet_id": uint64(cluster.NewLogletID(cluster.LogID(log), cluster.SegmentIndex(i))), "sequencer": "N1:1", "replication": replication, "nodeset": segment.nodeset,
 			})
 			segments = append(segments, fmt.Sprintf(`[%d,{"index":%d,"kind":"replicated","params":%q}]`, 1+10*i, i, params))
 		}

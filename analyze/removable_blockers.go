@@ -44,7 +44,7 @@ type Blocker struct {
 	Message string      `json:"message"`
 	// Count is how many segments or partitions there are. Where all nodes are listed, only the first few loglets are given.
 	Count      int                   `json:"count,omitempty"`
-	Loglets    []string              `json:"loglets,omitempty"`
+	Loglets    []cluster.LogletID    `json:"loglets,omitempty"`
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
 }
 
@@ -67,11 +67,8 @@ func (b *blockers) when(is bool, kind BlockerKind, message string) {
 
 // loglets says what the node has to do with some segments: "it is the sequencer of 2 open segments".
 func (b *blockers) loglets(kind BlockerKind, list *rules.Loglets, is, noun string) {
-	count := len(list.IDs)
-	b.when(count > 0, kind, is+" "+wording.Count(count, noun))
-	for _, id := range list.IDs {
-		last := &(*b)[len(*b)-1]
-		last.Count, last.Loglets = count, append(last.Loglets, id.String())
+	if count := len(list.IDs); count > 0 {
+		*b = append(*b, Blocker{Kind: kind, Count: count, Loglets: list.IDs, Message: is + " " + wording.Count(count, noun)})
 	}
 }
 

@@ -41,7 +41,7 @@ func blockers(removal analyze.NodeRemoval) (list []string) {
 	for _, b := range removal.Blockers {
 		text := string(b.Kind)
 		for _, loglet := range b.Loglets {
-			text += " " + loglet
+			text += " " + loglet.String()
 		}
 		for _, partition := range b.Partitions {
 			text += fmt.Sprintf(" %d", partition)

@@ -49,7 +49,7 @@ func notWritable(pass *Pass, log *snapshots.Log, stopped bool) Finding {
 	tail := log.Tail()
 	now := pass.Condition
 	f := Finding{
-		Subject:  Subject{Log: &log.ID, Loglet: logletOf(log, i).String()},
+		Subject:  Subject{Log: &log.ID, Loglet: new(logletOf(log, i))},
 		Says:     "cannot be written",
 		Together: "cannot be written",
 		Expected: "a log that takes records",

@@ -80,7 +80,7 @@ func reportNoNode(pass *Pass) {
 		return
 	}
 	f := Finding{
-		Subject:  Subject{Node: "N0"},
+		Subject:  Subject{Node: new(cluster.NodeID)},
 		Says:     "is registered as a node",
 		Observed: "node id 0",
 		Expected: "node ids from 1 on",

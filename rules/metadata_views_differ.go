@@ -213,7 +213,7 @@ func memberSubject(member *stores.Member, part string) Subject {
 	if member.NodeID == 0 {
 		return Subject{Part: part + "-" + strings.ReplaceAll(member.Directory, "/", "-")}
 	}
-	return Subject{Node: fmt.Sprintf("N%d", member.NodeID), Part: part}
+	return Subject{Node: new(cluster.NodeID(member.NodeID)), Part: part}
 }
 
 // clusterName is the cluster that a metadata server is of.

@@ -290,11 +290,11 @@ func TestNodesetRulesFindEverythingAndNothingElse(t *testing.T) {
 		var got []string
 		for _, f := range result.Findings {
 			got = append(got, fmt.Sprintf("%v %s", f.Severity, f.Fingerprint))
-			if f.Subject.Node == "" {
+			if f.Subject.Node == nil {
 				continue
 			}
 			text := string(files[string(f.At.File)].Data[f.At.Offset:])
-			id := strings.TrimPrefix(f.Subject.Node, "N")
+			id := strings.TrimPrefix(f.Subject.Node.String(), "N")
 			if rest, ok := strings.CutPrefix(text, id); !ok || rest[0] >= '0' && rest[0] <= '9' {
 				t.Errorf("%s points at %.20q", f.Fingerprint, text)
 			}

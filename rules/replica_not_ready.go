@@ -45,7 +45,7 @@ var _ = register(Rule{
 				Steps: []Step{{Command: "restatectl partitions list"}},
 			}
 			if node != 0 {
-				f.Subject.Node = node.String()
+				f.Subject.Node = new(node)
 				f.Steps = append(f.Steps, readLog(node, "It says why the copy does not start."))
 				pass.logged(&f, node, &id)
 			}

@@ -62,7 +62,7 @@ var _ = register(Rule{
 					do = id.String() + " reads " + file + ". If that is this file, restart it. If not, change that one. If nothing changes then, a variable or flag sets the value."
 				}
 				f := Finding{
-					Subject:  Subject{Node: id.String(), NodeName: config.NodeName},
+					Subject:  Subject{Node: &id, NodeName: config.NodeName},
 					Says:     "runs without the new " + wording.And(settings) + " of restate.toml",
 					Together: "run without the new " + wording.And(settings) + " of restate.toml",
 					Observed: id.String() + " has another value of " + wording.And(settings),

@@ -111,7 +111,10 @@ func TestPatternsMeanWhatTheirRegularExpressionsMean(t *testing.T) {
 // finding is one about a member of the nodeset of a segment of log 0.
 func finding(rule string, segment uint32, node string) rules.Finding {
 	log, index := cluster.LogID(0), cluster.SegmentIndex(segment)
-	subject := rules.Subject{Log: &log, Segment: &index, Node: node}
+	subject := rules.Subject{Log: &log, Segment: &index}
+	if id, err := cluster.ParseNodeID(node); err == nil {
+		subject.Node = &id
+	}
 	return rules.Finding{Rule: rule, Severity: rules.Warning, Subject: subject, Fingerprint: rule + "@" + subject.Entity()}
 }
 

@@ -59,7 +59,11 @@ func (p *page) finding(f *rules.Finding, lines map[snapshots.Position]snapshots.
 	gutter := gutterOf(lines[f.At].At.Line)
 	if f.At.File != "" {
 		p.line(gutter[1:], p.Palette.paint(faint, "--> "+placeText(&f.At)))
-		p.excerpt(lines[f.At], severityStyles[f.Severity], f.Subject.Node)
+		node := ""
+		if f.Subject.Node != nil {
+			node = f.Subject.Node.String()
+		}
+		p.excerpt(lines[f.At], severityStyles[f.Severity], node)
 	}
 	mark := gutter + " " + p.Palette.paint(faint, "=") + " "
 	_, entity, _ := strings.Cut(f.Fingerprint, "@")

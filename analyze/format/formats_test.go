@@ -25,6 +25,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/reading"
 )
 
@@ -142,7 +143,7 @@ func hostileReport(t testing.TB, text string) *analyze.Report {
 	r.Gaps = append(r.Gaps, analyze.Gap{Kind: text, Source: snapshots.Untrusted(text), Reason: text, Damaged: true}, analyze.Gap{Kind: text, Reason: text})
 	for i := range 5 {
 		f := smallFinding(r, i, 0)
-		f.Subject = rules.Subject{Node: text, Document: text, Deployment: text, Part: fmt.Sprint(i)}
+		f.Subject = rules.Subject{Node: new(cluster.NodeID), NodeName: snapshots.Untrusted(text), Document: text, Deployment: text, Part: fmt.Sprint(i)}
 		f.Fingerprint = f.Rule + "@" + f.Subject.Entity()
 		f.Title, f.Nodeset, f.Observed, f.Expected, f.Why = named, text, text, text, text
 		f.At = snapshots.Position{File: snapshots.Untrusted(text), Line: 3, Column: 7, Pointer: "/" + text}

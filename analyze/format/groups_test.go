@@ -37,10 +37,10 @@ func subjects(t *testing.T, words string) (list []rules.Subject) {
 	t.Helper()
 	for _, word := range strings.Fields(words) {
 		var s rules.Subject
-		var log, segment, partition uint32
+		var log, segment, partition, node uint32
 		switch {
-		case strings.HasPrefix(word, "N"):
-			s.Node = word
+		case scan(word, "N%d", &node):
+			s.Node = new(cluster.NodeID(node))
 		case scan(word, "p%d", &partition):
 			id := cluster.PartitionID(partition)
 			s.Partition = &id

@@ -91,6 +91,15 @@ func (id LogletID) String() string {
 	return strconv.FormatUint(uint64(id.Log()), 10) + "_" + strconv.FormatUint(uint64(id.Index()), 10)
 }
 
+// MarshalText prints the id in reports: "0_1".
+func (id LogletID) MarshalText() ([]byte, error) { return []byte(id.String()), nil }
+
+// UnmarshalText reads it from a saved report.
+func (id *LogletID) UnmarshalText(text []byte) (err error) {
+	*id, err = ParseLogletID(string(text))
+	return err
+}
+
 // String returns the version as Restate prints it: "v22".
 func (version Version) String() string { return "v" + strconv.FormatUint(uint64(version), 10) }
 
