@@ -12,6 +12,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/schema"
 )
 
 // A Picture is what a report says of a cluster, in a form that can be compared. A golden is a picture in a file.
@@ -304,7 +305,7 @@ func (p *Picture) partitions(s *snapshots.Snapshot, used *snapshots.Memory) {
 }
 
 // services leaves out what may be a secret: the registry has only the host of an endpoint.
-func (p *Picture) services(registry *snapshots.Registry) {
+func (p *Picture) services(registry *schema.Registry) {
 	if registry == nil {
 		return
 	}

@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/schema"
 )
 
 var _ = register(Rule{
@@ -36,7 +37,7 @@ var _ = register(Rule{
 		if len(workers) < 2 || !elsewhere {
 			return
 		}
-		var local []*snapshots.Deployment
+		var local []*schema.Deployment
 		var ids []string
 		for i := range registry.Deployments {
 			if d := &registry.Deployments[i]; isLocal(d.Endpoint) {

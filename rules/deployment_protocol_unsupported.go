@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/schema"
 )
 
 // firstProtocol is the lowest service protocol that Restate 1.6 and later start new invocations with.
@@ -68,7 +69,7 @@ var _ = register(Rule{
 			default:
 				f.Title = fmt.Sprintf("The SDK of deployment %s is too old for %s", deployment.ID, name)
 				f.Expected = fmt.Sprintf("protocol V%d or higher", firstProtocol)
-				public := slices.ContainsFunc(services, func(s *snapshots.ServiceRevision) bool { return s.Public })
+				public := slices.ContainsFunc(services, func(s *schema.ServiceRevision) bool { return s.Public })
 				switch {
 				case !release.AtLeast(1, 6, 0):
 					f.Severity = Warning
@@ -78,7 +79,7 @@ var _ = register(Rule{
 					f.Severity = Warning
 					f.Why = "It gets no new requests from outside, and finishes what it has begun."
 				default:
-					f.Why = "New requests to " + wording.And(mapped(services, func(s *snapshots.ServiceRevision) snapshots.Untrusted { return s.Name })) + " fail with RT0020."
+					f.Why = "New requests to " + wording.And(mapped(services, func(s *schema.ServiceRevision) snapshots.Untrusted { return s.Name })) + " fail with RT0020."
 				}
 			}
 			pass.Report(f)
@@ -87,7 +88,7 @@ var _ = register(Rule{
 })
 
 // protocols is the range of service protocols that a deployment speaks: "V1 to V4".
-func protocols(d *snapshots.Deployment) string {
+func protocols(d *schema.Deployment) string {
 	if d.ProtocolStart == d.ProtocolEnd {
 		return fmt.Sprintf("V%d", d.ProtocolEnd)
 	}

@@ -8,6 +8,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/schema"
 )
 
 var _ = register(Rule{
@@ -204,7 +205,7 @@ func logsWith(pass *Pass, what string, want func(*snapshots.Log) bool) string {
 }
 
 // deployments are those of the schema registry; none where it was not captured.
-func deployments(pass *Pass) []snapshots.Deployment {
+func deployments(pass *Pass) []schema.Deployment {
 	if pass.Snapshot.HasNoSchema() || !pass.Has(snapshots.SchemaRegistry) {
 		return nil
 	}
@@ -221,7 +222,7 @@ func sharedRevisions(pass *Pass) string {
 	var found []string
 	for _, service := range pass.Snapshot.Registry.Services() {
 		if newest := service.Newest(); len(newest) > 1 {
-			ids := mapped(newest, func(by snapshots.ServedBy) string { return by.ID.String() })
+			ids := mapped(newest, func(by schema.ServedBy) string { return by.ID.String() })
 			found = append(found, fmt.Sprintf("%v at revision %d in %s", service.Name, newest[0].Revision, wording.And(ids)))
 		}
 	}

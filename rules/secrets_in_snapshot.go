@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/schema"
 )
 
 var _ = register(Rule{
@@ -25,7 +26,7 @@ var _ = register(Rule{
 	},
 	Run: func(pass *Pass) {
 		registry := pass.Snapshot.Registry
-		report := func(subject Subject, of string, secrets []snapshots.Secret) {
+		report := func(subject Subject, of string, secrets []schema.Secret) {
 			var places []string
 			for _, secret := range secrets {
 				if len(places) == 0 || places[len(places)-1] != secret.What {

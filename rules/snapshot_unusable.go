@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/repository"
 )
 
 var _ = register(Rule{
@@ -36,7 +37,7 @@ var _ = register(Rule{
 			}
 		}
 		foreign := make(map[cluster.PartitionID]bool)
-		belongs := func(o *snapshots.Origin, more func() Finding) {
+		belongs := func(o *repository.Origin, more func() Finding) {
 			f := foreignOrigin(pass, o)
 			if f.Says == "" {
 				f = more()
@@ -67,7 +68,7 @@ var _ = register(Rule{
 })
 
 // foreignOrigin says why a file of the repository is not one of its partition of this cluster. The finding is empty if it is.
-func foreignOrigin(pass *Pass, o *snapshots.Origin) (f Finding) {
+func foreignOrigin(pass *Pass, o *repository.Origin) (f Finding) {
 	nodes, partition := pass.Snapshot.Nodes, pass.Snapshot.Partitions.Get(o.Partition)
 	switch name, fingerprint := pass.Snapshot.Foreign(o); {
 	case name:
@@ -106,7 +107,7 @@ func foreignOrigin(pass *Pass, o *snapshots.Origin) (f Finding) {
 	return f
 }
 
-func otherKeys(pass *Pass, stored *snapshots.StoredSnapshot) (f Finding) {
+func otherKeys(pass *Pass, stored *repository.StoredSnapshot) (f Finding) {
 	partition := pass.Snapshot.Partitions.Get(stored.Partition)
 	if partition == nil || !stored.HasRange || partition.Start == stored.Start && partition.End == stored.End ||
 		pass.Snapshot.Inexact(stored.Document) || pass.Snapshot.Inexact(pass.Snapshot.Partitions.Document) {
@@ -121,7 +122,7 @@ func otherKeys(pass *Pass, stored *snapshots.StoredSnapshot) (f Finding) {
 	}
 }
 
-func aheadOfTail(pass *Pass, latest *snapshots.LatestSnapshot) (f Finding) {
+func aheadOfTail(pass *Pass, latest *repository.LatestSnapshot) (f Finding) {
 	id := cluster.LogID(latest.Partition) // by default both have the same number
 	if partition := pass.Snapshot.Partitions.Get(latest.Partition); partition != nil {
 		id = partition.Log
@@ -141,16 +142,16 @@ func aheadOfTail(pass *Pass, latest *snapshots.LatestSnapshot) (f Finding) {
 }
 
 // missingFolders looks for the snapshots that a latest.json names.
-func missingFolders(pass *Pass, latest *snapshots.LatestSnapshot) {
-	repository := pass.Snapshot.Repository
-	missing := func(s *snapshots.PartitionSnapshot) bool {
-		folder, known := repository.Folder(latest, s.Path)
+func missingFolders(pass *Pass, latest *repository.LatestSnapshot) {
+	kept := pass.Snapshot.Repository
+	missing := func(s *repository.PartitionSnapshot) bool {
+		folder, known := kept.Folder(latest, s.Path)
 		if s.Path != "" && !known {
 			pass.Lacks(snapshots.SnapshotRepository)
 		}
 		return s.Path != "" && known && !folder.Metadata && pass.Snapshot.Captured(snapshots.SnapshotRepository)
 	}
-	finding := func(which, says, together string, s *snapshots.PartitionSnapshot) Finding {
+	finding := func(which, says, together string, s *repository.PartitionSnapshot) Finding {
 		return Finding{
 			Subject:  Subject{Partition: &latest.Partition, Part: which},
 			Says:     says,
@@ -164,7 +165,7 @@ func missingFolders(pass *Pass, latest *snapshots.LatestSnapshot) {
 	}
 	if missing(&latest.PartitionSnapshot) {
 		pass.Report(finding("latest", "is without its newest snapshot", "are without their newest snapshots", &latest.PartitionSnapshot))
-	} else if of, file, size := repository.Cut(latest.Partition, latest.Path); of != nil {
+	} else if of, file, size := kept.Cut(latest.Partition, latest.Path); of != nil {
 		f := finding("latest", "has a damaged newest snapshot", "have damaged newest snapshots", &latest.PartitionSnapshot)
 		f.Observed, f.Expected = fmt.Sprintf("%s has %d bytes", file.Name, size), fmt.Sprintf("%d bytes, as its metadata.json says", file.Size)
 		if size == 0 {
@@ -184,7 +185,7 @@ func missingFolders(pass *Pass, latest *snapshots.LatestSnapshot) {
 	}
 }
 
-func wrongOrder(pass *Pass, latest *snapshots.LatestSnapshot) {
+func wrongOrder(pass *Pass, latest *repository.LatestSnapshot) {
 	for i, s := range latest.Retained {
 		if i == 0 && s.ID == latest.ID || i > 0 && s.MinAppliedLSN <= latest.Retained[i-1].MinAppliedLSN {
 			continue

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/schema"
 )
 
 var _ = register(Rule{
@@ -23,7 +24,7 @@ var _ = register(Rule{
 	},
 	Run: func(pass *Pass) {
 		registry := pass.Snapshot.Registry
-		services := make(map[snapshots.Untrusted]*snapshots.ServiceRevision)
+		services := make(map[snapshots.Untrusted]*schema.ServiceRevision)
 		for _, list := range registry.Serving() {
 			for _, service := range list {
 				services[service.Name] = service

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -21,7 +22,7 @@ type Listing struct {
 }
 
 // dataEntries are what a server keeps in its data directory, and nobody else has.
-var dataEntries = []string{"log-store", "replicated-metadata-server", "local-metadata-store", "local-loglet", "db-snapshots", MarkerFile}
+var dataEntries = []string{"log-store", "replicated-metadata-server", "local-metadata-store", "local-loglet", "db-snapshots", documents.MarkerFile}
 
 // listingLine is a line of a listing: the sum of ls -l, a file with its mode, a folder, or a path.
 var listingLine = text.Pattern(`^(?:total [0-9]+\S*|[-dlbcps][-rwxsStT]{9}[.+@]? .*?([^ /]+)/?|([^ \t\r\n]+):|([^ \t\r\n]+))\r?\n?$`)
@@ -94,10 +95,10 @@ type Marker struct {
 func decodeMarker(d *draft) *Marker {
 	at := d.At(d.Offset, "")
 	m := &Marker{Document: d.Document, ClusterNameAt: at, FingerprintAt: at, MaxAt: at, CurrentAt: at, MinForwardAt: at, MultiDBAt: at}
-	if v, ok := d.fields.Optional("cluster_name", "cluster name", &m.ClusterNameAt); ok {
+	if v, ok := d.Fields.Optional("cluster_name", "cluster name", &m.ClusterNameAt); ok {
 		m.ClusterName, _ = v.Text()
 	}
-	if v, ok := d.fields.Optional("cluster_fingerprint", "cluster fingerprint", &m.FingerprintAt); ok {
+	if v, ok := d.Fields.Optional("cluster_fingerprint", "cluster fingerprint", &m.FingerprintAt); ok {
 		if n, _ := v.Uint(math.MaxUint64); !text.LooksRounded(n) {
 			m.Fingerprint = cluster.Fingerprint(n)
 		}
@@ -107,11 +108,11 @@ func decodeMarker(d *draft) *Marker {
 		release *cluster.Release
 		at      *Position
 	}{{"max_version", &m.Max, &m.MaxAt}, {"current_version", &m.Current, &m.CurrentAt}, {"min_forward_compatible_version", &m.MinForward, &m.MinForwardAt}} {
-		if v, ok := d.fields.Optional(field.name, "release "+field.name, field.at); ok {
+		if v, ok := d.Fields.Optional(field.name, "release "+field.name, field.at); ok {
 			*field.release = release(v)
 		}
 	}
-	if v, ok := d.fields.Optional("use_multi_db_layout", "layout of the data", &m.MultiDBAt); ok {
+	if v, ok := d.Fields.Optional("use_multi_db_layout", "layout of the data", &m.MultiDBAt); ok {
 		m.MultiDB = v.Bool()
 		if !v.IsBool() {
 			v.Invalid("true or false")

@@ -1,9 +1,7 @@
 package snapshots
 
 import (
-	"fmt"
-	"strconv"
-
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -13,17 +11,16 @@ var lists = map[string]string{
 	"deployments_v2": "deployment", "deployments": "deployment", "subscriptions": "subscription", "kafka_clusters": "Kafka cluster",
 }
 
+// A draft also has the logs, which are decoded while they are read: their text is too large to be held.
+type draft struct {
+	documents.Draft
+	logs *Logs
+}
+
 // readDraft reads the object that comes next.
 func readDraft(w *text.Window, source *Source) *draft {
-	d := &draft{
-		Document: &Document{Source: source, Offset: w.Offset(), Complete: true},
-		lists:    make(map[string][]text.Value), whole: make(map[string]bool), seen: make(map[string]bool),
-	}
-	d.fields = text.NewObject(source, d.Offset, "", "document", &d.oddities)
-	d.broken = d.readObject(w, &d.fields, d.seen, d.readList)
-	if d.broken != nil {
-		d.gap(d.broken.Error())
-	}
+	d := new(draft)
+	d.Read(w, source, d.readList)
 	return d
 }
 
@@ -35,15 +32,5 @@ func (d *draft) readList(w *text.Window, name string) (done bool, err error) {
 	if lists[name] == "" {
 		return false, nil
 	}
-	whole := true
-	err = w.Each('[', text.MaxElements, func(n int) error {
-		v, ok, err := d.readValue(w, "/"+name+"/"+strconv.Itoa(n), lists[name], fmt.Sprintf("entry %d of %s", n, name))
-		whole = whole && ok
-		if ok {
-			d.lists[name] = append(d.lists[name], v)
-		}
-		return err
-	})
-	d.whole[name] = whole && err == nil
-	return true, err
+	return true, d.ReadList(w, name, lists[name])
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/stores/protobuf"
 	"restate-lint/snapshots/text"
 )
@@ -64,7 +65,7 @@ func readDump(tables *resultReader) (*dump, error) {
 }
 
 func (d *dump) gap(kind Kind, reason string) {
-	if len(d.gaps) < maxGaps {
+	if len(d.gaps) < documents.MaxGaps {
 		d.gaps = append(d.gaps, Gap{Key: string(kind), Kind: kind, Source: d.source.Name, Reason: reason})
 	}
 }
@@ -102,7 +103,7 @@ func (d *dump) document(kind Kind) func() error {
 		}
 		document := readDraft(d.w, d.source)
 		d.documents = append(d.documents, document)
-		return document.broken
+		return document.Broken
 	}
 }
 
@@ -118,7 +119,7 @@ func (d *dump) results(tables *resultReader) error {
 			"Err": d.value(func(v gjson.Result, at int64) {
 				problem := v.String()
 				d.sights = append(d.sights, warned(d.source, at, problem)...)
-				key := livePrefix + Untrusted(name).String()
+				key := documents.LivePrefix + Untrusted(name).String()
 				d.manifest.Requests = append(d.manifest.Requests, Request{
 					Key: key, Kind: Kind(key), Failed: true, Absent: absent().MatchString(problem), Problem: text.Shorten(problem, 80),
 				})
@@ -178,7 +179,7 @@ func (d *dump) warnings(v gjson.Result, at int64) {
 	v.ForEach(func(_, warning gjson.Result) bool {
 		d.sights = append(d.sights, warned(d.source, at, warning.String())...)
 		d.gap(nodeTables, fmt.Sprintf("restatectl warns: %v", Untrusted(warning.String())))
-		return len(d.gaps) < maxGaps
+		return len(d.gaps) < documents.MaxGaps
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -73,13 +74,13 @@ type PartitionConfiguration struct {
 // decodeEpoch makes the epoch metadata of a document. It fails if the partition is unknown: before a leader was chosen, only the key or the
 // file name tells it.
 func decodeEpoch(d *draft) (e *Epoch, ok bool) {
-	stored, isStored := epochKey(d.key)
-	named, isNamed := epochKey(keyOf(string(d.Source.Name)))
+	stored, isStored := documents.EpochKey(d.StoreKey)
+	named, isNamed := documents.EpochKey(documents.KeyOf(string(d.Source.Name)))
 	if isStored {
 		named, isNamed = stored, true
 	}
 	e = &Epoch{Document: d.Document, Partition: named}
-	leader := d.fields.Get("leader_metadata", "leader")
+	leader := d.Fields.Get("leader_metadata", "leader")
 	if leader.IsObject() {
 		id, rounded, ok := text.ParseUint(leader.Result.Get("partition_id"))
 		ok = ok && !rounded && id <= math.MaxUint16
@@ -94,11 +95,11 @@ func decodeEpoch(d *draft) (e *Epoch, ok bool) {
 	}
 	d.Partition = e.Partition
 	if !isNamed {
-		d.gap("it does not say which partition it belongs to")
+		d.Gap("it does not say which partition it belongs to")
 		return nil, false
 	}
 	of := " of partition " + strconv.FormatUint(uint64(e.Partition), 10)
-	get := func(name, what string) text.Value { return d.fields.Get(name, what+of) }
+	get := func(name, what string) text.Value { return d.Fields.Get(name, what+of) }
 	e.Epoch = cluster.LeaderEpoch(d.Version)
 	if v := get("epoch", "leader epoch"); !v.IsNull() {
 		epoch, _ := v.Uint(math.MaxUint64)

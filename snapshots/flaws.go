@@ -1,5 +1,7 @@
 package snapshots
 
+import "restate-lint/snapshots/repository"
+
 // A Flaw keeps Restate from starting a copy of a partition from a snapshot.
 type Flaw string
 
@@ -11,7 +13,7 @@ const (
 )
 
 // Flaw returns what is wrong with the newest snapshot of a partition; empty where nothing is known to be.
-func (s *Snapshot) Flaw(latest *LatestSnapshot) Flaw {
+func (s *Snapshot) Flaw(latest *repository.LatestSnapshot) Flaw {
 	if name, fingerprint := s.Foreign(&latest.Origin); name || fingerprint {
 		return ForeignSnapshot
 	}
@@ -25,7 +27,7 @@ func (s *Snapshot) Flaw(latest *LatestSnapshot) Flaw {
 }
 
 // Foreign reports whether a file of the repository has the name or the fingerprint of another cluster.
-func (s *Snapshot) Foreign(o *Origin) (name, fingerprint bool) {
+func (s *Snapshot) Foreign(o *repository.Origin) (name, fingerprint bool) {
 	if s.Nodes == nil {
 		return false, false
 	}

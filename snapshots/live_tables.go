@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -155,7 +156,7 @@ func (l *Live) addLogletWorker(c *cells) bool {
 
 // maySecret reports whether no part of a setting is to be shown. Headers and the properties of Kafka clusters have names of their own.
 func maySecret(key, value string) bool {
-	return (SeemsSecret(key) || strings.Contains(key, "headers.") || strings.Contains(value, `{"`)) && !slices.Contains([]string{"null", "true", "false"}, value)
+	return (documents.SeemsSecret(key) || strings.Contains(key, "headers.") || strings.Contains(value, `{"`)) && !slices.Contains([]string{"null", "true", "false"}, value)
 }
 
 // loginOrQuery matches what may be secret in URLs, also in a list of them.

@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 
 	"github.com/tidwall/gjson"
@@ -136,10 +137,10 @@ func parseManifest(source *Source, manifest []byte) (m *Manifest, sights []Sight
 				m.Store = append(m.Store, got)
 				return true
 			}
-			request.Key, request.Kind = key[1], KindOf(key[1])
+			request.Key, request.Kind = key[1], documents.KindOf(key[1])
 		} else if query, ok := strings.CutPrefix(command, "restatectl sql --json SELECT * FROM "); ok {
 			table, _, _ := strings.Cut(query, " ")
-			request.Key, request.Kind = livePrefix+table, Kind(livePrefix+table)
+			request.Key, request.Kind = documents.LivePrefix+table, Kind(documents.LivePrefix+table)
 		}
 		// aws ends with 1 and says nothing where there is no file. An error has a text, or another code.
 		if strings.HasPrefix(command, "aws s3 ls ") && answer.Get("exit").Int() == 1 && problem == "" ||
@@ -259,7 +260,7 @@ func (m *Manifest) gaps(source Untrusted) (gaps []Gap) {
 		}
 		gaps = append(gaps, gap)
 	}
-	for _, kind := range expectedKinds { // nobody goes on asking a silent store
+	for _, kind := range documents.Expected { // nobody goes on asking a silent store
 		if silent && !slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind == kind }) {
 			gaps = append(gaps, Gap{Key: string(kind), Kind: kind, Source: source, Reason: SilentStore})
 		}

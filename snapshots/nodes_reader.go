@@ -14,12 +14,12 @@ import (
 // decodeNodes makes the nodes configuration of a document.
 func decodeNodes(d *draft) *Nodes {
 	n := &Nodes{Document: d.Document}
-	if !d.hasList("nodes") {
-		d.lacks("list of nodes")
+	if !d.HasList("nodes") {
+		d.Lacks("list of nodes")
 	}
 	// An entry whose id can be told is added although it cannot be understood: references to it must not pass for those to a node
 	// that was never registered.
-	failed := d.each("nodes", func(entry text.Value) bool {
+	failed := d.Each("nodes", func(entry text.Value) bool {
 		node, ok := decodeNode(entry)
 		if node != nil {
 			n.nodes = append(n.nodes, node)
@@ -27,10 +27,10 @@ func decodeNodes(d *draft) *Nodes {
 		return ok
 	})
 	unread, _ := n.Unreadable()
-	n.listed = d.whole["nodes"] && failed == len(unread)
-	n.sort(d.fields)
+	n.listed = d.Whole["nodes"] && failed == len(unread)
+	n.sort(d.Fields)
 
-	fields := d.fields
+	fields := d.Fields
 	if v := fields.Get("cluster_name", "cluster name"); !v.IsNull() || d.Complete {
 		n.ClusterName, _ = v.Text()
 	}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/settings"
 	"restate-lint/snapshots/text"
 )
@@ -71,7 +73,7 @@ type file struct {
 
 func newFile(source *Source, key string, alone bool) *file {
 	name := string(source.Name)
-	return &file{Source: source, key: key, expected: alone || key != "" || NamesDocument(name) || path.Ext(name) == ".json" || printedKind(name) != ""}
+	return &file{Source: source, key: key, expected: alone || key != "" || documents.NamesDocument(name) || path.Ext(name) == ".json" || printedKind(name) != ""}
 }
 
 // printedKind is what a text tells of, by the place where `restate-lint capture` puts it; empty for any other file. An empty configuration tells nothing.
@@ -106,16 +108,16 @@ func (f *file) cutOff() bool {
 // label is the key that a store keeps the file under, or that its name was meant for. It only ever names what could not be read.
 func (f *file) label() (Kind, string) {
 	if f.key != "" {
-		return KindOf(f.key), f.key
+		return documents.KindOf(f.key), f.key
 	}
-	key := keyOf(string(f.Name))
-	if kind := KindOf(key); kind != "" {
+	key := documents.KeyOf(string(f.Name))
+	if kind := documents.KindOf(key); kind != "" {
 		return kind, key
 	}
-	if path.Base(string(f.Name)) == MarkerFile {
+	if path.Base(string(f.Name)) == documents.MarkerFile {
 		return ClusterMarker, string(ClusterMarker)
 	}
-	if _, ok := repositoryPath(string(f.Name)); ok {
+	if repository.HasPath(string(f.Name)) {
 		return SnapshotRepository, string(SnapshotRepository)
 	}
 	return printedKind(string(f.Name)), string(printedKind(string(f.Name)))

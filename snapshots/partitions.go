@@ -119,7 +119,7 @@ func (p *Partitions) ids() iter.Seq[cluster.PartitionID] {
 func decodePartitions(d *draft) *Partitions {
 	p := &Partitions{Document: d.Document, ReplicationAt: d.At(d.Offset, "")}
 	var ends []text.Value // a start may be a power of two, which says nothing about rounding
-	d.each("partitions", func(entry text.Value) bool {
+	d.Each("partitions", func(entry text.Value) bool {
 		partition, end, ok := decodePartition(entry)
 		if ok {
 			p.partitions, ends = append(p.partitions, partition), append(ends, end)
@@ -129,13 +129,13 @@ func decodePartitions(d *draft) *Partitions {
 	slices.SortStableFunc(p.partitions, func(a, b Partition) int { return cmp.Compare(a.ID, b.ID) })
 	p.index()
 	text.ReportRounded(ends)
-	if v := d.fields.Get("num_partitions", "number of partitions"); !v.IsNull() || d.Complete {
+	if v := d.Fields.Get("num_partitions", "number of partitions"); !v.IsNull() || d.Complete {
 		p.Count, _ = v.Uint(math.MaxUint64)
 		if p.Count > math.MaxUint16+1 {
 			v.Invalid("a number of partitions of 0 to 65536")
 		}
 	}
-	v, ok := d.fields.Optional("replication", "partition replication", &p.ReplicationAt)
+	v, ok := d.Fields.Optional("replication", "partition replication", &p.ReplicationAt)
 	switch {
 	case !ok, v.Type == gjson.String && v.Str == "everywhere":
 	case v.IsObject():

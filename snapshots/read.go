@@ -11,6 +11,8 @@ import (
 	"strconv"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/settings"
 	"restate-lint/snapshots/stores"
@@ -103,7 +105,7 @@ func (r *Reader) File(source *Source, key string, alone bool) {
 		r.fileGap(f, emptyReason)
 	case f.others == 0:
 		r.fileGap(f, notADocument(f))
-	case alone || NamesDocument(string(source.Name)) || key != "":
+	case alone || documents.NamesDocument(string(source.Name)) || key != "":
 		r.fileGap(f, "not a document of Restate's metadata")
 	}
 }
@@ -165,15 +167,15 @@ func (r *Reader) documents(f *file) {
 			}
 		case c == '{':
 			d := readDraft(w, f.Source)
-			d.key = f.key
-			if !r.add(f, d) && d.broken != nil && f.expected {
-				reason := d.broken.Error()
-				if _, isSyntax := d.broken.(*text.SyntaxError); isSyntax && len(d.seen) == 0 { //nolint:errorlint // it is never wrapped
+			d.StoreKey = f.key
+			if !r.add(f, d) && d.Broken != nil && f.expected {
+				reason := d.Broken.Error()
+				if _, isSyntax := d.Broken.(*text.SyntaxError); isSyntax && len(d.Seen) == 0 { //nolint:errorlint // it is never wrapped
 					reason = notADocument(f) // it only begins with a brace
 				}
 				r.fileGap(f, reason)
 			}
-			if d.broken != nil {
+			if d.Broken != nil {
 				f.others++
 				return
 			}
@@ -258,6 +260,9 @@ func skipForeign(w *text.Window) {
 	}
 }
 
+// sniffSize is how much of a file is looked at to tell whether it holds a document.
+const sniffSize = 64 << 10
+
 // HoldsDocument reports whether the head of a file has a document that makes a snapshot, or a table that repeats one. A cluster marker, or
 // a file of the repository of partition snapshots, makes none. What was read before is forgotten.
 func (r *Reader) HoldsDocument(source *Source) bool {
@@ -334,7 +339,7 @@ func (r *Reader) other(f *file) bool {
 		}
 	}
 	if c != '[' {
-		if d, ok := readRepositoryListing(w, f.Source, s.repository); ok {
+		if d, ok := repository.ReadListing(w, f.Source, s.repository); ok {
 			s.Documents = append(s.Documents, d)
 			found = true
 		}
@@ -403,7 +408,7 @@ func (r *Reader) Value(source *Source, key string, kept cluster.Version) {
 	}
 	d := s.Documents[i]
 	if key != "" && d.Key() != key {
-		r.Gap(Gap{Key: key, Kind: KindOf(key), Source: source.Name, Reason: "the value is a " + d.Key()})
+		r.Gap(Gap{Key: key, Kind: documents.KindOf(key), Source: source.Name, Reason: "the value is a " + d.Key()})
 	}
 	if stated := d.Version; kept != 0 && kept != stated && len(s.Oddities) < text.MaxOddities {
 		s.Oddities = append(s.Oddities, Oddity{text.Oddity{

@@ -12,6 +12,9 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/repository"
+	"restate-lint/snapshots/schema"
 	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/settings"
 	"restate-lint/snapshots/stores"
@@ -55,9 +58,9 @@ type Snapshot struct {
 	// Stores are the stores of metadata that documents were read from, or should have been.
 	Stores []*stores.Store
 	// Registry is what the schema registry says of deployments and services.
-	Registry *Registry
+	Registry *schema.Registry
 	// Repository is what was captured of the repository of partition snapshots.
-	Repository *Repository
+	Repository *repository.Repository
 	// Live is what running servers said; nil when no result of `restatectl sql` was captured.
 	Live *Live
 	// Sights say who sees whom, from all evidence.
@@ -110,21 +113,21 @@ func (s *Snapshot) keep(d *draft, old *Document) bool {
 // append adds a document with all that is odd about it or missing from it.
 func (s *Snapshot) append(d *draft) {
 	s.Documents = append(s.Documents, d.Document)
-	for _, oddity := range d.oddities[:min(len(d.oddities), max(text.MaxOddities-len(s.Oddities), 0))] {
+	for _, oddity := range d.Oddities[:min(len(d.Oddities), max(text.MaxOddities-len(s.Oddities), 0))] {
 		s.Oddities = append(s.Oddities, Oddity{oddity, d.Document})
 	}
 	s.addGaps(d)
 }
 
 func (s *Snapshot) addGaps(d *draft) {
-	for _, reason := range d.gaps {
+	for _, reason := range d.Gaps {
 		s.Gaps = append(s.Gaps, Gap{Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Reason: reason, Damaged: true})
 	}
 }
 
-func (s *Snapshot) repository() *Repository {
+func (s *Snapshot) repository() *repository.Repository {
 	if s.Repository == nil {
-		s.Repository = &Repository{folders: make(map[folderKey]*SnapshotFolder), partitions: make(map[cluster.PartitionID]bool)}
+		s.Repository = repository.New()
 	}
 	return s.Repository
 }
@@ -161,7 +164,7 @@ func (s *Snapshot) settle() {
 		s.repository() // an empty one
 	}
 	if s.Repository != nil {
-		s.Repository.settle(s.ClusterName())
+		s.Repository.Settle(s.ClusterName())
 	}
 	s.CompactSchema = slices.ContainsFunc(s.Gaps, func(gap Gap) bool { return gap.Reason == compactReason })
 	if s.CompactSchema { // say it once, and only if no store has the document
@@ -194,7 +197,7 @@ func (s *Snapshot) settle() {
 			s.Gaps = append(s.Gaps, Gap{Key: key, Kind: kind, Reason: "not captured"})
 		}
 	}
-	for _, kind := range expectedKinds {
+	for _, kind := range documents.Expected {
 		if kind == EpochMetadata && s.Partitions != nil && len(s.Epochs) > 0 {
 			var absent []cluster.PartitionID
 			for id := range s.Partitions.ids() {

@@ -13,6 +13,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/metadata"
+	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/stores/datadir"
 )
 
@@ -137,11 +138,11 @@ func (l *leftover) trimmed(log *snapshots.Log) bool {
 }
 
 // wholeSnapshot reads the newest snapshot of a partition. What describes it has a lower bound of its last record only.
-func wholeSnapshot(s *snapshots.Snapshot, fsys fs.FS, latest *snapshots.LatestSnapshot) (p datadir.Partition, err error) {
+func wholeSnapshot(s *snapshots.Snapshot, fsys fs.FS, latest *repository.LatestSnapshot) (p datadir.Partition, err error) {
 	cannot := func(what string) (datadir.Partition, error) {
 		return p, fmt.Errorf("%w without the whole newest snapshot of partition %d: %s. Copy the snapshot repository, and ask again", ErrNoRecovery, latest.Partition, what)
 	}
-	at := slices.IndexFunc(s.Repository.Stored, func(stored *snapshots.StoredSnapshot) bool {
+	at := slices.IndexFunc(s.Repository.Stored, func(stored *repository.StoredSnapshot) bool {
 		return stored.Partition == latest.Partition && stored.Path == latest.Path
 	})
 	if at < 0 {

@@ -16,7 +16,7 @@ import (
 	"strings"
 
 	"restate-lint/rules"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/reading"
 	"restate-lint/snapshots/settings"
 )
@@ -73,7 +73,7 @@ func (n *names) like(word, text string) string {
 	}
 	if n.given[text] == "" {
 		word = cmp.Or(word, n.kinds[text], "name")
-		if snapshots.SeemsSecret(text) && !snapshots.SeemsSecret(word) {
+		if documents.SeemsSecret(text) && !documents.SeemsSecret(word) {
 			word = "secret"
 		}
 		given := ""
@@ -152,7 +152,7 @@ func (n *names) address(text string) string {
 	query, _ := url.ParseQuery(strings.TrimPrefix(parts[6], "?")) // as far as it can be read
 	before := "?"
 	for _, key := range slices.Sorted(maps.Keys(query)) {
-		if snapshots.SecretParameter(key) {
+		if documents.SecretParameter(key) {
 			out += before + n.like("secret", strings.ToLower(key)) + "=x"
 			before = "&"
 		}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/settings"
 )
 
@@ -207,7 +207,7 @@ var kind = regexp.MustCompile(`^(?:[a-z]+|\d)`)
 func PlainSettings() []string {
 	names := []string{"base-dir", "cluster-name", "node-name"}
 	for _, name := range settings.Names() {
-		if own := name[strings.LastIndexByte(name, '.')+1:]; own != "*" && !snapshots.SeemsSecret(name) && listed().settings.setting(name) != unlisted {
+		if own := name[strings.LastIndexByte(name, '.')+1:]; own != "*" && !documents.SeemsSecret(name) && listed().settings.setting(name) != unlisted {
 			names = append(names, own)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/reading"
 )
 
@@ -212,7 +212,7 @@ func TestNoDocumentLetsASecretThrough(t *testing.T) {
 		at := rapid.SampledFrom(places).Draw(t, "place")
 		secret := rapid.OneOf(secrets...).Draw(t, "secret")
 		to := listed().fields[at.field]
-		if to != nil && (to.stays.MatchString(secret[0]) || to.stays.MatchString(secret[1])) || snapshots.SeemsSecret(secret[0]) {
+		if to != nil && (to.stays.MatchString(secret[0]) || to.stays.MatchString(secret[1])) || documents.SeemsSecret(secret[0]) {
 			return
 		}
 		with := func(secret string) string {

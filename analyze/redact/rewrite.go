@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/reading"
 	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/settings"
@@ -449,7 +450,7 @@ func (r *rewriter) settingText(setting, text string) string {
 	switch {
 	case always.MatchString(text):
 		return text
-	case snapshots.SeemsSecret(setting):
+	case documents.SeemsSecret(setting):
 		return "secret"
 	}
 	return r.text(listed().settings.setting(setting), listed().fields, text)

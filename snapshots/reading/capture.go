@@ -14,6 +14,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/stored"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/restatectl"
@@ -111,7 +112,7 @@ func readStores(r *snapshots.Reader, found stored.Found, described []*stores.Sto
 	var loglets []*text.Source
 	for _, store := range append(found.Stores, described...) {
 		gap := func(key string, source snapshots.Untrusted, reason string) {
-			r.Gap(snapshots.Gap{Key: key, Kind: snapshots.KindOf(key), Source: source, Reason: reason})
+			r.Gap(snapshots.Gap{Key: key, Kind: documents.KindOf(key), Source: source, Reason: reason})
 		}
 		name := string(r.SourceOf(store, stores.Problem{})) + snapshots.StoreSeparator
 		for _, value := range store.Values {

@@ -9,14 +9,15 @@ import (
 	"testing/fstest"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/schema"
 )
 
 // said is everything that rules ask of a registry, one thing in a line and sorted. The registry in JSON was printed one change earlier: the last
 // subscription came after it.
-func said(r *snapshots.Registry) string {
+func said(r *schema.Registry) string {
 	var lines []string
 	say := func(args ...any) { lines = append(lines, fmt.Sprintln(args...)) }
-	secrets := func(of any, secrets []snapshots.Secret) {
+	secrets := func(of any, secrets []schema.Secret) {
 		for _, secret := range secrets {
 			say(of, "secret", secret.Of, secret.What)
 		}

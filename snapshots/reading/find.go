@@ -18,6 +18,8 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/stored"
 	"restate-lint/snapshots/text"
@@ -181,7 +183,7 @@ func (f *finder) repository(at folder) []string {
 	if info, err := fs.Stat(at.fsys, at.dir); err != nil || !info.IsDir() {
 		return nil
 	}
-	return slices.DeleteFunc(f.below(at, "."), func(name string) bool { return !snapshots.DescribesSnapshot(name) })
+	return slices.DeleteFunc(f.below(at, "."), func(name string) bool { return !repository.DescribesSnapshot(name) })
 }
 
 // holdsLogs reports whether a directory has logs of servers.
@@ -302,7 +304,7 @@ func (f *finder) apart(at folder, files []string, depth int) (all []found) {
 	fsys := within(at.fsys, at.dir)
 	var rest []string
 	for _, name := range files {
-		if strings.Contains(name, "/") || snapshots.NamesDocument(name) || !f.reader.HoldsDump(text.NewSource(fsys, name)) {
+		if strings.Contains(name, "/") || documents.NamesDocument(name) || !f.reader.HoldsDump(text.NewSource(fsys, name)) {
 			rest = append(rest, name)
 			continue
 		}
@@ -362,7 +364,7 @@ func (f *finder) shared(files []string) []string {
 // holdsDocument reports whether a file is a document, or was meant to be one.
 func (f *finder) holdsDocument(fsys fs.FS, files []string) bool {
 	return slices.ContainsFunc(files, func(file string) bool {
-		return snapshots.NamesDocument(file) && (path.Ext(file) == ".json" || path.Ext(file) == "")
+		return documents.NamesDocument(file) && (path.Ext(file) == ".json" || path.Ext(file) == "")
 	}) ||
 		slices.ContainsFunc(files, func(file string) bool { return f.holds(fsys, file) })
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 )
 
 // storeFolders are the folders of a snapshot that copies of stores are put into, beside the folders of exports.
@@ -47,7 +47,7 @@ func (f *finder) dataFiles(at folder, prefix string) (files []string) {
 		switch name := entry.Name(); {
 		case name == metadataFolder:
 			return nil
-		case name == snapshots.MarkerFile && entry.Type().IsRegular():
+		case name == documents.MarkerFile && entry.Type().IsRegular():
 			marker = path.Join(prefix, name)
 		case entry.IsDir() && slices.Contains(nodeFolders, name):
 			files = append(files, f.below(at.sub(name), path.Join(prefix, name))...)

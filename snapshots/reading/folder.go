@@ -13,6 +13,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -160,17 +161,17 @@ func (f *finder) entries(at folder) (files, folders []string) {
 	for _, entry := range entries {
 		mode := entry.Type()
 		switch {
-		case strings.HasPrefix(entry.Name(), ".") && entry.Name() != snapshots.MarkerFile:
+		case strings.HasPrefix(entry.Name(), ".") && entry.Name() != documents.MarkerFile:
 		case mode.IsDir():
 			folders = append(folders, entry.Name())
 		case mode&fs.ModeSymlink != 0:
 			info, err := fs.Stat(at.fsys, path.Join(at.dir, entry.Name()))
 			if err == nil && info.IsDir() && at.dir == "." && (entry.Name() == repositoryFolder || holdsData(at.sub(entry.Name()))) {
 				folders = append(folders, entry.Name())
-			} else if err == nil && info.Mode().IsRegular() || snapshots.NamesDocument(entry.Name()) && (err != nil || !info.IsDir()) {
+			} else if err == nil && info.Mode().IsRegular() || documents.NamesDocument(entry.Name()) && (err != nil || !info.IsDir()) {
 				files = append(files, entry.Name())
 			}
-		case mode.IsRegular() || snapshots.NamesDocument(entry.Name()):
+		case mode.IsRegular() || documents.NamesDocument(entry.Name()):
 			files = append(files, entry.Name())
 		}
 	}

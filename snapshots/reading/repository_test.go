@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/repository"
 )
 
 const (
@@ -19,7 +20,7 @@ const (
 {"snapshot_id":"snap_10Jfm2Jnw7opiQU6ykTdUgV","min_applied_lsn":500,"created_at":"2026-11-22T02:10:36.113Z","path":"` + otherFolder + `"}]}`
 )
 
-func repositoryOf(t *testing.T, files map[string]string) *snapshots.Repository {
+func repositoryOf(t *testing.T, files map[string]string) *repository.Repository {
 	t.Helper()
 	fsys := fstest.MapFS{"nodes_config.json": {Data: []byte(`{"version":1,"cluster_name":"c","nodes":[]}`)}}
 	names := []string{"nodes_config.json"}
@@ -32,7 +33,7 @@ func repositoryOf(t *testing.T, files map[string]string) *snapshots.Repository {
 		t.Fatal(err)
 	}
 	if s.Repository == nil {
-		return &snapshots.Repository{}
+		return &repository.Repository{}
 	}
 	return s.Repository
 }

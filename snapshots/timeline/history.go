@@ -9,6 +9,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/restatectl"
@@ -96,7 +97,7 @@ func split(s *snapshots.Snapshot) (list []*snapshots.Snapshot) {
 
 // read returns a snapshot that has nothing but one value; nil if it cannot be read.
 func read(value stores.Value) *snapshots.Snapshot {
-	if value.Payload == nil || snapshots.KindOf(value.Key) == snapshots.SchemaRegistry {
+	if value.Payload == nil || documents.KindOf(value.Key) == snapshots.SchemaRegistry {
 		return nil
 	}
 	printed, err := restatectl.New(value.Key, value.Payload)

@@ -1,4 +1,4 @@
-package snapshots
+package documents
 
 import (
 	"path"
@@ -52,29 +52,29 @@ const (
 	LiveConfig Kind = "sql/config"
 )
 
-// livePrefix sets the live kinds apart from the keys of metadata.
-const livePrefix = "sql/"
+// LivePrefix sets the live kinds apart from the keys of metadata.
+const LivePrefix = "sql/"
 
-// expectedKinds are the documents that a complete capture has.
-var expectedKinds = []Kind{BifrostConfig, EpochMetadata, NodesConfig, PartitionTable, SchemaRegistry}
+// Expected are the documents that a complete capture has.
+var Expected = []Kind{BifrostConfig, EpochMetadata, NodesConfig, PartitionTable, SchemaRegistry}
 
 // MarkerFile is what a server calls the cluster marker in its data directory. A capture may hold it under any name.
 const MarkerFile = ".cluster-marker"
 
 // Stored reports whether documents of the kind are values of the metadata store.
 func (k Kind) Stored() bool {
-	return k == RuleBook || k == SchedulingPlan || slices.Contains(expectedKinds, k)
+	return k == RuleBook || k == SchedulingPlan || slices.Contains(Expected, k)
 }
 
 // Live reports whether documents of the kind hold what running servers said.
-func (k Kind) Live() bool { return strings.HasPrefix(string(k), livePrefix) }
+func (k Kind) Live() bool { return strings.HasPrefix(string(k), LivePrefix) }
 
 // Table is the name of the table that a live document is the result of; ok is false for all others.
-func (k Kind) Table() (name string, ok bool) { return strings.CutPrefix(string(k), livePrefix) }
+func (k Kind) Table() (name string, ok bool) { return strings.CutPrefix(string(k), LivePrefix) }
 
 // KindOf is the kind of document that a metadata key has; empty for an unknown key.
 func KindOf(key string) Kind {
-	if _, ok := epochKey(key); ok {
+	if _, ok := EpochKey(key); ok {
 		return EpochMetadata
 	}
 	if kind := Kind(key); kind != EpochMetadata && kind.Stored() {
@@ -83,17 +83,17 @@ func KindOf(key string) Kind {
 	return ""
 }
 
-// epochKey reads the partition from a key such as pp_epoch_3.
-func epochKey(key string) (id cluster.PartitionID, ok bool) {
+// EpochKey reads the partition from a key such as pp_epoch_3.
+func EpochKey(key string) (id cluster.PartitionID, ok bool) {
 	digits, ok := strings.CutPrefix(key, "pp_epoch_")
 	n, err := strconv.ParseUint(digits, 10, 16)
 	return cluster.PartitionID(n), ok && err == nil
 }
 
-// keyOf is a file's name without its folder and its ending.
-func keyOf(name string) string { return strings.TrimSuffix(path.Base(name), path.Ext(name)) }
+// KeyOf is a file's name without its folder and its ending.
+func KeyOf(name string) string { return strings.TrimSuffix(path.Base(name), path.Ext(name)) }
 
 // NamesDocument reports whether a file's name says that it holds a document which a capture should have.
 func NamesDocument(name string) bool {
-	return slices.Contains(expectedKinds, KindOf(keyOf(name))) || path.Base(name) == MarkerFile
+	return slices.Contains(Expected, KindOf(KeyOf(name))) || path.Base(name) == MarkerFile
 }

@@ -1,4 +1,4 @@
-package snapshots
+package repository
 
 import (
 	"bytes"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -36,10 +37,15 @@ func repositoryPath(name string) (file repositoryFile, ok bool) {
 	return file, true
 }
 
+// HasPath reports whether a path is that of a file or a folder in a repository.
+func HasPath(name string) bool {
+	_, ok := repositoryPath(name)
+	return ok
+}
+
 // DescribesSnapshot reports whether the path of a file is that of a latest.json or metadata.json in a repository.
 func DescribesSnapshot(name string) bool {
-	_, ok := repositoryPath(name)
-	return ok && (path.Base(name) == "latest.json" || path.Base(name) == "metadata.json")
+	return HasPath(name) && (path.Base(name) == "latest.json" || path.Base(name) == "metadata.json")
 }
 
 // snapshotFolder reports whether a name is that of a snapshot's folder: lsn_00000000000000000921-snap_134PD57Pr1wIREDZAvU3LpL.
@@ -53,15 +59,18 @@ func snapshotFolder(name string) bool {
 	return ok && err == nil && strings.HasPrefix(id, "snap_")
 }
 
+// listingHead is how much of a file tells whether it is a listing.
+const listingHead = 64 << 10
+
 // mostLines bounds a listing: a repository has fewer files.
 const mostLines = 1 << 23
 
-// readRepositoryListing reads the source as a listing of a repository, such as `aws s3 ls --recursive` and find print it: one path
+// ReadListing reads the source as a listing of a repository, such as `aws s3 ls --recursive` and find print it: one path
 // on a line, behind or before other columns. It is one if at least half of the lines of its head name files of a repository, which
 // those of a server's log do not. Nothing was consumed if not.
-func readRepositoryListing(w *text.Window, source *Source, repository func() *Repository) (d *Document, ok bool) {
-	head := w.Ahead(sniffSize)
-	head = head[:min(len(head), sniffSize)]
+func ReadListing(w *text.Window, source *text.Source, repository func() *Repository) (d *documents.Document, ok bool) {
+	head := w.Ahead(listingHead)
+	head = head[:min(len(head), listingHead)]
 	if bytes.IndexByte(head, 0) >= 0 {
 		return nil, false
 	}
@@ -76,7 +85,7 @@ func readRepositoryListing(w *text.Window, source *Source, repository func() *Re
 	if named == 0 || named < others {
 		return nil, false
 	}
-	d = &Document{Kind: SnapshotRepository, Source: source, Complete: true}
+	d = &documents.Document{Kind: documents.SnapshotRepository, Source: source, Complete: true}
 	into := repository()
 	for lines := 0; ; lines++ {
 		line := w.Line()
@@ -143,22 +152,22 @@ func (r *Repository) addListed(line []byte) {
 	}
 }
 
-// add takes over a latest.json or a metadata.json.
-func (r *Repository) add(d *draft) {
+// Add takes over a latest.json or a metadata.json.
+func (r *Repository) Add(d *documents.Draft) {
 	origin, ok := decodeOrigin(d)
 	if !ok {
-		d.gap("it does not say which partition it belongs to")
+		d.Gap("it does not say which partition it belongs to")
 		return
 	}
 	r.partitions[origin.Partition] = true
-	about := decodeSnapshot(d.fields, d.fields.Get("min_applied_lsn", "LSN of the snapshot").At())
-	if d.has("path", "retained_snapshots") {
+	about := decodeSnapshot(d.Fields, d.Fields.Get("min_applied_lsn", "LSN of the snapshot").At())
+	if d.Has("path", "retained_snapshots") {
 		latest := &LatestSnapshot{Origin: origin, PartitionSnapshot: about}
-		format := d.fields.Get("version", "format of latest.json")
+		format := d.Fields.Get("version", "format of latest.json")
 		version, _ := format.Text()
 		latest.Format = version.String()
 		latest.FormatAt = format.At()
-		if v := d.fields.Get("retained_snapshots", "retained snapshots"); !v.IsNull() {
+		if v := d.Fields.Get("retained_snapshots", "retained snapshots"); !v.IsNull() {
 			for _, entry := range v.Elements(text.MaxElements) {
 				if fields, ok := entry.Object(); ok {
 					latest.Retained = append(latest.Retained, decodeSnapshot(fields, entry.At()))
@@ -169,7 +178,7 @@ func (r *Repository) add(d *draft) {
 		return
 	}
 	stored := &StoredSnapshot{Origin: origin, PartitionSnapshot: about}
-	v := d.fields.Get("key_range", "key range of the snapshot")
+	v := d.Fields.Get("key_range", "key range of the snapshot")
 	stored.RangeAt = v.At()
 	if !v.IsNull() {
 		fields, _ := v.Object()
@@ -180,10 +189,10 @@ func (r *Repository) add(d *draft) {
 		stored.End, _ = end.Uint(math.MaxUint64)
 		stored.HasRange = okStart && okEnd && !roundedStart && !roundedEnd
 	}
-	files := d.fields.Get("files", "files of the snapshot")
+	files := d.Fields.Get("files", "files of the snapshot")
 	// Restate 1.8.2 can keep files elsewhere. Then file_keys says where.
 	stored.FilesAt = files.At()
-	if !files.IsNull() && d.fields.Get("file_keys", "places of the files").IsNull() {
+	if !files.IsNull() && d.Fields.Get("file_keys", "places of the files").IsNull() {
 		for _, entry := range files.Elements(mostFiles) {
 			if fields, ok := entry.Object(); ok {
 				name, _ := fields.Get("name", "name of a file").Text()
@@ -199,20 +208,20 @@ func (r *Repository) add(d *draft) {
 	r.Stored = append(r.Stored, stored)
 }
 
-func decodeOrigin(d *draft) (o Origin, ok bool) {
+func decodeOrigin(d *documents.Draft) (o Origin, ok bool) {
 	o.Document = d.Document
 	if file, under := repositoryPath(string(d.Source.Name)); under {
 		o.Labelled, o.Under, o.root = file.partition, true, file.root
 	}
-	partition := d.fields.Get("partition_id", "partition of the snapshot")
+	partition := d.Fields.Get("partition_id", "partition of the snapshot")
 	if partition.IsNull() {
 		return o, false
 	}
 	id, ok := partition.Uint(math.MaxUint16)
 	o.Partition = cluster.PartitionID(id)
-	name := d.fields.Get("cluster_name", "cluster name of the snapshot")
+	name := d.Fields.Get("cluster_name", "cluster name of the snapshot")
 	o.ClusterName, _ = name.Text()
-	fingerprint, log := d.fields.Get("cluster_fingerprint", "cluster fingerprint of the snapshot"), d.fields.Get("log_id", "log of the snapshot")
+	fingerprint, log := d.Fields.Get("cluster_fingerprint", "cluster fingerprint of the snapshot"), d.Fields.Get("log_id", "log of the snapshot")
 	o.ClusterAt = name.At()
 	o.FingerprintAt = fingerprint.At()
 	o.LogAt = log.At()
@@ -227,7 +236,7 @@ func decodeOrigin(d *draft) (o Origin, ok bool) {
 }
 
 // decodeSnapshot reads what every mention of a snapshot has.
-func decodeSnapshot(fields text.Object, at Position) PartitionSnapshot {
+func decodeSnapshot(fields text.Object, at text.Position) PartitionSnapshot {
 	get := func(name string) string {
 		v := fields.Get(name, name)
 		if v.IsNull() {
@@ -242,6 +251,3 @@ func decodeSnapshot(fields text.Object, at Position) PartitionSnapshot {
 	s.CreatedAt, _ = time.Parse(time.RFC3339Nano, get("created_at"))
 	return s
 }
-
-// sniffSize is how much of a file is looked at to tell whether it holds a document.
-const sniffSize = 64 << 10

@@ -1,4 +1,5 @@
-package snapshots
+// Package schema reads the schema registry of a cluster: its deployments, services and subscriptions.
+package schema
 
 import (
 	"cmp"
@@ -10,13 +11,14 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
 // A Registry is the schema registry: which services there are, and where they are deployed. It holds no more than rules
 // need: no header, no property and no part of an address that may be a secret is ever kept.
 type Registry struct {
-	Document *Document
+	Document *documents.Document
 	// Legacy is true for the shape that Restate up to 1.4 writes (services and deployments), false for deployments_v2.
 	Legacy bool
 	// Deployments are in ascending order of ids.
@@ -26,44 +28,46 @@ type Registry struct {
 	// Secrets are the places outside of deployments that seem to hold secrets.
 	Secrets []Secret
 
-	latest map[Untrusted]Untrusted // the deployment of each service in the legacy shape
+	latest map[text.Untrusted]text.Untrusted // the deployment of each service in the legacy shape
 }
 
 // A Deployment is an endpoint that serves services.
 type Deployment struct {
-	ID Untrusted
+	ID text.Untrusted
 	// Endpoint is the scheme, host and port of an HTTP endpoint. It is empty for a Lambda.
-	Endpoint Untrusted
+	Endpoint text.Untrusted
 	// ProtocolStart and ProtocolEnd are the lowest and the highest service protocol that the SDK speaks; 0 where unknown.
 	ProtocolStart, ProtocolEnd uint64
-	SDK                        Untrusted
+	SDK                        text.Untrusted
 	Services                   []ServiceRevision
 	// Secrets are the names of what seems to hold a secret, in ascending order.
 	Secrets []Secret
 	// At is the deployment, EndpointAt its type, ProtocolAt the range of protocols.
-	At, EndpointAt, ProtocolAt Position
+	At, EndpointAt, ProtocolAt text.Position
 }
 
 // A ServiceRevision is a service as one deployment serves it.
 type ServiceRevision struct {
-	Name     Untrusted
+	Name     text.Untrusted
 	Revision uint64
 	// Public is true unless the service is hidden from the ingress.
 	Public   bool
-	Handlers []Untrusted
+	Handlers []text.Untrusted
 	// Lazy is true if a handler fetches its state when it needs it, and does not get it with the invocation.
 	Lazy bool
 }
 
 // Has reports whether the service has a handler.
-func (s *ServiceRevision) Has(handler Untrusted) bool { return slices.Contains(s.Handlers, handler) }
+func (s *ServiceRevision) Has(handler text.Untrusted) bool {
+	return slices.Contains(s.Handlers, handler)
+}
 
 // A Subscription feeds the records of a Kafka topic to a handler.
 type Subscription struct {
-	ID Untrusted
+	ID text.Untrusted
 	// Service and Handler are where records go; empty where it cannot be told.
-	Service, Handler Untrusted
-	At               Position
+	Service, Handler text.Untrusted
+	At               text.Position
 }
 
 // A Secret is a value that seems to be a secret, by the place that it has. The value itself is not kept.
@@ -72,12 +76,12 @@ type Secret struct {
 	What string
 	// Of says what the place belongs to, such as "subscription sub_…"; empty within a deployment.
 	Of string
-	At Position
+	At text.Position
 }
 
 // A Service is one that deployments serve.
 type Service struct {
-	Name Untrusted
+	Name text.Untrusted
 	// By are its deployments. New invocations go to the first one, and older ones finish what they have begun.
 	By []ServedBy
 
@@ -104,7 +108,7 @@ func (r *Registry) Services() (list []Service) {
 	if r == nil {
 		return nil
 	}
-	by := make(map[Untrusted][]ServedBy)
+	by := make(map[text.Untrusted][]ServedBy)
 	for i := range r.Deployments {
 		deployment := &r.Deployments[i]
 		for k := range deployment.Services {
@@ -114,8 +118,14 @@ func (r *Registry) Services() (list []Service) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(by)) {
 		latest := r.latest[name] // empty from Restate 1.5 on
+		rank := func(at ServedBy) int {
+			if at.ID == latest {
+				return 0
+			}
+			return 1
+		}
 		slices.SortStableFunc(by[name], func(a, b ServedBy) int {
-			return cmp.Or(cmp.Compare(truth(b.ID == latest), truth(a.ID == latest)), cmp.Compare(b.Revision, a.Revision))
+			return cmp.Or(rank(a)-rank(b), cmp.Compare(b.Revision, a.Revision))
 		})
 		list = append(list, Service{name, by[name], by[name][0].ID == latest})
 	}
@@ -123,8 +133,8 @@ func (r *Registry) Services() (list []Service) {
 }
 
 // Serving are the services whose new invocations go to each deployment, by its id and in order of names.
-func (r *Registry) Serving() map[Untrusted][]*ServiceRevision {
-	serving := make(map[Untrusted][]*ServiceRevision)
+func (r *Registry) Serving() map[text.Untrusted][]*ServiceRevision {
+	serving := make(map[text.Untrusted][]*ServiceRevision)
 	for _, service := range r.Services() {
 		first := service.By[0]
 		serving[first.ID] = append(serving[first.ID], first.ServiceRevision)
@@ -133,43 +143,29 @@ func (r *Registry) Serving() map[Untrusted][]*ServiceRevision {
 }
 
 // kept is a text that outlives its document, shortened.
-func kept(s string) Untrusted { return Untrusted(strings.Clone(text.Shorten(s, 1024))) }
+func kept(s string) text.Untrusted { return text.Untrusted(strings.Clone(text.Shorten(s, 1024))) }
 
-// secretWords are parts of names that stand for secrets.
-var secretWords = []string{"authorization", "password", "passwd", "pwd", "passphrase", "secret", "token", "cookie", "api-key", "apikey", "api_key", "access-key", "access_key", "accesskey", "credential", "private", "jaas", "signature", "bearer"}
-
-// SeemsSecret reports whether what has this name is likely to be a password or a token.
-func SeemsSecret(name string) bool {
-	name = strings.ToLower(name)
-	return slices.ContainsFunc(secretWords, func(word string) bool { return strings.Contains(name, word) })
-}
-
-// SecretParameter reports whether the parameter of a URL is likely to be a secret.
-func SecretParameter(name string) bool {
-	return SeemsSecret(name) || strings.HasPrefix(strings.ToLower(name), "x-amz-") || strings.EqualFold(name, "sig")
-}
-
-// decodeRegistry makes the schema registry of a document. What is odd about its values is not noted with them: they may be secrets.
-func decodeRegistry(d *draft) *Registry {
+// Decode makes the schema registry of a document. What is odd about its values is not noted with them: they may be secrets.
+func Decode(d *documents.Draft) *Registry {
 	d.Source.Secret = true
-	r := &Registry{Document: d.Document, latest: make(map[Untrusted]Untrusted)}
-	r.Legacy = !d.has("deployments_v2") && d.has("services", "deployments")
-	d.each("deployments_v2", func(v text.Value) bool { return r.addDeployment("", v) })
-	d.each("deployments", func(v text.Value) bool {
+	r := &Registry{Document: d.Document, latest: make(map[text.Untrusted]text.Untrusted)}
+	r.Legacy = !d.Has("deployments_v2") && d.Has("services", "deployments")
+	d.Each("deployments_v2", func(v text.Value) bool { return r.addDeployment("", v) })
+	d.Each("deployments", func(v text.Value) bool {
 		id, body, ok := v.Pair()
 		return ok && r.addDeployment(id.Kept(), body)
 	})
-	d.each("subscriptions", r.addSubscription)
-	d.each("kafka_clusters", r.addKafkaCluster)
-	d.fields.Get("services", "services").ForEach(func(name, service gjson.Result) bool {
+	d.Each("subscriptions", r.addSubscription)
+	d.Each("kafka_clusters", r.addKafkaCluster)
+	d.Fields.Get("services", "services").ForEach(func(name, service gjson.Result) bool {
 		r.latest[kept(name.Str)] = kept(service.Get("location.latest_deployment").String())
 		return len(r.latest) < text.MaxElements
 	})
 	slices.SortStableFunc(r.Deployments, func(a, b Deployment) int { return cmp.Compare(a.ID, b.ID) })
 	slices.SortStableFunc(r.Subscriptions, func(a, b Subscription) int { return cmp.Compare(a.ID, b.ID) })
 	sortSecrets(r.Secrets)
-	for i := range d.oddities {
-		if o := &d.oddities[i]; o.Kind == InvalidValue || o.Kind == UnknownValue {
+	for i := range d.Oddities {
+		if o := &d.Oddities[i]; o.Kind == text.InvalidValue || o.Kind == text.UnknownValue {
 			o.Value = "a value that is not shown"
 		}
 	}
@@ -183,8 +179,8 @@ func sortSecrets(secrets []Secret) {
 // secretsIn are the fields of an object whose names stand for secrets.
 func secretsIn(v text.Value, kind, of string) (secrets []Secret) {
 	v.ForEach(func(name, _ gjson.Result) bool {
-		if v.IsObject() && SeemsSecret(name.Str) && len(secrets) < maxGaps {
-			secrets = append(secrets, Secret{What: kind + " " + Untrusted(strings.ToLower(name.Str)).String(), Of: of, At: v.At()})
+		if v.IsObject() && documents.SeemsSecret(name.Str) && len(secrets) < documents.MaxGaps {
+			secrets = append(secrets, Secret{What: kind + " " + text.Untrusted(strings.ToLower(name.Str)).String(), Of: of, At: v.At()})
 		}
 		return true
 	})
@@ -193,7 +189,7 @@ func secretsIn(v text.Value, kind, of string) (secrets []Secret) {
 
 // addDeployment takes over one deployment of either shape. In the legacy one the id stands before it, and most of it within
 // metadata.
-func (r *Registry) addDeployment(id Untrusted, v text.Value) bool {
+func (r *Registry) addDeployment(id text.Untrusted, v text.Value) bool {
 	about := v
 	if metadata := v.Find("metadata"); metadata.Get("supported_protocol_versions").Exists() {
 		about = metadata
@@ -256,14 +252,14 @@ func (d *Deployment) address(v text.Value) {
 		d.Secrets = append(d.Secrets, Secret{What: "password in the address", At: v.At()})
 	}
 	for key := range parsed.Query() {
-		if SecretParameter(key) {
-			d.Secrets = append(d.Secrets, Secret{What: "parameter " + Untrusted(strings.ToLower(key)).String() + " of the address", At: v.At()})
+		if documents.SecretParameter(key) {
+			d.Secrets = append(d.Secrets, Secret{What: "parameter " + text.Untrusted(strings.ToLower(key)).String() + " of the address", At: v.At()})
 		}
 	}
 }
 
 // named takes an entry [name, body] apart, or a body that has its name in a field.
-func named(v text.Value, field string) (name Untrusted, body text.Value) {
+func named(v text.Value, field string) (name text.Untrusted, body text.Value) {
 	if v.IsArray() {
 		id, body, _ := v.Pair()
 		return id.Kept(), body
@@ -285,7 +281,7 @@ func (r *Registry) addSubscription(v text.Value) bool {
 
 // sink finds the service and handler that records go to. The releases wrap them in objects of many names, or write
 // service://Greeter/greet.
-func sink(v gjson.Result, depth int) (service, handler Untrusted) {
+func sink(v gjson.Result, depth int) (service, handler text.Untrusted) {
 	switch {
 	case v.Type == gjson.String:
 		if rest, ok := strings.CutPrefix(v.Str, "service://"); ok {

@@ -1,4 +1,5 @@
-package snapshots
+// Package repository reads what was captured of the place that snapshots of partitions are kept in.
+package repository
 
 import (
 	"cmp"
@@ -7,6 +8,7 @@ import (
 	"time"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -31,6 +33,11 @@ type Repository struct {
 	partitions map[cluster.PartitionID]bool
 }
 
+// New returns a repository of which nothing was read yet.
+func New() *Repository {
+	return &Repository{folders: make(map[folderKey]*SnapshotFolder), partitions: make(map[cluster.PartitionID]bool)}
+}
+
 // A folderKey names the folder of a snapshot. Listings and sources begin their paths at different places, and have this in common.
 type folderKey struct {
 	partition cluster.PartitionID
@@ -47,14 +54,14 @@ type PartitionSnapshot struct {
 	CreatedAt time.Time
 	// Path is the name of the snapshot's folder, relative to that of the partition.
 	Path string
-	At   Position
+	At   text.Position
 }
 
 // An Origin says which cluster wrote a file of a repository.
 type Origin struct {
-	Document    *Document
+	Document    *documents.Document
 	Partition   cluster.PartitionID
-	ClusterName Untrusted
+	ClusterName text.Untrusted
 	// Fingerprint is 0 where there is none (Restate before 1.4, and clusters without one).
 	Fingerprint cluster.Fingerprint
 	// Log is the log that the snapshot continues with; HasLog is false where it is not stated (latest.json before 1.6).
@@ -64,7 +71,7 @@ type Origin struct {
 	Labelled cluster.PartitionID
 	Under    bool
 	// ClusterAt, FingerprintAt and LogAt are those fields, or the document where they are left out.
-	ClusterAt, FingerprintAt, LogAt Position
+	ClusterAt, FingerprintAt, LogAt text.Position
 
 	root string // the path of the repository
 }
@@ -75,7 +82,7 @@ type LatestSnapshot struct {
 	PartitionSnapshot
 	// Format is "V1" (Restate 1.2 to 1.5) or "V2" (1.6 and later).
 	Format   string
-	FormatAt Position
+	FormatAt text.Position
 	// Retained are the snapshots that are kept, newest first; the first one is the latest again. V1 has none.
 	Retained []PartitionSnapshot
 }
@@ -87,9 +94,9 @@ type StoredSnapshot struct {
 	// Start and End are the keys that the snapshot holds; HasRange is false where they cannot be read.
 	Start, End uint64
 	HasRange   bool
-	RangeAt    Position
+	RangeAt    text.Position
 	Files      []SnapshotFile
-	FilesAt    Position
+	FilesAt    text.Position
 }
 
 // A SnapshotFolder is what is known of the folder of one snapshot.
@@ -117,7 +124,11 @@ func (r *Repository) Get(id cluster.PartitionID) *LatestSnapshot {
 	if r == nil {
 		return nil
 	}
-	return lookup(r.Latest, func(l *LatestSnapshot) int { return cmp.Compare(l.Partition, id) })
+	i, ok := slices.BinarySearchFunc(r.Latest, id, func(l *LatestSnapshot, id cluster.PartitionID) int { return cmp.Compare(l.Partition, id) })
+	if !ok {
+		return nil
+	}
+	return r.Latest[i]
 }
 
 // Holds reports whether anything was captured that belongs to a partition: a file, or a line of a listing. It may be called on nil.
@@ -133,7 +144,11 @@ func (r *Repository) Cut(partition cluster.PartitionID, path string) (of *Stored
 	if folder == nil || !folder.listed || folder.Files > mostFiles {
 		return nil, nil, 0
 	}
-	for _, stored := range about(r.Stored, func(s **StoredSnapshot) int { return cmp.Compare((*s).Partition, partition) }) {
+	first, _ := slices.BinarySearchFunc(r.Stored, partition, func(s *StoredSnapshot, id cluster.PartitionID) int { return cmp.Compare(s.Partition, id) })
+	for _, stored := range r.Stored[first:] {
+		if stored.Partition != partition {
+			break
+		}
 		if stored.Path != path {
 			continue
 		}
@@ -170,8 +185,8 @@ func (r *Repository) folder(file repositoryFile) *SnapshotFolder {
 	return found
 }
 
-// settle brings what was read into order.
-func (r *Repository) settle(clusterName Untrusted) {
+// Settle brings what was read into order.
+func (r *Repository) Settle(clusterName text.Untrusted) {
 	own := make(map[string]bool)
 	note := func(o *Origin) { own[o.root] = own[o.root] || o.ClusterName == clusterName }
 	for _, l := range r.Latest {
