@@ -9,6 +9,7 @@ import (
 	"go/token"
 	"go/types"
 	"maps"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -78,6 +79,25 @@ func TestTheProgramLinksNoTestCode(t *testing.T) {
 	})
 	if linked < 100 {
 		t.Errorf("found %d packages", linked)
+	}
+}
+
+// A package that nobody can read in an afternoon gets a second room. Only rules has a file for each of many things alike.
+func TestPackagesAreSmall(t *testing.T) {
+	const most = 4_500 // lines that are neither blank nor comment
+	code := regexp.MustCompile(`(?m)^[ \t]*([^\s/]|/[^/])`)
+	for _, p := range loaded(t) {
+		lines := 0
+		for _, file := range p.GoFiles {
+			text, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			lines += len(code.FindAllIndex(text, -1))
+		}
+		if lines > most && path(p) != "rules" {
+			t.Errorf("%s has %d lines, and may have %d", path(p), lines, most)
+		}
 	}
 }
 
