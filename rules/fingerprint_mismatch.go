@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/disks"
 )
 
 var _ = register(Rule{
@@ -33,13 +34,13 @@ var _ = register(Rule{
 		if nodes := pass.Snapshot.Nodes; nodes == nil {
 			pass.Lacks(snapshots.NodesConfig) // the markers can only be compared with each other
 		} else {
-			own = &snapshots.Marker{Document: nodes.Document, ClusterName: nodes.ClusterName, Fingerprint: nodes.Fingerprint, FingerprintAt: nodes.FingerprintAt}
+			own = &disks.Marker{Document: nodes.Document, ClusterName: nodes.ClusterName, Fingerprint: nodes.Fingerprint, FingerprintAt: nodes.FingerprintAt}
 			if pass.Snapshot.Inexact(nodes.Document) {
 				pass.Lacks(snapshots.NodesConfig)
 				own.Fingerprint = 0
 			}
 		}
-		foreign := make(map[string][]*snapshots.Marker) // by what tells that they are of another cluster
+		foreign := make(map[string][]*disks.Marker) // by what tells that they are of another cluster
 		for _, marker := range pass.Snapshot.Markers {
 			switch {
 			case marker.Fingerprint != 0 && own.Fingerprint != 0 && marker.Fingerprint != own.Fingerprint:
@@ -52,7 +53,7 @@ var _ = register(Rule{
 		}
 		for part, markers := range foreign {
 			first := markers[0]
-			sources := mapped(markers, func(marker *snapshots.Marker) string { return marker.Document.Source.Name.String() })
+			sources := mapped(markers, func(marker *disks.Marker) string { return marker.Document.Source.Name.String() })
 			f := Finding{
 				Subject:  Subject{Document: first.Document.Key(), Part: part},
 				Title:    wording.Say(sources, "belongs", "belong") + " to another cluster",

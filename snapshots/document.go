@@ -33,24 +33,24 @@ type (
 
 // The kinds of documents; see the package documents.
 const (
-	NodesConfig = documents.NodesConfig
-	BifrostConfig = documents.BifrostConfig
-	PartitionTable = documents.PartitionTable
-	EpochMetadata = documents.EpochMetadata
-	SchemaRegistry = documents.SchemaRegistry
-	SchedulingPlan = documents.SchedulingPlan
-	RuleBook = documents.RuleBook
-	ClusterMarker = documents.ClusterMarker
+	NodesConfig        = documents.NodesConfig
+	BifrostConfig      = documents.BifrostConfig
+	PartitionTable     = documents.PartitionTable
+	EpochMetadata      = documents.EpochMetadata
+	SchemaRegistry     = documents.SchemaRegistry
+	SchedulingPlan     = documents.SchedulingPlan
+	RuleBook           = documents.RuleBook
+	ClusterMarker      = documents.ClusterMarker
 	SnapshotRepository = documents.SnapshotRepository
-	LogStore = documents.LogStore
-	ServerConfigs = documents.ServerConfigs
-	LiveNodes = documents.LiveNodes
-	LiveLogs = documents.LiveLogs
-	LivePartitions = documents.LivePartitions
-	LiveProcessors = documents.LiveProcessors
-	LiveReplicaSets = documents.LiveReplicaSets
-	LiveLoglets = documents.LiveLoglets
-	LiveConfig = documents.LiveConfig
+	LogStore           = documents.LogStore
+	ServerConfigs      = documents.ServerConfigs
+	LiveNodes          = documents.LiveNodes
+	LiveLogs           = documents.LiveLogs
+	LivePartitions     = documents.LivePartitions
+	LiveProcessors     = documents.LiveProcessors
+	LiveReplicaSets    = documents.LiveReplicaSets
+	LiveLoglets        = documents.LiveLoglets
+	LiveConfig         = documents.LiveConfig
 )
 
 // The kinds of oddities; see the package text.

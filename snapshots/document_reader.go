@@ -1,7 +1,6 @@
 package snapshots
 
 import (
-	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -9,12 +8,6 @@ import (
 var lists = map[string]string{
 	"nodes": "node", "partitions": "partition",
 	"deployments_v2": "deployment", "deployments": "deployment", "subscriptions": "subscription", "kafka_clusters": "Kafka cluster",
-}
-
-// A draft also has the logs, which are decoded while they are read: their text is too large to be held.
-type draft struct {
-	documents.Draft
-	logs *Logs
 }
 
 // readDraft reads the object that comes next.

@@ -23,6 +23,7 @@ func (l *Live) memory(c *cells, version cluster.Version) *memory {
 		l.memories[c.document] = m
 	}
 	m.version = max(m.version, version)
+	l.remembered++
 	return m
 }
 

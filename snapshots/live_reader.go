@@ -39,8 +39,9 @@ type resultReader struct {
 	source  *Source
 	live    *Live
 	results []*result
-	cells   cells // of the row at hand, reused
-	lines   int   // rows that stood by themselves
+	cells   cells  // of the row at hand, reused
+	table   *table // that it is of
+	lines   int    // rows that stood by themselves
 	// unknown are damaged rows before it was clear which table they are of.
 	unknown []string
 }
@@ -116,7 +117,10 @@ func (r *resultReader) row(of *result, raw []byte, at int64, number int, start i
 		return of, true
 	}
 	r.cells.read(gjson.ParseBytes(raw))
-	t := tableOf(&r.cells)
+	if !r.cells.same {
+		r.table = tableOf(&r.cells)
+	}
+	t := r.table
 	if t == nil {
 		return of, of != nil
 	}
@@ -124,11 +128,13 @@ func (r *resultReader) row(of *result, raw []byte, at int64, number int, start i
 		of = r.result(t, start)
 	}
 	r.cells.row = row{document: of.Document, offset: at, number: number}
-	r.cells.problem = func(reason string) { of.damage(wrong(reason)) }
 	if r.live.rows() >= maxRows {
-		of.damage(wrong(fmt.Sprintf("the tables have more than %d rows", maxRows)))
+		r.cells.problem(fmt.Sprintf("the tables have more than %d rows", maxRows))
 	} else if !t.add(r.live, &r.cells) {
-		of.damage(wrong("it does not say what it is about"))
+		r.cells.problem("it does not say what it is about")
+	}
+	for _, reason := range r.cells.problems {
+		of.damage(wrong(reason))
 	}
 	return of, true
 }

@@ -12,11 +12,13 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// cells are the values of one row. A column that is missing or null has the zero value. A wrong value is reported to problem.
+// cells are the values of one row. A column that is missing or null has the zero value. A wrong value is one of the problems.
 type cells struct {
 	row
 	columns []column
-	problem func(reason string)
+	// same is true if the row before had the same columns, as most have.
+	same     bool
+	problems []string
 }
 
 type column struct {
@@ -26,11 +28,15 @@ type column struct {
 
 // read takes over the columns of a row, the first one of each name.
 func (c *cells) read(raw gjson.Result) {
-	c.columns = c.columns[:0]
+	before := c.columns
+	c.columns, c.problems = c.columns[:0], nil
+	c.same = true
 	raw.ForEach(func(name, value gjson.Result) bool {
+		c.same = c.same && len(c.columns) < len(before) && before[len(c.columns)].name == name.Str
 		c.columns = append(c.columns, column{name.Str, value})
 		return len(c.columns) < 1000
 	})
+	c.same = c.same && len(c.columns) == len(before)
 }
 
 func (c *cells) has(name string) bool { return c.cell(name).Type != gjson.Null }
@@ -43,6 +49,8 @@ func (c *cells) cell(name string) gjson.Result {
 	}
 	return gjson.Result{}
 }
+
+func (c *cells) problem(reason string) { c.problems = append(c.problems, reason) }
 
 func (c *cells) wrong(name string, value gjson.Result) { c.problem(name + " is " + text.Shown(value)) }
 

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -154,11 +153,6 @@ func (l *Live) addLogletWorker(c *cells) bool {
 	return true
 }
 
-// maySecret reports whether no part of a setting is to be shown. Headers and the properties of Kafka clusters have names of their own.
-func maySecret(key, value string) bool {
-	return (documents.SeemsSecret(key) || strings.Contains(key, "headers.") || strings.Contains(value, `{"`)) && !slices.Contains([]string{"null", "true", "false"}, value)
-}
-
 // loginOrQuery matches what may be secret in URLs, also in a list of them.
 var loginOrQuery = text.Pattern(`((?:^|")(?:[\w+.-]+://)?)[^"\s?]*@|\?[^"\s]*`)
 
@@ -176,8 +170,14 @@ func (l *Live) addSetting(c *cells) bool {
 		return false
 	}
 	value := cmp.Or(c.cell("value").Str, "null")
-	setting := Setting{row: c.row, Node: node.ID, Key: Untrusted(c.text("key")).String(), Hash: hashOf(value)}
-	if !maySecret(setting.Key, value) {
+	written := text.Shorten(c.cell("key").Str, 1024)
+	key, known := l.keys[written]
+	if !known {
+		key = newSettingKey(written)
+		l.keys[strings.Clone(written)] = key
+	}
+	setting := Setting{row: c.row, Node: node.ID, Key: key.name, Hash: hashOf(value)}
+	if !key.hides(value) {
 		setting.Value = strings.Clone(text.Shorten(withoutLogin(value), 1024))
 	}
 	l.Settings = append(l.Settings, setting)
@@ -186,9 +186,5 @@ func (l *Live) addSetting(c *cells) bool {
 
 // rows counts what is kept.
 func (l *Live) rows() int {
-	kept := len(l.Nodes) + len(l.sights) + len(l.Processors) + len(l.Loglets) + len(l.Settings)
-	for _, m := range l.memories {
-		kept += m.rows()
-	}
-	return kept
+	return len(l.Nodes) + len(l.sights) + len(l.Processors) + len(l.Loglets) + len(l.Settings) + l.remembered
 }

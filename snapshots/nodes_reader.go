@@ -8,6 +8,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -166,21 +167,8 @@ func (node *Node) decode(fields text.Object) {
 		}
 	}
 	if v, ok := fields.Optional("binary_version", "binary version"+of, &node.ReleaseAt); ok {
-		node.Release = release(v)
+		node.Release = documents.Release(v)
 	}
-}
-
-// release reads a version of Restate.
-func release(v text.Value) cluster.Release {
-	s, ok := v.Text()
-	if !ok {
-		return cluster.Release{}
-	}
-	release, err := cluster.ParseRelease(string(s))
-	if err != nil {
-		v.Invalid("a version such as 1.7.12")
-	}
-	return release
 }
 
 // generationalNodeID reads the metadata's form of one, [id, generation].

@@ -11,6 +11,7 @@ import (
 	"strconv"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/serverlog"
@@ -160,7 +161,9 @@ func (r *Reader) documents(f *file) {
 			if len(d.documents) == 0 {
 				f.others++
 			}
-			s.Manifest, s.Sights, s.Gaps = cmp.Or(s.Manifest, &d.manifest), append(s.Sights, d.sights...), append(s.Gaps, d.gaps...)
+			s.Manifest = cmp.Or(s.Manifest, &d.manifest)
+			s.Sights = append(s.Sights, d.sights...)
+			s.Gaps = append(s.Gaps, d.gaps...)
 			if err != nil {
 				r.Gap(Gap{Key: string(nodeTables), Kind: nodeTables, Source: f.Name, Reason: err.Error()})
 				return
@@ -245,6 +248,8 @@ func (r *Reader) results(f *file, results *resultReader) {
 		}
 	}
 }
+
+var byteOrderMark = []byte("\xef\xbb\xbf")
 
 func isNull(next []byte) bool {
 	rest, ok := bytes.CutPrefix(next, []byte("null"))
@@ -333,7 +338,7 @@ func (r *Reader) other(f *file) bool {
 			s.Sights = append(s.Sights, sights...)
 			return true
 		}
-		if listing := decodeListing(f.Source, whole); listing != nil {
+		if listing := disks.ReadListing(f.Source, whole); listing != nil {
 			s.Listings = append(s.Listings, listing)
 			found = true // a listing may tell of data directories and of a repository
 		}

@@ -12,6 +12,7 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/schema"
@@ -46,11 +47,11 @@ type Snapshot struct {
 	// CompactSchema is true when the schema registry is kept in the compact encoding that Restate 1.8 introduced. Older releases cannot read it.
 	CompactSchema bool
 	// Markers are the cluster markers, by the names of their sources.
-	Markers []*Marker
+	Markers []*disks.Marker
 	// Configs are the servers' configuration files, and Listings those of data directories; neither are documents of the
 	// metadata. Both are in the order in which the sources were read.
 	Configs  []*settings.Server
-	Listings []*Listing
+	Listings []*disks.Listing
 	// Overridden are settings that variables set besides the files, as far as the capture tells.
 	Overridden []string
 	// Manifests are the compose files and Kubernetes manifests that were read. One may start no Restate server.
@@ -145,7 +146,7 @@ func (s *Snapshot) settle() {
 		}
 	}
 	s.Epochs = slices.SortedFunc(maps.Values(s.epochs), func(a, b *Epoch) int { return cmp.Compare(a.Partition, b.Partition) })
-	slices.SortFunc(s.Markers, func(a, b *Marker) int {
+	slices.SortFunc(s.Markers, func(a, b *disks.Marker) int {
 		return cmp.Or(cmp.Compare(a.Document.Source.Name, b.Document.Source.Name), cmp.Compare(a.Document.Offset, b.Document.Offset))
 	})
 	s.Configs = settings.Mount(s.Configs)

@@ -144,6 +144,10 @@ func readCaptures[T any](env *Environment, captures []reading.Capture, do func(r
 		return o
 	}
 	return func(yield func(reading.Capture, *outcome[T]) bool) {
+		// Go collects garbage each time the heap has doubled, and one capture keeps little: a fleet would spend a third of its time on that.
+		// This counts as heap, and takes no memory because nobody touches it.
+		ballast := make([]byte, min(len(captures), 24)<<20)
+		defer runtime.KeepAlive(ballast)
 		var begun []chan *outcome[T]
 		for i, capture := range captures {
 			for len(begun) < min(i+runtime.GOMAXPROCS(0), len(captures)) {

@@ -19,6 +19,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/reading"
 	"restate-lint/snapshots/stores"
 )
@@ -344,7 +345,7 @@ func TestMissingDisksLeaveTheDataOpen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Markers, s.Live = []*snapshots.Marker{{}}, new(snapshots.Live)
+	s.Markers, s.Live = []*disks.Marker{{}}, new(snapshots.Live)
 	for id := range cluster.NodeID(3) {
 		s.Stores = append(s.Stores, &stores.Store{Kind: stores.LogServer})
 		s.Live.Loglets = append(s.Live.Loglets, snapshots.LogletWorker{Node: cluster.GenerationalNodeID{ID: id + 1}})

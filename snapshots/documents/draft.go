@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
 
@@ -142,4 +143,17 @@ func (d *Draft) Has(names ...string) bool {
 		}
 	}
 	return false
+}
+
+// Release reads a version of Restate.
+func Release(v text.Value) cluster.Release {
+	s, ok := v.Text()
+	if !ok {
+		return cluster.Release{}
+	}
+	release, err := cluster.ParseRelease(string(s))
+	if err != nil {
+		v.Invalid("a version such as 1.7.12")
+	}
+	return release
 }

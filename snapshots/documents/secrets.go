@@ -18,4 +18,3 @@ func SeemsSecret(name string) bool {
 func SecretParameter(name string) bool {
 	return SeemsSecret(name) || strings.HasPrefix(strings.ToLower(name), "x-amz-") || strings.EqualFold(name, "sig")
 }
-

@@ -21,7 +21,9 @@ func describe(databases []*stores.Store) []byte {
 	var d description
 	for _, store := range databases {
 		without := *store
-		without.Values, without.Deleted, without.History = headsOf(store.Values), headsOf(store.Deleted), stores.History{}
+		without.Values = headsOf(store.Values)
+		without.Deleted = headsOf(store.Deleted)
+		without.History = stores.History{}
 		d.Databases = append(d.Databases, &without)
 	}
 	printed, _ := json.Marshal(d) // made of texts and numbers

@@ -107,7 +107,9 @@ type folder struct {
 
 // sub is a folder of the folder.
 func (at folder) sub(name string) folder {
-	at.dir, at.absolute, at.label = path.Join(at.dir, name), path.Join(at.absolute, name), path.Join(at.label, name)
+	at.dir = path.Join(at.dir, name)
+	at.absolute = path.Join(at.absolute, name)
+	at.label = path.Join(at.label, name)
 	at.shown = filepath.Join(at.shown, name)
 	return at
 }

@@ -99,7 +99,9 @@ func (g *gatherer) file(file oneFile, at folder, rest string) error {
 	} else if err != nil {
 		return err
 	}
-	at.fsys, at.dir, at.file = inside, rest, at.absolute
+	at.fsys = inside
+	at.dir = rest
+	at.file = at.absolute
 	return g.below(at)
 }
 
@@ -140,7 +142,9 @@ var ofRocksDB = regexp.MustCompile(`^\d{6,}\.log$`)
 
 // below reads what is in a folder and below it.
 func (g *gatherer) below(at folder) error {
-	logs, problems, captures := len(g.logs), len(g.problems.Errors), g.walk(at, 0)
+	logs := len(g.logs)
+	problems := len(g.problems.Errors)
+	captures := g.walk(at, 0)
 	for _, one := range captures {
 		files := slices.DeleteFunc(one.files, func(file string) bool { return strings.HasPrefix(file, logsFolder+"/") }) // they are read below
 		if s, err := captureOf(one.at, files).Read(); err == nil {

@@ -22,7 +22,9 @@ func repositoryPath(name string) (file repositoryFile, ok bool) {
 	case n >= 2 && !isFolder && steps[n-1] == "latest.json":
 		file.name, steps = steps[n-1], steps[:n-1]
 	case n >= 3 && !isFolder && snapshotFolder(steps[n-2]):
-		file.name, file.folder, steps = steps[n-1], steps[n-2], steps[:n-2]
+		file.name = steps[n-1]
+		file.folder = steps[n-2]
+		steps = steps[:n-2]
 	case n >= 2 && snapshotFolder(steps[n-1]):
 		file.folder, steps = steps[n-1], steps[:n-1]
 	default:
@@ -211,7 +213,9 @@ func (r *Repository) Add(d *documents.Draft) {
 func decodeOrigin(d *documents.Draft) (o Origin, ok bool) {
 	o.Document = d.Document
 	if file, under := repositoryPath(string(d.Source.Name)); under {
-		o.Labelled, o.Under, o.root = file.partition, true, file.root
+		o.Labelled = file.partition
+		o.Under = true
+		o.root = file.root
 	}
 	partition := d.Fields.Get("partition_id", "partition of the snapshot")
 	if partition.IsNull() {

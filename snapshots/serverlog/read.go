@@ -57,7 +57,8 @@ func Each(source *text.Source, do func(Line)) error {
 func IsLog(head []byte) bool {
 	const asNumbers = "114,101,115,116,97,116,101,95" // journalctl writes lines with colours so, older ones with spaces
 	head = head[:min(len(head), 64<<10)]
-	if !bytes.Contains(head, []byte("restate_")) && !bytes.Contains(bytes.ReplaceAll(head, []byte(", "), []byte(",")), []byte(asNumbers)) {
+	numbers := bytes.Contains(head, []byte("114,")) && bytes.Contains(bytes.ReplaceAll(head, []byte(", "), []byte(",")), []byte(asNumbers))
+	if !numbers && !bytes.Contains(head, []byte("restate_")) {
 		return false
 	}
 	r := newReader(nil)

@@ -151,7 +151,9 @@ func Shown(result gjson.Result) string {
 
 // child is a value within v.
 func (v Value) child(result gjson.Result, step, what string) Value {
-	v.Result, v.Pointer, v.What = result, v.Pointer+"/"+EscapePointer(step), what
+	v.Result = result
+	v.Pointer = v.Pointer + "/" + EscapePointer(step)
+	v.What = what
 	return v
 }
 

@@ -249,6 +249,22 @@ const (
 	closing
 )
 
+// restOfString measures a string that has begun, with its closing quote if the text has it. Escaped says that a backslash stands before the text,
+// and escapes that one ends it.
+func restOfString(text []byte, escaped bool) (length int, escapes, closed bool) {
+	for i, c := range text {
+		switch {
+		case escaped:
+			escaped = false
+		case c == '"':
+			return i + 1, false, true
+		case c == '\\':
+			escaped = true
+		}
+	}
+	return len(text), escaped, false
+}
+
 // span measures the value that starts at pos. With keep the whole value is in buf afterwards and the length is its size;
 // without, pos has moved and the length is what is left of it.
 func (w *Window) span(keep bool) (length int, err error) {
@@ -284,16 +300,14 @@ func (w *Window) span(keep bool) (length int, err error) {
 			i++
 		case quote:
 			i++
-			for escaped := false; ; i++ {
+			for escaped, closed := false, false; !closed; {
 				if i == w.end && !more() {
 					return 0, w.failure()
 				}
-				if w.buf[i] == '"' && !escaped {
-					break
-				}
-				escaped = w.buf[i] == '\\' && !escaped
+				var length int
+				length, escaped, closed = restOfString(w.buf[i:w.end], escaped)
+				i += length
 			}
-			i++
 		case between:
 			if depth == 0 {
 				return 0, &SyntaxError{w.base + int64(i), fmt.Sprintf("%q where a value belongs", c)}

@@ -57,10 +57,12 @@ type meta struct {
 	err        error
 }
 
+var errNoPage = errors.New("no page of bbolt's")
+
 // readMeta reads what stands behind the header of a meta page.
 func readMeta(b []byte) meta {
 	if binary.LittleEndian.Uint32(b) != boltMagic {
-		return meta{err: errors.New("no page of bbolt's")}
+		return meta{err: errNoPage}
 	}
 	m := meta{
 		recognised: true, pageSize: int64(binary.LittleEndian.Uint32(b[8:])), root: binary.LittleEndian.Uint64(b[16:]),

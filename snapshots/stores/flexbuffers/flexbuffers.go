@@ -117,13 +117,17 @@ func read(data []byte, slot, width int, packed byte, limit int) (Value, error) {
 		}
 		return v, v.number(typ-typeIndirectInt+typeInt, v.at, own)
 	case typ == typeMap:
-		v.kind, v.width, v.start = Map, own, v.at-3*own
+		v.kind = Map
+		v.width = own
+		v.start = v.at - 3*own
 		if err = v.length(own, own+1); err == nil {
 			err = v.readKeys()
 		}
 		return v, err
 	}
-	v.kind, v.width, v.start = Vector, own, v.at-own
+	v.kind = Vector
+	v.width = own
+	v.start = v.at - own
 	switch {
 	case typ == typeVector:
 		return v, v.length(own, own+1)
@@ -132,7 +136,9 @@ func read(data []byte, slot, width int, packed byte, limit int) (Value, error) {
 	case typ == typeVectorBool:
 		v.one = typeBool
 	case typ >= typeVectorInt2 && typ <= typeVectorEnd:
-		v.one, v.n, v.start = (typ-typeVectorInt2)%3+typeInt, int(typ-typeVectorInt2)/3+2, v.at
+		v.one = (typ-typeVectorInt2)%3 + typeInt
+		v.n = int(typ-typeVectorInt2)/3 + 2
+		v.start = v.at
 		if v.n*own > len(data)-v.at {
 			return v, errBounds
 		}

@@ -1,4 +1,5 @@
-package snapshots
+// Package disks reads what a capture tells of data directories without holding them: lists of their files, and their cluster markers.
+package disks
 
 import (
 	"bytes"
@@ -14,7 +15,7 @@ import (
 
 // A Listing says what is in the data directories of some nodes, as find, ls -a, ls -la or ls -R print it.
 type Listing struct {
-	Source *Source
+	Source *text.Source
 	// Nodes is how many data directories it tells something of.
 	Nodes int
 
@@ -27,12 +28,15 @@ var dataEntries = []string{"log-store", "replicated-metadata-server", "local-met
 // listingLine is a line of a listing: the sum of ls -l, a file with its mode, a folder, or a path.
 var listingLine = text.Pattern(`^(?:total [0-9]+\S*|[-dlbcps][-rwxsStT]{9}[.+@]? .*?([^ /]+)/?|([^ \t\r\n]+):|([^ \t\r\n]+))\r?\n?$`)
 
-// decodeListing reads a listing of data directories; nil for any other text.
-func decodeListing(source *Source, text []byte) *Listing {
+// ReadListing reads a listing of data directories; nil for any other text.
+func ReadListing(source *text.Source, content []byte) *Listing {
+	if !slices.ContainsFunc(dataEntries, func(entry string) bool { return bytes.Contains(content, []byte(entry)) }) {
+		return nil // as for most files, and much quicker than the pattern
+	}
 	l := &Listing{Source: source, at: make(map[string]int64)}
 	places := make(map[string]bool)
 	folder, offset := "", int64(0)
-	for line := range bytes.Lines(text) {
+	for line := range bytes.Lines(content) {
 		start := offset
 		offset += int64(len(line))
 		if len(bytes.TrimSpace(line)) == 0 {
@@ -71,15 +75,13 @@ func decodeListing(source *Source, text []byte) *Listing {
 func (l *Listing) Has(entry string) bool { _, ok := l.at[entry]; return ok }
 
 // At is the first line that names the entry.
-func (l *Listing) At(entry string) Position { return l.Source.At(l.at[entry], "") }
-
-var byteOrderMark = []byte("\xef\xbb\xbf")
+func (l *Listing) At(entry string) text.Position { return l.Source.At(l.at[entry], "") }
 
 // A Marker is what a server leaves in its data directory (Restate 1.0): which cluster and which release the data is of.
 // A server refuses to start over a marker that it does not agree with.
 type Marker struct {
-	Document    *Document
-	ClusterName Untrusted
+	Document    *documents.Document
+	ClusterName text.Untrusted
 	// Fingerprint is 0 when the marker has none (Restate before 1.7), or one that looks as if a tool had rounded it.
 	Fingerprint cluster.Fingerprint
 	// Max is the newest release that ever ran over the data, Current the last one, and MinForward the oldest that may
@@ -89,10 +91,11 @@ type Marker struct {
 	MultiDB bool
 
 	// These are the fields, or the document where they are left out.
-	ClusterNameAt, FingerprintAt, MaxAt, CurrentAt, MinForwardAt, MultiDBAt Position
+	ClusterNameAt, FingerprintAt, MaxAt, CurrentAt, MinForwardAt, MultiDBAt text.Position
 }
 
-func decodeMarker(d *draft) *Marker {
+// DecodeMarker makes the marker of a document.
+func DecodeMarker(d *documents.Draft) *Marker {
 	at := d.At(d.Offset, "")
 	m := &Marker{Document: d.Document, ClusterNameAt: at, FingerprintAt: at, MaxAt: at, CurrentAt: at, MinForwardAt: at, MultiDBAt: at}
 	if v, ok := d.Fields.Optional("cluster_name", "cluster name", &m.ClusterNameAt); ok {
@@ -106,10 +109,10 @@ func decodeMarker(d *draft) *Marker {
 	for _, field := range []struct {
 		name    string
 		release *cluster.Release
-		at      *Position
+		at      *text.Position
 	}{{"max_version", &m.Max, &m.MaxAt}, {"current_version", &m.Current, &m.CurrentAt}, {"min_forward_compatible_version", &m.MinForward, &m.MinForwardAt}} {
 		if v, ok := d.Fields.Optional(field.name, "release "+field.name, field.at); ok {
-			*field.release = release(v)
+			*field.release = documents.Release(v)
 		}
 	}
 	if v, ok := d.Fields.Optional("use_multi_db_layout", "layout of the data", &m.MultiDBAt); ok {
