@@ -71,10 +71,12 @@ func TestTheProgramLinksNoTestCode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	forTests := regexp.MustCompile(`^testing|goldie|go-diff|go-internal|/rapid$|^` + module + `/(internal/(test|livecluster)|.*test$)`)
 	linked := 0
 	packages.Visit(program, nil, func(p *packages.Package) {
-		if linked++; p.PkgPath == "testing" {
-			t.Error("the program links the package testing")
+		linked++
+		if forTests.MatchString(p.PkgPath) {
+			t.Errorf("the program links %s", p.PkgPath)
 		}
 	})
 	if linked < 100 {
