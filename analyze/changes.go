@@ -76,9 +76,9 @@ func Compare(before, after *Picture) *Difference {
 			continue
 		}
 		switch {
-		case was == nil && before.lacks(name):
+		case was == nil && before.Lacks(name):
 			changes[factKey{kind, ""}] = append(changes[factKey{kind, ""}], FactChange{id, "", "there"})
-		case is == nil && after.lacks(name):
+		case is == nil && after.Lacks(name):
 			changes[factKey{kind, ""}] = append(changes[factKey{kind, ""}], FactChange{id, "there", ""})
 		case is == nil:
 			unseen[kind] = true
@@ -162,8 +162,8 @@ func shown(value string) string {
 	return text
 }
 
-// lacks reports whether the picture shows that an entity does not exist.
-func (p *Picture) lacks(name string) bool {
+// Lacks reports whether the picture shows that an entity does not exist.
+func (p *Picture) Lacks(name string) bool {
 	kind, _, _ := strings.Cut(name, " ")
 	return p.Facts[name] == nil && p.Facts["cluster"][kind+"s"] != ""
 }
@@ -187,7 +187,7 @@ func (d *Difference) Of(kind ChangeKind) (findings []rules.Finding) {
 func (p *Picture) leavesOpen(f *rules.Finding) bool {
 	_, entity, _ := strings.Cut(f.Fingerprint, "@") // "log/3/segment/0"
 	parts := strings.Split(entity+"/", "/")
-	return p.outcomes[f.Rule].State == Undecided && !p.lacks(parts[0]+" "+parts[1])
+	return p.outcomes[f.Rule].State == Undecided && !p.Lacks(parts[0]+" "+parts[1])
 }
 
 func (d *Difference) addFindings(before, after *Picture) {

@@ -31,9 +31,6 @@ type Picture struct {
 // justStarted is how long copies of partitions are on their way after a restart.
 const justStarted = 2 * time.Minute
 
-// Facts are what is true of an entity, by name. A fact that is known to be nothing is "none".
-type Facts map[string]string
-
 const none = "none"
 
 func (f Facts) add(name, value string) { f[name] = strings.ToValidUTF8(value, "\uFFFD") }

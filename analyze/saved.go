@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
 
@@ -20,51 +21,43 @@ import (
 // mostSaved bounds a saved report, in bytes. That of a cluster with everything wrong has some 100 MB.
 const mostSaved = 1 << 30
 
-// ErrNotReport says that the input of ReadReport is no report. Its errors wrap it.
+// ErrNotReport says that a text is no report. The errors of DecodeReport and ReadReport wrap it.
 var ErrNotReport = errors.New("not a report of restate-lint")
 
-// ReadReport reads a report that was saved as JSON, or as a page. It is as strict as it has to be for the report to be printed again: the
-// schema version has to be the one this program knows, and what is read has to be possible; properties that are not known
-// are passed over. The sources are not there any more, so that positions have lines and columns only. The summary is that of
-// the findings and outcomes that were read.
-func ReadReport(r io.Reader) (*Report, error) {
-	text, err := io.ReadAll(io.LimitReader(r, mostSaved+1))
+// DecodeReport reads a report that was saved as JSON, or as a page. It asks only for what two reports are compared by, since a golden has no
+// more: the names of the snapshots, and the fingerprints and severities of the findings. Properties that are not known are passed over.
+func DecodeReport(text []byte) (*Report, error) {
+	text, err := unpack(text)
 	if err != nil {
-		return nil, err
-	}
-	if text, err = unpack(text); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotReport, err)
 	}
 	if len(text) > mostSaved {
 		return nil, fmt.Errorf("%w: it is larger than %d MiB", ErrNotReport, mostSaved>>20)
 	}
-	var saved struct {
-		SchemaVersion *int      `json:"schema_version"`
-		Tool          *Tool     `json:"tool"`
-		Snapshots     []*Result `json:"snapshots"`
-		Failures      []Failure `json:"failures"`
-		Remarks       []Remark  `json:"remarks"`
+	saved := &Report{SchemaVersion: math.MinInt}
+	err = json.Unmarshal(text, saved)
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return nil, fmt.Errorf("line %d: %w: %w", 1+bytes.Count(text[:syntax.Offset], []byte("\n")), ErrNotReport, err)
 	}
-	if err := json.Unmarshal(text, &saved); err != nil {
-		if mistyped := (*json.UnmarshalTypeError)(nil); errors.As(err, &mistyped) {
-			err = fmt.Errorf("%s is of the type %s", cmp.Or(mistyped.Field, "it"), mistyped.Value)
-		}
+	if mistyped, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		err = fmt.Errorf("%s is of the type %s", cmp.Or(mistyped.Field, "it"), mistyped.Value)
+	}
+	switch versioned := saved.SchemaVersion != math.MinInt; {
+	case versioned && saved.SchemaVersion != SchemaVersion:
+		return nil, fmt.Errorf("schema_version %d is not known: this version of the program reads %d", saved.SchemaVersion, SchemaVersion)
+	case err != nil:
 		return nil, fmt.Errorf("%w: %w", ErrNotReport, err)
-	}
-	switch {
-	case saved.SchemaVersion == nil:
+	case !versioned:
 		return nil, fmt.Errorf("%w: it has no schema_version", ErrNotReport)
-	case *saved.SchemaVersion != SchemaVersion:
-		return nil, fmt.Errorf("schema_version %d is not known: this version of the program reads %d", *saved.SchemaVersion, SchemaVersion)
-	case saved.Snapshots == nil || saved.Tool == nil:
-		return nil, fmt.Errorf("%w: it has no snapshots and tool", ErrNotReport)
+	case saved.Snapshots == nil:
+		return nil, fmt.Errorf("%w: it has no snapshots", ErrNotReport)
 	}
 	names := make(map[snapshots.Untrusted]bool)
 	for i, result := range saved.Snapshots {
 		if result == nil {
 			return nil, fmt.Errorf("%w: snapshot %d is null", ErrNotReport, i)
 		}
-		if err := result.restore(); err != nil {
+		if err := identify(result.Findings); err != nil {
 			return nil, fmt.Errorf("%w: snapshot %d: %w", ErrNotReport, i, err)
 		}
 		if names[result.Name] {
@@ -72,13 +65,60 @@ func ReadReport(r io.Reader) (*Report, error) {
 		}
 		names[result.Name] = true
 	}
+	return saved, nil
+}
+
+// identify makes sure that findings can be told apart and weighed. A finding that names no rule is of the one in its fingerprint.
+func identify(findings []rules.Finding) error {
+	seen := make(map[string]bool)
+	for i := range findings {
+		f := &findings[i]
+		rule, _, ok := strings.Cut(f.Fingerprint, "@")
+		f.Rule = cmp.Or(f.Rule, rule)
+		switch {
+		case !ok:
+			return fmt.Errorf("%q is not the fingerprint of a finding", f.Fingerprint)
+		case !ruleID().MatchString(f.Rule):
+			return fmt.Errorf("%q is not the id of a rule", f.Rule)
+		case rule != f.Rule:
+			return fmt.Errorf("%q is not the fingerprint of a finding of the rule %s", f.Fingerprint, f.Rule)
+		case f.Severity < rules.Note || f.Severity > rules.Error:
+			return fmt.Errorf("the finding %q has no severity", f.Fingerprint)
+		case seen[f.Fingerprint]:
+			return fmt.Errorf("the finding %q is there twice", f.Fingerprint)
+		}
+		seen[f.Fingerprint] = true
+	}
+	return nil
+}
+
+// ReadReport is DecodeReport for a report that is to be printed again: it has to be whole, and what it says has to be possible. The sources
+// are not there any more, so that positions have lines and columns only. The summary is that of the findings and outcomes that were read.
+func ReadReport(r io.Reader) (*Report, error) {
+	text, err := io.ReadAll(io.LimitReader(r, mostSaved+1))
+	if err != nil {
+		return nil, err
+	}
+	saved, err := DecodeReport(text)
+	if err != nil {
+		return nil, err
+	}
+	if saved.Tool == (Tool{}) {
+		return nil, fmt.Errorf("%w: it names no tool. A golden is too short to be printed", ErrNotReport)
+	}
+	for i, result := range saved.Snapshots {
+		if err := result.restore(); err != nil {
+			return nil, fmt.Errorf("%w: snapshot %d: %w", ErrNotReport, i, err)
+		}
+	}
 	for _, remark := range saved.Remarks {
 		if !slices.Contains(remarkKinds, remark.Kind) || remark.Message == "" {
 			return nil, fmt.Errorf("%w: a remark has no kind or no text", ErrNotReport)
 		}
 	}
 	report := NewReport(saved.Tool.Version, saved.Snapshots...)
-	report.Tool, report.Failures, report.Remarks = *saved.Tool, SortFailures(saved.Failures), SortRemarks(saved.Remarks)
+	report.Tool = saved.Tool
+	report.Failures, report.Remarks = SortFailures(saved.Failures), SortRemarks(saved.Remarks)
 	return report, nil
 }
 
@@ -100,7 +140,9 @@ var ruleID = text.Pattern(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 
 // restore puts a result that was read from JSON into the form of one that was just made.
 func (r *Result) restore() error {
-	r.Documents, r.Gaps, r.Outcomes, r.Findings = orEmpty(r.Documents), orEmpty(r.Gaps), orEmpty(r.Outcomes), orEmpty(r.Findings)
+	r.Facts = nil
+	r.Documents, r.Gaps = orEmpty(r.Documents), orEmpty(r.Gaps)
+	r.Outcomes, r.Findings = orEmpty(r.Outcomes), orEmpty(r.Findings)
 	for _, d := range r.Documents {
 		if d.Bytes < 0 {
 			return fmt.Errorf("a document of %d bytes", d.Bytes)
@@ -128,14 +170,9 @@ func (r *Result) restore() error {
 		seen[o.Rule] = true
 	}
 	for i := range r.Findings {
-		f := &r.Findings[i]
-		if err := restore(f); err != nil {
+		if err := restore(&r.Findings[i]); err != nil {
 			return err
 		}
-		if seen[f.Fingerprint] {
-			return fmt.Errorf("the finding %q is there twice", f.Fingerprint)
-		}
-		seen[f.Fingerprint] = true
 	}
 	r.sort()
 	told := make(map[*rules.Finding]bool)
@@ -159,14 +196,8 @@ func restore(f *rules.Finding) error {
 		places = append(places, related.At)
 	}
 	switch {
-	case !ruleID().MatchString(f.Rule):
-		return fmt.Errorf("%q is not the id of a rule", f.Rule)
-	case !strings.HasPrefix(f.Fingerprint, f.Rule+"@"):
-		return fmt.Errorf("%q is not the fingerprint of a finding of the rule %s", f.Fingerprint, f.Rule)
 	case f.Title == "" || f.Message == "":
 		return fmt.Errorf("the finding %q says nothing", f.Fingerprint)
-	case f.Severity < rules.Note || f.Severity > rules.Error:
-		return fmt.Errorf("the finding %q has no severity", f.Fingerprint)
 	case slices.ContainsFunc(places, func(l snapshots.Position) bool { return l.Line < 0 || l.Column < 0 }):
 		return fmt.Errorf("the finding %q is on a line or column below 0", f.Fingerprint)
 	}

@@ -37,9 +37,9 @@ func Compare(accepted, current *Golden) *Difference {
 		before = accepted.Picture
 	}
 	d := &Difference{Accepted: accepted, Current: current, Difference: analyze.Compare(before, current.Picture)}
-	for name, facts := range before.Facts {
-		for fact := range current.Facts[name] {
-			if _, known := facts[fact]; !known {
+	for name, facts := range current.Facts {
+		for fact := range facts {
+			if _, known := before.Facts[name][fact]; !known && accepted != nil && !before.Lacks(name) { // an entity that came since is an event
 				d.Added = append(d.Added, name+": "+fact)
 			}
 		}
@@ -240,5 +240,5 @@ func JSON(w io.Writer, verdicts []*Verdict, orphaned []string, remarks []analyze
 		Orphaned      []string         `json:"orphaned"`
 		Remarks       []analyze.Remark `json:"remarks,omitempty"`
 		Summary       Summary          `json:"summary"`
-	}{SchemaVersion, append([]*Verdict{}, verdicts...), append([]string{}, orphaned...), remarks, Summarize(verdicts)})
+	}{analyze.SchemaVersion, append([]*Verdict{}, verdicts...), append([]string{}, orphaned...), remarks, Summarize(verdicts)})
 }

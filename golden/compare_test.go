@@ -193,3 +193,14 @@ func TestNewErrorsAreThoseThatTheGoldenDoesNotHave(t *testing.T) {
 func unified(a, b *golden.Golden) string {
 	return goldie.Diff(goldie.ColoredDiff, string(a.Encode()), string(b.Encode()))
 }
+
+// A newer program may know of a kind of things that the accepted report has none of.
+func TestFactsThatAreNewInTheProgramShowUp(t *testing.T) {
+	current := example()
+	current.Facts["node N2"]["colour"] = "red"
+	current.Facts["queue 1"] = analyze.Facts{"length": "3"}
+	current.Facts["node N3"] = analyze.Facts{"name": "n3"} // the accepted report counts the nodes: this one came since
+	if got := fmt.Sprint(golden.Compare(example(), current).Added); got != "[node N2: colour queue 1: length]" {
+		t.Errorf("added: %s", got)
+	}
+}

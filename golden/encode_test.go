@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/analyze"
 	"restate-lint/golden"
 )
 
@@ -23,24 +24,24 @@ func TestWhatIsNoGoldenIsNamedAsSuch(t *testing.T) {
 		is         error
 		message    string
 	}{
-		{"empty", "", golden.ErrNotGolden, "line 1: not a golden of restate-lint: unexpected end of JSON input"},
-		{"truncated", good[:len(good)/2], golden.ErrNotGolden, "unexpected end of JSON input"},
-		{"a syntax error", with(`"c"`, `c`), golden.ErrNotGolden, "line 5: not a golden of restate-lint: invalid character 'c'"},
-		{"text behind it", good + "{}", golden.ErrNotGolden, "after top-level value"},
-		{"a list", "[]", golden.ErrNotGolden, "it states no schema_version"},
-		{"a capture", `{"version": 3, "logs": []}`, golden.ErrNotGolden, "it states no schema_version and snapshot"},
-		{"a report", `{"schema_version": 1, "snapshots": []}`, golden.ErrNotGolden, "it states no schema_version and snapshot"},
-		{"a newer schema", with(`"schema_version": 1`, `"schema_version": 2, "more": true`), golden.ErrVersion, "is of another schema version: 2, where this program knows 1"},
-		{"git's conflict", with(`    "node N2"`, "<<<<<<< HEAD\n    \"node N2\""), golden.ErrConflict, "line 7: holds merge-conflict markers"},
-		{"the rest of a conflict", with(`    "node N2"`, "=======\r\n    \"node N2\""), golden.ErrConflict, "line 7: holds merge-conflict markers"},
-		{"an unknown severity", with(`"warning"`, `"fatal"`), golden.ErrNotGolden, `"fatal" is not a severity`},
-		{"no severity", with(`"severity": "warning",`, ``), golden.ErrNotGolden, "has no fingerprint or no severity"},
-		{"a fingerprint of nothing", with(`finds@log/2`, `log/2`), golden.ErrNotGolden, `"log/2" has no fingerprint`},
-		{"a finding twice", with(`finds@log/10`, `finds@log/2`), golden.ErrNotGolden, `it has a finding twice`},
+		{"empty", "", analyze.ErrNotReport, "line 1: not a report of restate-lint: unexpected end of JSON input"},
+		{"truncated", good[:len(good)/2], analyze.ErrNotReport, "unexpected end of JSON input"},
+		{"a syntax error", with(`"c"`, `c`), analyze.ErrNotReport, "line 4: not a report of restate-lint: invalid character 'c'"},
+		{"text behind it", good + "{}", analyze.ErrNotReport, "after top-level value"},
+		{"a list", "[]", analyze.ErrNotReport, "it is of the type array"},
+		{"a capture", `{"version": 3, "logs": []}`, analyze.ErrNotReport, "it has no schema_version"},
+		{"a report on nothing", `{"schema_version": 1, "snapshots": []}`, nil, "a report on 0 snapshots"},
+		{"a newer schema", with(`"schema_version": 1`, `"schema_version": 2, "more": true`), nil, "schema_version 2 is not known"},
+		{"git's conflict", with(`    "node N2"`, "<<<<<<< HEAD\n    \"node N2\""), golden.ErrConflict, "line 6: holds merge-conflict markers"},
+		{"the rest of a conflict", with(`    "node N2"`, "=======\r\n    \"node N2\""), golden.ErrConflict, "line 6: holds merge-conflict markers"},
+		{"an unknown severity", with(`"warning"`, `"fatal"`), analyze.ErrNotReport, `"fatal" is not a severity`},
+		{"no severity", with(`"severity": "warning",`, ``), analyze.ErrNotReport, "has no severity"},
+		{"a fingerprint of nothing", with(`finds@log/2`, `log/2`), analyze.ErrNotReport, `"log/2" is not the fingerprint of a finding`},
+		{"a finding twice", with(`finds@log/10`, `finds@log/2`), analyze.ErrNotReport, `the finding "finds@log/2" is there twice`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			_, err := golden.Decode([]byte(test.text))
-			if !errors.Is(err, test.is) || !strings.Contains(err.Error(), test.message) {
+			if err == nil || test.is != nil && !errors.Is(err, test.is) || !strings.Contains(err.Error(), test.message) {
 				t.Errorf("got error %q, want %q in it", err, test.message)
 			}
 			if strings.Contains(err.Error(), "\n") {
@@ -75,7 +76,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add(good)
 	f.Add(good[:len(good)-20])
 	f.Add(bytes.Replace(good, []byte("log/10"), []byte("log/2"), 1))
-	f.Add([]byte(`{"schema_version":1,"snapshot":"\u0000","cluster":{"node N1":null,"x":{"\\u0000":""}},"findings":[]}`))
+	f.Add([]byte(`{"schema_version":1,"snapshots":[{"name":"\u0000","facts":{"node N1":null,"x":{"\\u0000":""}},"findings":[]}]}`))
 	f.Add([]byte("<<<<<<< HEAD\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		g, err := golden.Decode(text)

@@ -1,15 +1,12 @@
 // Package golden keeps accepted reports of clusters and says what happened to a cluster since.
 //
-// A golden says shortly how the cluster is, an entity on a line, and what is wrong with it. It has nothing that changes by
-// itself, and nothing of rules that found nothing. So neither another capture of the same cluster nor a new rule that finds
-// nothing changes a golden.
+// A golden is a saved report on one snapshot, cut down to what lasts. It says shortly how the cluster is, an entity on a line,
+// and what is wrong with it. It has nothing that changes by itself, and nothing of rules that found nothing. So neither another
+// capture of the same cluster nor a new rule that finds nothing changes a golden.
 package golden
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -41,17 +38,10 @@ func Of(result *analyze.Result) *Golden {
 // valid replaces what is not UTF-8: no file could hold it.
 func valid(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
 
-// SchemaVersion is the version of the file format. Anything that an older program could not read raises it.
-const SchemaVersion = 1
+// ErrConflict says that git could not merge a golden.
+var ErrConflict = committed.ErrConflict
 
-// What can be wrong with a text that should be a golden. Decode wraps these.
-var (
-	ErrNotGolden = errors.New("not a golden of restate-lint")
-	ErrConflict  = committed.ErrConflict
-	ErrVersion   = errors.New("is of another schema version")
-)
-
-// Encode returns the golden as a file has it. Equal goldens have equal bytes, and no character could harm a terminal.
+// Encode returns the golden as a saved report, with an entity or a finding on each line. Equal goldens have equal bytes, and no character could harm a terminal.
 func (g *Golden) Encode() []byte {
 	var entities, findings []string
 	for _, name := range slices.SortedFunc(maps.Keys(g.Facts), natural) {
@@ -62,15 +52,21 @@ func (g *Golden) Encode() []byte {
 		entities = append(entities, encode(name)+": "+object(facts...))
 	}
 	for _, f := range slices.SortedFunc(slices.Values(g.Findings), func(a, b rules.Finding) int { return natural(a.Fingerprint, b.Fingerprint) }) {
-		suppressed := rules.Suppressor("")
+		suppressed := ""
 		if f.Suppressed != nil {
-			suppressed = f.Suppressed.By
+			suppressed = `"suppressed": ` + object("by", string(f.Suppressed.By)) + ", "
 		}
-		findings = append(findings, object("severity", f.Severity.String(), "suppressed", string(suppressed), "fingerprint", f.Fingerprint, "title", f.Title))
+		findings = append(findings, fmt.Sprintf(`{"severity": "%v", %s"fingerprint": %s, "title": %s}`, f.Severity, suppressed, encode(f.Fingerprint), encode(f.Title)))
 	}
-	return fmt.Appendf(nil, "{\n  \"schema_version\": %d,\n  \"snapshot\": %s,\n  \"cluster\": {%s},\n  \"findings\": [%s]\n}\n",
-		SchemaVersion, encode(g.Snapshot), lines(entities), lines(findings))
+	return fmt.Appendf(nil, layout, analyze.SchemaVersion, encode(g.Snapshot), lines(entities), lines(findings))
 }
+
+const layout = `{"schema_version": %d, "snapshots": [{
+  "name": %s,
+  "facts": {%s},
+  "findings": [%s]
+}]}
+`
 
 func lines(list []string) string {
 	if len(list) == 0 {
@@ -109,50 +105,24 @@ func natural(a, b string) int {
 	return cmp.Or(len(a)-len(b), strings.Compare(a, b))
 }
 
-// Decode reads a golden in any layout and order. The error wraps ErrNotGolden, ErrConflict or ErrVersion.
+// Decode reads any saved report on one snapshot as a golden, in any layout and order.
 func Decode(text []byte) (*Golden, error) {
 	text = committed.Plain(text)
 	if line := committed.ConflictLine(text); line > 0 {
 		return nil, fmt.Errorf("line %d: %w", line, ErrConflict)
 	}
-	var file struct {
-		SchemaVersion int                      `json:"schema_version"`
-		Snapshot      *string                  `json:"snapshot"`
-		Cluster       map[string]analyze.Facts `json:"cluster"`
-		Findings      []struct {
-			Severity           rules.Severity
-			Fingerprint, Title string // the title is for people, and is not compared
-			Suppressed         rules.Suppressor
-		} `json:"findings"`
+	report, err := analyze.DecodeReport(text)
+	if err != nil {
+		return nil, err
 	}
-	err := json.Unmarshal(text, &file)
-	var syntax *json.SyntaxError
-	switch {
-	case errors.As(err, &syntax):
-		return nil, fmt.Errorf("line %d: %w: %w", 1+bytes.Count(text[:syntax.Offset], []byte("\n")), ErrNotGolden, err)
-	case file.SchemaVersion == 0 || file.Snapshot == nil:
-		return nil, fmt.Errorf("%w: it states no schema_version and snapshot", ErrNotGolden)
-	case file.SchemaVersion != SchemaVersion:
-		return nil, fmt.Errorf("%w: %d, where this program knows %d", ErrVersion, file.SchemaVersion, SchemaVersion)
-	case err != nil:
-		return nil, fmt.Errorf("%w: %w", ErrNotGolden, err)
+	if len(report.Snapshots) != 1 {
+		return nil, fmt.Errorf("a report on %d snapshots, where a golden is about one", len(report.Snapshots))
 	}
-	g := &Golden{*file.Snapshot, &analyze.Picture{Facts: file.Cluster}}
-	seen := make(map[string]bool)
-	for _, w := range file.Findings {
-		rule, _, ok := strings.Cut(w.Fingerprint, "@")
-		switch {
-		case !ok || rule == "" || w.Severity == 0:
-			return nil, fmt.Errorf("%w: the finding %q has no fingerprint or no severity", ErrNotGolden, w.Fingerprint)
-		case seen[w.Fingerprint]:
-			return nil, fmt.Errorf("%w: it has a finding twice, as merging may leave it", ErrNotGolden)
+	saved := report.Snapshots[0]
+	for _, f := range saved.Findings {
+		if f.Suppressed != nil {
+			f.Suppressed.Reason = cmp.Or(f.Suppressed.Reason, "which says why")
 		}
-		seen[w.Fingerprint] = true
-		f := rules.Finding{Rule: rule, Severity: w.Severity, Fingerprint: w.Fingerprint, Title: w.Title}
-		if w.Suppressed != "" {
-			f.Suppressed = &rules.Suppression{By: w.Suppressed, Reason: "which says why"}
-		}
-		g.Findings = append(g.Findings, f)
 	}
-	return g, nil
+	return &Golden{string(saved.Name), &analyze.Picture{Facts: saved.Facts, Findings: saved.Findings}}, nil
 }

@@ -138,8 +138,8 @@ func known(keys []string, verdicts []*golden.Verdict) error {
 // write writes the golden with what is taken over, removes a pending report that is done with, and returns what to say.
 func (run *goldenRun) write(verdict *golden.Verdict, take func(key string) bool) (text string) {
 	next := verdict.Next(take)
-	if verdict.Accepted == nil || golden.Compare(verdict.Accepted, next).Any() ||
-		verdict.Accepted.Snapshot == next.Snapshot && !bytes.Equal(verdict.Accepted.Encode(), next.Encode()) {
+	d := golden.Compare(verdict.Accepted, next)
+	if d.Any() || len(d.Added) > 0 || verdict.Accepted.Snapshot == next.Snapshot && !bytes.Equal(verdict.Accepted.Encode(), next.Encode()) {
 		if err := run.store.Write(next); err != nil {
 			run.complain(err)
 			return ""

@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/golden"
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/reading"
 )
 
 func goldenCheckCommand(env *Environment) *cli.Command {
@@ -100,16 +101,12 @@ func (run *goldenRun) check() error {
 			added = verdict.Added[0]
 		}
 	}
-	how := ", with the same arguments"
-	if from := run.pending; from != nil {
-		how = " --pending " + wording.ShellPath(from.Dir)
-	}
 	if counts[golden.Different] > 0 {
-		advice = append(advice, "to decide about the differences: "+Name+" golden review"+how)
+		advice = append(advice, "to decide about the differences: "+run.typed("review", "pending", "only"))
 	} else if counts[golden.Missing] > 0 {
-		advice = append(advice, "accept it first: "+Name+" golden accept"+how)
+		advice = append(advice, "accept it first: "+run.typed("accept", "pending"))
 	} else if lacking > 0 {
-		advice = append(advice, wording.Counted(lacking, "golden", "lacks", "lack")+" what this version reports, such as "+format.Clean(added)+". To add it: "+Name+" golden accept"+how)
+		advice = append(advice, wording.Counted(lacking, "golden", "lacks", "lack")+" what this version reports, such as "+format.Clean(added)+". To add it: "+run.typed("accept"))
 	}
 	summary := counts.String() + "\n"
 	if len(verdicts) == 0 {
@@ -134,6 +131,30 @@ func (run *goldenRun) check() error {
 		advice = nil // programs know what to do
 	}
 	return run.end(printed, advice...)
+}
+
+// typed is another golden command about the same reports, as people type it. It keeps the flags that say where goldens and configurations
+// are, and the given ones.
+func (run *goldenRun) typed(command string, flags ...string) string {
+	arguments := run.c.Args().Slice()
+	if run.pending != nil && slices.Contains(flags, "pending") {
+		arguments = nil
+	} else if timesStdin(arguments) > 0 {
+		command = "accept" // a review reads the answers from there
+	}
+	words := []string{Name, "golden", command}
+	for _, flag := range append(flags, "dir", "config") {
+		if run.c.IsSet(flag) {
+			words = append(words, "--"+flag, wording.ShellPath(run.c.String(flag)))
+		}
+	}
+	if run.c.Bool("no-config") {
+		words = append(words, "--no-config")
+	}
+	for _, argument := range arguments {
+		words = append(words, reading.Typed(argument))
+	}
+	return strings.Join(words, " ")
 }
 
 // verdictsAs are the verdicts in a format. Text is what people read.
