@@ -56,7 +56,7 @@ func (parts *undecidedParts) add(part, reason string, missing ...snapshots.Kind)
 func GapsOf(s *snapshots.Snapshot) []Gap {
 	gaps := make([]Gap, len(s.Gaps))
 	for i, gap := range s.Gaps {
-		gaps[i] = Gap{Kind: gap.Key, Source: gap.Source, Reason: gap.Reason, Null: gap.Null, Damaged: gap.Damaged}
+		gaps[i] = Gap{Kind: gap.Key, Source: gap.Source, Reason: gap.Reason, Null: gap.Null, Damaged: gap.Damaged, Cause: gap.Cause}
 	}
 	slices.SortStableFunc(gaps, func(a, b Gap) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Source, b.Source)) })
 	return gaps

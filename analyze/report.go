@@ -5,10 +5,12 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"time"
 
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/timeline"
 )
 
@@ -69,8 +71,8 @@ type Result struct {
 	// Archive is the file that holds the whole snapshot, below that root if it is known; empty where the documents are files of their own.
 	Archive     string              `json:"archive,omitempty"`
 	ClusterName snapshots.Untrusted `json:"cluster_name"`
-	// CapturedAt is when the capture began, in UTC as RFC 3339 has it. It is empty when nothing says it.
-	CapturedAt string               `json:"captured_at,omitempty"`
+	// CapturedAt is when the capture began, in UTC and in whole seconds. It is zero when nothing says it.
+	CapturedAt time.Time            `json:"captured_at,omitzero"`
 	Condition  *condition.Condition `json:"condition"`
 	// Layout says where everything runs. Only Arrange fills it in.
 	Layout *Layout `json:"layout,omitempty"`
@@ -112,7 +114,8 @@ type Gap struct {
 	// Null is true if the metadata store was asked for the document and has none.
 	Null bool `json:"null,omitempty"`
 	// Damaged is true for what was captured and cannot be read, or not as a whole.
-	Damaged bool `json:"damaged,omitempty"`
+	Damaged bool               `json:"damaged,omitempty"`
+	Cause   documents.GapCause `json:"cause,omitempty"`
 }
 
 // A State is what became of a rule on a snapshot.

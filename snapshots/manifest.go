@@ -196,8 +196,8 @@ func (m *Manifest) incomplete(request *Request) string {
 	return "no answer from " + wording.And(nodes)
 }
 
-// SilentStore is the reason of gaps whose documents the metadata store was asked for in vain.
-const SilentStore = "the metadata store did not answer"
+// silentReason is the reason of gaps whose documents the metadata store was asked for in vain.
+const silentReason = "the metadata store did not answer"
 
 // slowAnswer is how long a request to the metadata store takes if a node tries another one in vain first. Others take a tenth of a second.
 const slowAnswer = 4 * time.Second
@@ -252,17 +252,17 @@ func (m *Manifest) gaps(source Untrusted) (gaps []Gap) {
 		case !request.Failed:
 			gap.Reason = m.incomplete(&request)
 		case request.Kind.Stored() && silent:
-			gap.Reason = SilentStore
+			gap.Reason, gap.Cause = silentReason, documents.SilentStore
 		case strings.Contains(request.Problem, compactProblem):
 			gap.Reason = compactReason
 		default:
-			gap.Reason = "restatectl failed: " + request.Problem
+			gap.Reason, gap.Cause = "restatectl failed: "+request.Problem, documents.FailedRequest
 		}
 		gaps = append(gaps, gap)
 	}
 	for _, kind := range documents.Expected { // nobody goes on asking a silent store
 		if silent && !slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind == kind }) {
-			gaps = append(gaps, Gap{Key: string(kind), Kind: kind, Source: source, Reason: SilentStore})
+			gaps = append(gaps, Gap{Key: string(kind), Kind: kind, Source: source, Reason: silentReason, Cause: documents.SilentStore})
 		}
 	}
 	return gaps

@@ -152,7 +152,7 @@ func (e *Effective) Text() string {
 	if len(rows) == 0 {
 		b.WriteString("  rules: as usual\n")
 	}
-	for _, line := range format.Align(rows, 0) {
+	for _, line := range format.Align(rows) {
 		b.WriteString("  " + line + "\n")
 	}
 	if len(e.Suppressions) > 0 {

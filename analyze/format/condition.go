@@ -11,31 +11,29 @@ import (
 )
 
 // verdict is a condition in two words: "WORKING", "DEGRADED, DATA AT RISK".
-func verdict(c *condition.Condition) string {
-	text := strings.ToUpper(string(c.Service))
+func verdict(c *condition.Condition) string { return spelled(c, strings.ToUpper) }
+
+// spelled is the verdict with its own words in some case. The id of a node stays as it is.
+func spelled(c *condition.Condition, spell func(string) string) string {
+	text, witness := string(c.Service), ""
 	switch {
 	case c.Basis == condition.Settings:
-		text = "SETTINGS"
+		text = "settings"
 	case c.Service == condition.Working && c.Topic == condition.OnlyDisks:
-		text = "NOT SEEN RUNNING"
+		text = "not seen running"
 	case c.Service == condition.Working && c.Basis == condition.Configuration:
-		text = "CONFIGURATION IS FINE"
+		text = "configuration is fine"
 	case c.Service == condition.Outage && c.Partitions.Total > 0 && len(c.Logs.Stopped)+len(c.Partitions.Stopped)+len(c.Partitions.Undecided) == 0:
-		text = "METADATA OUTAGE"
+		text = "metadata outage"
 	}
 	if c.Witness != 0 {
-		text += " as " + c.Witness.String() + " sees it"
+		witness = " as " + c.Witness.String() + " sees it"
 	}
-	return text + dataWarning(c)
+	return spell(text) + witness + spell(dataWarnings[c.Data])
 }
 
-// dataWarning is ", DATA AT RISK" or the like; empty if nothing shows that records are lost or at risk.
-func dataWarning(c *condition.Condition) string {
-	if c.Data != condition.AtRisk && c.Data != condition.Lost {
-		return ""
-	}
-	return ", DATA " + strings.ToUpper(strings.ReplaceAll(string(c.Data), "-", " "))
-}
+// dataWarnings follow a verdict if something shows that records are lost or at risk.
+var dataWarnings = map[condition.Data]string{condition.AtRisk: ", data at risk", condition.Lost: ", data lost"}
 
 // Line says in one line how a cluster is.
 func Line(r *analyze.Result) string {
@@ -44,23 +42,17 @@ func Line(r *analyze.Result) string {
 
 func conditionText(c *condition.Condition) string { return verdict(c) + after(c) }
 
-// after is the headline as it follows the verdict.
+// after is the headline as it follows the verdict: ": No log can be written.", or ", but N1 is the only metadata server."
 func after(c *condition.Condition) string {
-	joint, headline := joined(c)
-	return joint + headline
-}
-
-// joined is a headline, and what joins it to the verdict: ": " and "No log can be written.", or ", but " and "N1 is the only metadata server."
-func joined(c *condition.Condition) (joint, headline string) {
 	switch {
-	case c.Service != condition.Working || dataWarning(c) != "" || c.Topic == condition.AnyNode:
-		return ": ", c.Headline
+	case c.Service != condition.Working || dataWarnings[c.Data] != "" || c.Topic == condition.AnyNode:
+		return ": " + c.Headline
 	case c.Basis == condition.Configuration:
-		return ". ", c.Headline
+		return ". " + c.Headline
 	case c.Topic == condition.SingleNode:
-		return " ", "on its only node."
+		return " on its only node."
 	}
-	return ", but ", wording.Clause(c.Headline)
+	return ", but " + wording.Clause(c.Headline)
 }
 
 // badness is 0 for a cluster that works and has its data, and at most 3.
@@ -77,13 +69,21 @@ func badness(c *condition.Condition) int {
 
 var badnessStyles = [...]style{green, boldMagenta, boldMagenta, boldRed}
 
+func coloured(c *condition.Condition) span { return badnessStyles[badness(c)].of(verdict(c)) }
+
+// verdict is "Without N3: OUTAGE, DATA AT RISK. 2 of 4 logs cannot be written. …".
+func (p *page) verdict(when string, c *condition.Condition) *block {
+	return p.labelled(0, when+":", coloured(c), ". ", c.Headline)
+}
+
 // condition prints the verdict. Unless the cluster is healthy, or nothing is known of it, the facts follow. What to do is never left out.
 func (p *page) condition(c *condition.Condition) {
-	p.wrapped("", p.Palette.paint(badnessStyles[badness(c)], verdict(c))+after(c))
+	p.say(coloured(c), after(c))
 	if badness(c) == 0 || c.Logs.Total+c.Partitions.Total == 0 {
 		p.steps("What to do", c.Steps)
 		if unknown := c.Snapshots.Unknown; badness(c) == 0 && len(unknown) > 0 {
-			p.wrapped("", "Not known: whether there are usable snapshots of "+wording.Numbered("partition", unknown)+". To be sure: restatectl snapshots create"+condition.Arguments(" ", unknown))
+			p.say("Not known: whether there are usable snapshots of "+wording.Numbered("partition", unknown)+". To be sure: ",
+				code.of("restatectl snapshots create"+condition.Arguments(" ", unknown)))
 		}
 		return
 	}
@@ -91,22 +91,9 @@ func (p *page) condition(c *condition.Condition) {
 	p.steps("What to do", c.Steps)
 }
 
-// A fact is what one part of a cluster can do.
-type fact struct {
-	Name, State, Detail string
-	// Worst is the worst state of what it is about.
-	Worst condition.State
-}
-
 func (p *page) facts(list []fact) {
-	p.line("")
-	for _, f := range list {
-		if f.Detail == "" {
-			p.line("  ", fmt.Sprintf("%-10s  ", f.Name), f.State)
-			continue
-		}
-		p.wrapped(fmt.Sprintf("  %-10s  %-16s  ", f.Name, f.State), f.Detail)
-	}
+	p.blank()
+	p.add(block{Kind: factsBlock, Facts: list})
 }
 
 // factsNow says how each part of a cluster is. Where nobody saw it, only its size is known.
@@ -185,9 +172,6 @@ func metadataFact(c *condition.Condition) (state, detail string) {
 }
 
 func groupState[ID ~uint32](g *condition.Group[ID], word string) string {
-	if g.Total == 0 {
-		return "not known"
-	}
 	if len(g.Undecided) == g.Total {
 		return "not known"
 	}
@@ -206,40 +190,4 @@ func groupDetail[ID ~uint32](before, g *condition.Group[ID]) string {
 		}
 	}
 	return strings.Join(parts, "; ")
-}
-
-// steps prints what to do. A danger stands before the command, and a command on a line of its own.
-func (p *page) steps(title string, steps []condition.Step) {
-	for i, step := range steps {
-		if i == 0 {
-			p.title(title)
-		}
-		p.do(fmt.Sprintf("  %d. ", i+1), step)
-	}
-}
-
-func (p *page) do(prefix string, step condition.Step) {
-	indent := strings.Repeat(" ", len(prefix))
-	if step.Do != "" {
-		p.wrapped(prefix, wording.Sentence(step.Do))
-		prefix = indent
-	}
-	if step.Danger != "" {
-		p.wrapped(prefix+p.Palette.paint(boldRed, "! "), step.Danger)
-		prefix = indent
-	}
-	if step.Command != "" {
-		p.line(prefix, p.Palette.paint(bold, step.Command))
-	}
-	if step.Proof != "" {
-		p.wrapped(indent, proof(step))
-	}
-}
-
-// proof is what shows that a step worked, with a mark; empty where there is nothing.
-func proof(step condition.Step) string {
-	if step.Proof == "" {
-		return ""
-	}
-	return "→ " + step.Proof
 }

@@ -122,23 +122,19 @@ func (p *page) nodes(d *analyze.Description) {
 	p.part("nodes", snapshots.NodesConfig, d.Documents)
 	names := []string{"NODE", "NAME", "CLASS", "LIVE", "GEN", "STORAGE", "WORKER", "METADATA", "LOCATION", "RELEASE", "IN-OPEN", "IN-SEALED", "SEQUENCES", "ROLES", "ADDRESS"}
 	table(p, names, d.Nodes, func(n *analyze.NodeDescription) []string {
-		open := ""
-		sealed := ""
-		sequences := ""
+		use := make([]string, 3)
 		if n.Use != nil {
-			open = strconv.Itoa(n.Use.Open)
-			sealed = strconv.Itoa(n.Use.Sealed)
-			sequences = strconv.Itoa(n.Use.Sequencer)
+			use = []string{strconv.Itoa(n.Use.Open), strconv.Itoa(n.Use.Sealed), strconv.Itoa(n.Use.Sequencer)}
 		}
-		return []string{n.Node.String(), n.Name.String(), n.Class, n.Liveness, positive(n.Generation), n.StorageState, n.WorkerState, n.MetadataState, n.Location, n.Release,
-			open, sealed, sequences, strings.Join(n.Roles, ","), n.Address.String()}
+		state := []string{n.Node.String(), n.Name.String(), n.Class, n.Liveness, positive(n.Generation), n.StorageState, n.WorkerState, n.MetadataState, n.Location, n.Release}
+		return slices.Concat(state, use, []string{strings.Join(n.Roles, ","), n.Address.String()})
 	}, allShows)
 }
 
 func (p *page) logs(d *analyze.Description) {
 	p.part("logs", snapshots.BifrostConfig, d.Documents)
 	if d.Provider != nil {
-		text := "  new segments: " + d.Provider.Kind
+		text := "new segments: " + d.Provider.Kind
 		if d.Provider.Replication != "" {
 			size := "automatic"
 			if d.Provider.TargetNodesetSize > 0 {
@@ -146,7 +142,7 @@ func (p *page) logs(d *analyze.Description) {
 			}
 			text += ", replication " + d.Provider.Replication + ", nodeset size " + size
 		}
-		p.line(text)
+		p.below(2, text).whole = true
 	}
 	names := []string{"LOG", "SEGMENTS", "HEAD-LSN", "TAIL", "FROM-LSN", "STATE", "KIND", "LOGLET", "REPLICATION", "SEQUENCER", "NODESET"}
 	table(p, names, d.Logs, func(log *analyze.LogDescription) []string {
@@ -177,7 +173,7 @@ func (p *page) chain(log *analyze.LogDescription) {
 	chain := log.Chain
 	if older := len(chain) - rowsShown; older > 0 && !p.All {
 		chain = chain[older:]
-		p.line("  … ", wording.Count(older, "older segment"), ": ", allShows)
+		p.below(2, "… ", wording.Count(older, "older segment"), ": ", allShows)
 	}
 	table(p, []string{"SEGMENT", "FROM-LSN", "TO-LSN", "STATE", "KIND", "LOGLET", "REPLICATION", "SEQUENCER", "NODESET"}, chain, func(s *analyze.SegmentDescription) []string {
 		to := "…"
@@ -260,7 +256,7 @@ func policies(described *analyze.PolicyDescription) string {
 	var list []string
 	frozen := func(what string, reason *snapshots.Untrusted) {
 		if reason != nil {
-			list = append(list, strings.TrimSuffix(what+" frozen ("+reason.String()+")", " ()"))
+			list = append(list, what+" frozen"+bracketed(reason.String()))
 		}
 	}
 	frozen("placement", described.PlacementFrozen)
@@ -273,7 +269,7 @@ func policies(described *analyze.PolicyDescription) string {
 
 func (p *page) loglet(l *analyze.LogletDescription) {
 	p.title("loglet "+l.Loglet, fmt.Sprintf(" (raw %d)", l.Raw))
-	fact := func(name, text string) { p.fact(12, name, strings.ReplaceAll(text, " (", hardSpace+"(")) }
+	fact := func(name, text string) { p.fact(12, name, labelsKept(text)) }
 	for _, use := range l.Uses {
 		lsns := fmt.Sprintf("LSN %d to …", use.FromLSN)
 		if use.ToLSN != nil && *use.ToLSN < use.FromLSN {
@@ -292,12 +288,12 @@ func (p *page) loglet(l *analyze.LogletDescription) {
 	fact("replication", l.Replication)
 	fact("undecodable", l.Defect)
 	if len(l.Nodeset) > 0 {
-		p.line("")
+		p.blank()
 		whole := &page{Text: Text{All: true}} // a nodeset has at most 128 members
 		table(whole, []string{"MEMBER", "CLASS", "NAME", "STORAGE", "LOCATION", "COUNTS", "MAY-WRITE", "MAY-ANSWER"}, l.Nodeset, func(m *analyze.MemberDescription) []string {
 			return []string{m.Node.String(), m.Class, m.Name.String(), m.StorageState, m.Location, known(m.Effective), known(m.AcceptsWrites), known(m.MayAnswer)}
 		}, "")
-		p.Write(whole.Bytes())
+		p.blocks = append(p.blocks, whole.blocks...)
 	}
 	if l.Quorums != nil {
 		p.quorums(l)
@@ -326,20 +322,21 @@ var majorityWords = map[string]string{
 func (p *page) quorums(l *analyze.LogletDescription) {
 	q := l.Quorums
 	fact := func(name string, good bool, text string) {
-		if !good {
-			text = p.Palette.paint(boldRed, text)
+		if good {
+			p.fact(12, name, text)
+		} else if text != "" {
+			p.item(2, 12, name, boldRed.of(text))
 		}
-		p.fact(12, name, text)
 	}
 	if now := q.Now; now != nil {
-		p.line("")
-		p.line("as captured:")
+		p.blank()
+		p.say("as captured:")
 		can := map[bool]string{true: "possible", false: "not possible"}
 		fact("write quorum", now.WriteQuorum, can[now.WriteQuorum]+": "+wording.Counted(len(now.Storing), "member", "takes records", "take records"))
 		fact("f-majority", now.FMajority, can[now.FMajority])
 	}
-	p.line("")
-	p.line("by configuration, if the process of every registered member runs:")
+	p.blank()
+	p.say("by configuration, if the process of every registered member runs:")
 	fact("effective", len(q.Missing) == 0, fmt.Sprintf("%d of %s count: %s", len(q.Effective), wording.Count(len(l.Nodeset), "member"), cmp.Or(wording.And(q.Effective), "none")))
 	if len(q.Missing) > 0 {
 		fact("missing", false, fmt.Sprintf("replication %s cannot be met: %s", l.Replication, strings.Join(q.Missing, ", ")))

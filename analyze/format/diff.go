@@ -14,41 +14,46 @@ import (
 	"restate-lint/snapshots/condition"
 )
 
-// Diff prints for people what happened to a cluster between two captures.
-func (t Text) Diff(w io.Writer, d *analyze.Diff) error {
-	return write(t, w, d, func(p *page, d *analyze.Diff) {
-		p.inventory(d.ClusterName, &d.Inventory)
-		p.line("")
-		p.anotherCluster(d.Difference)
-		if conditionText(d.Before) == conditionText(d.After) {
-			p.change("Before and after: ", d.After)
-		} else {
-			p.change("Before: ", d.Before)
-			p.change("After:  ", d.After)
+// Diff says what happened to a cluster between two captures.
+func Diff(d *analyze.Diff) Answer {
+	a := answer(d, (*page).diff)
+	a.noNews = !d.Any()
+	return a
+}
+
+func (p *page) diff(d *analyze.Diff) {
+	p.inventory(d.ClusterName, &d.Inventory)
+	p.blank()
+	p.anotherCluster(d.Difference)
+	if conditionText(d.Before) == conditionText(d.After) {
+		p.change("Before and after:", d.After).Main = true
+	} else {
+		p.change("Before:", d.Before)
+		p.change("After:", d.After).Main = true
+	}
+	different := d.Any()
+	for i := range d.Events {
+		if e := &d.Events[i]; e.Fact == "run" { // a node that restarted may be dead again
+			e.Entities = slices.DeleteFunc(e.Entities, func(node analyze.FactChange) bool {
+				return slices.ContainsFunc(d.After.Silent, func(id cluster.NodeID) bool { return id.String() == node.Entity })
+			})
 		}
-		different := d.Any()
-		for i := range d.Events {
-			if e := &d.Events[i]; e.Fact == "run" { // a node that restarted may be dead again
-				e.Entities = slices.DeleteFunc(e.Entities, func(node analyze.FactChange) bool {
-					return slices.ContainsFunc(d.After.Silent, func(id cluster.NodeID) bool { return id.String() == node.Entity })
-				})
-			}
+	}
+	d.Events = slices.DeleteFunc(d.Events, func(e analyze.Event) bool { return e.Kind == "condition" || len(e.Entities) == 0 }) // was said
+	p.difference(d.Difference)
+	if !different {
+		same := "No difference."
+		if len(d.Events) > 0 {
+			same = "No difference that counts: healthy clusters do this by themselves."
+		} else if len(d.Unseen) > 0 {
+			same = "No difference in what both captures show."
 		}
-		d.Events = slices.DeleteFunc(d.Events, func(e analyze.Event) bool { return e.Kind == "condition" || len(e.Entities) == 0 }) // was said
-		p.difference(d.Difference)
-		switch {
-		case different:
-		case len(d.Events) > 0:
-			p.line("\nNo difference that counts: healthy clusters do this by themselves.")
-		case len(d.Unseen) > 0:
-			p.line("\nNo difference in what both captures show.")
-		default:
-			p.line("\nNo difference.")
-		}
-		if !slices.ContainsFunc(d.Events, func(e analyze.Event) bool { return e.Kind == "service" }) {
-			p.stillServed(d.Services)
-		}
-	})
+		p.blank()
+		p.say(same).Main = true
+	}
+	if !slices.ContainsFunc(d.Events, func(e analyze.Event) bool { return e.Kind == "service" }) {
+		p.stillServed(d.Services)
+	}
 }
 
 // stillServed names the deployments of services that also have older ones. Somebody may have tried to go back to these.
@@ -62,9 +67,9 @@ func (p *page) stillServed(services []analyze.ServiceDescription) {
 	if len(still) > 0 {
 		p.title("Services with older deployments")
 		for _, line := range p.capped(still, namesShown) {
-			p.line("  ", line)
+			p.below(2, line).whole = true
 		}
-		p.line("  To go back to an older one: restate deployments register --force URI")
+		p.below(2, "To go back to an older one: ", code.of("restate deployments register --force URI")).whole = true
 	}
 }
 
@@ -78,12 +83,12 @@ func (t Text) Difference(w io.Writer, d *analyze.Difference) error {
 
 func (p *page) anotherCluster(d *analyze.Difference) {
 	if d.Headline != "" {
-		p.wrapped("", p.Palette.paint(boldRed, d.Headline))
+		p.say(boldRed.of(d.Headline)).Main = true
 	}
 }
 
-func (p *page) change(when string, c *condition.Condition) {
-	p.wrapped(when, p.Palette.paint(badnessStyles[badness(c)], verdict(c))+after(c))
+func (p *page) change(when string, c *condition.Condition) *block {
+	return p.add(block{Kind: paragraphBlock, width: len("Before:"), Name: phrase(when), Words: phrase(coloured(c), after(c))})
 }
 
 var changeTitles = map[analyze.ChangeKind]string{
@@ -96,25 +101,20 @@ var changeTitles = map[analyze.ChangeKind]string{
 }
 
 func (p *page) difference(d *analyze.Difference) {
-	rows := make([][]string, 0, len(d.Events))
+	var rows [][2]string
 	for i := range d.Events {
 		if e := &d.Events[i]; e.Weight != analyze.Growth {
 			who, what := happened(e)
-			rows = append(rows, []string{"  " + who, what})
+			rows = append(rows, [2]string{who, what})
 		}
 	}
-	for i, line := range Align(rows, p.Width) {
-		if i == 0 {
-			p.title("What happened")
-		}
-		p.line(line)
-	}
+	p.pairs("What happened", rows)
 	for _, kind := range analyze.ChangeKinds {
 		p.changed(kind, d.Of(kind))
 	}
 	if len(d.Unseen) > 0 {
-		p.line("")
-		p.wrapped("Not captured any more: ", strings.Join(p.capped(d.Unseen, gapsShown), ", "))
+		p.blank()
+		p.labelled(0, "Not captured any more:", strings.Join(p.capped(d.Unseen, gapsShown), ", "))
 	}
 }
 
@@ -130,7 +130,7 @@ func (p *page) changed(kind analyze.ChangeKind, findings []rules.Finding) {
 		return
 	}
 	for _, problem := range r.Problems() {
-		p.wrapped(fmt.Sprintf("  %-7s  ", problem.Severity), together(problem.Causes))
+		p.graded(plain, problem.Severity, together(problem.Causes))
 	}
 }
 
@@ -162,52 +162,4 @@ func happened(e *analyze.Event) (who, what string) {
 		return kind, list + " " + e.What
 	}
 	return strings.TrimSpace(kind + " " + list), e.What
-}
-
-// DiffMarkdown writes a difference as a comment on a pull request: nothing, if nothing of weight changed.
-func (t Text) DiffMarkdown(w io.Writer, d *analyze.Diff) error {
-	return write(t, w, d, func(p *page, d *analyze.Diff) {
-		if d.Headline != "" {
-			p.line("**", markdown(d.Headline), "**\n")
-		}
-		if slices.ContainsFunc(d.Events, func(e analyze.Event) bool { return e.Kind == "condition" }) {
-			p.line("**", verdict(d.Before), " → ", verdict(d.After), "**: ", markdown(d.After.Headline), "\n")
-		}
-		d.Events = slices.DeleteFunc(d.Events, func(e analyze.Event) bool { return e.Kind == "condition" })
-		p.differenceMarkdown(d.Difference)
-	})
-}
-
-// DifferenceMarkdown writes what happened to a cluster, and which problems differ.
-func (t Text) DifferenceMarkdown(w io.Writer, d *analyze.Difference) error {
-	return write(t, w, d, func(p *page, d *analyze.Difference) {
-		if d.Headline != "" {
-			p.line("**", markdown(d.Headline), "**\n")
-		}
-		p.differenceMarkdown(d)
-	})
-}
-
-func (p *page) differenceMarkdown(d *analyze.Difference) {
-	for i := range d.Events {
-		if e := &d.Events[i]; e.Counts() {
-			who, what := happened(e)
-			p.line("- **", markdown(who), "** ", markdown(what))
-		}
-	}
-	for _, kind := range analyze.ChangeKinds {
-		r := &analyze.Result{Findings: d.Of(kind)}
-		if len(r.Findings) > 0 {
-			p.line("\n### ", changeTitles[kind], "\n")
-		}
-		for _, f := range (Text{ShowSuppressed: true}).suppressed(r) {
-			p.line("- suppressed ", markdownCode(f.Rule), ": ", markdown(f.Title))
-		}
-		for _, problem := range (Text{}).problems(r) {
-			p.line("- ", problem.Severity.String(), " ", markdownCode(problem.Rule()), ": ", markdown(together(problem.Causes)))
-			for _, line := range consequences(problem) {
-				p.line("  - causes ", markdown(line))
-			}
-		}
-	}
 }

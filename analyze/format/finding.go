@@ -16,18 +16,35 @@ import (
 
 // Finding prints one finding in full, behind an empty line. One without a location has no excerpt.
 func (t Text) Finding(w io.Writer, f *rules.Finding) error {
-	return write(t, w, f, func(p *page, f *rules.Finding) {
-		lines, _ := analyze.Locate(positionsOf(f)) // there is no excerpt of what cannot be read
-		p.finding(f, lines)
-	})
+	return write(t, w, f, func(p *page, f *rules.Finding) { p.inFull([]*rules.Finding{f}) })
 }
 
-func positionsOf(f *rules.Finding) []*snapshots.Position {
-	list := []*snapshots.Position{&f.At}
-	for i := range f.Related {
-		list = append(list, &f.Related[i].At)
+// inFull prints each finding once, with all that it says.
+func (p *page) inFull(findings []*rules.Finding) {
+	var lines map[snapshots.Position]snapshots.Line
+	if !p.comment {
+		lines = linesOf(findings)
 	}
-	return list
+	told := make(map[*rules.Finding]bool)
+	for _, f := range findings {
+		if !told[f] {
+			p.finding(f, lines)
+		}
+		told[f] = true
+	}
+}
+
+// linesOf finds the places of findings in their sources, and returns their lines. What cannot be read has none.
+func linesOf(findings []*rules.Finding) map[snapshots.Position]snapshots.Line {
+	var positions []*snapshots.Position
+	for _, f := range findings {
+		positions = append(positions, &f.At)
+		for i := range f.Related {
+			positions = append(positions, &f.Related[i].At)
+		}
+	}
+	lines, _ := analyze.Locate(positions)
+	return lines
 }
 
 // placeText prints a location as compilers do: source:line:column. Much JSON is one long line: nobody counts its columns.
@@ -38,58 +55,49 @@ func placeText(at *snapshots.Position) string {
 	return at.File.String()
 }
 
-func (p *page) excerpt(line snapshots.Line, colour style, mark string) {
+// excerpt shows the line of a finding beside a gutter of some width, which has its number.
+func (p *page) excerpt(f *rules.Finding, line snapshots.Line, gutter int) {
 	text, caret := excerpt(line)
 	if strings.Trim(text, "[]{}, ") == "" { // a lone bracket shows nothing
 		return
 	}
-	gutter := gutterOf(line.At.Line)
-	bar := p.Palette.paint(faint, "|")
-	p.line(gutter, " ", bar)
-	p.line(p.Palette.paint(faint, fmt.Sprintf("%*d", len(gutter), line.At.Line)), " ", bar, " ", text)
-	p.line(gutter, " ", bar, " ", strings.Repeat(" ", caret), p.Palette.paint(colour, strings.TrimRight("^ "+mark, " ")))
+	bar, mark := faint.of("|"), "^"
+	if f.Subject.Node != nil {
+		mark += " " + f.Subject.Node.String()
+	}
+	p.below(gutter+1, bar)
+	p.say(faint.of(fmt.Sprintf("%*d", gutter, line.At.Line)), " ", bar, " ", text).whole = true
+	p.below(gutter+1, bar, padded("", caret+1), severityStyles[f.Severity].of(mark)).whole = true
 }
-
-// gutterOf is the room for the number of a line.
-func gutterOf(line int64) string { return strings.Repeat(" ", max(len(fmt.Sprint(line)), 3)) }
 
 func (p *page) finding(f *rules.Finding, lines map[snapshots.Position]snapshots.Line) {
-	p.line("")
-	p.line(p.headline(f), ": ", p.Palette.paint(bold, f.Title))
-	gutter := gutterOf(lines[f.At].At.Line)
-	if f.At.File != "" {
-		p.line(gutter[1:], p.Palette.paint(faint, "--> "+placeText(&f.At)))
-		node := ""
-		if f.Subject.Node != nil {
-			node = f.Subject.Node.String()
-		}
-		p.excerpt(lines[f.At], severityStyles[f.Severity], node)
-	}
-	mark := gutter + " " + p.Palette.paint(faint, "=") + " "
-	_, entity, _ := strings.Cut(f.Fingerprint, "@")
-	p.wrapped(mark+"entity    ", entity)
-	fix := mark + "fix       "
-	for _, detail := range details(f) {
-		name, text := detail[0], detail[1]
-		switch name {
-		case "fix": // not wrapped: it is there to be copied
-			p.line(fix, p.Palette.paint(bold, text))
-			fix = gutter + strings.Repeat(" ", 13)
-			continue
-		case "nodeset":
-			text = strings.ReplaceAll(text, " (", hardSpace+"(")
-		}
-		p.wrapped(mark+fmt.Sprintf("%-10s", name), text)
-	}
-}
-
-// headline is "warning[nodeset-removed-node]", with a mark if the finding is suppressed.
-func (p *page) headline(f *rules.Finding) string {
-	text := p.Palette.paint(severityStyles[f.Severity], f.Severity.String()+"["+f.Rule+"]")
+	suppressed := ""
 	if f.Suppressed != nil {
-		text += p.Palette.paint(faint, " (suppressed)")
+		suppressed = " (suppressed)"
 	}
-	return text
+	p.blank()
+	p.heading(3, severityStyles[f.Severity].of(f.Severity.String()+"["+f.Rule+"]"), faint.of(suppressed), ": ", bold.of(f.Title))
+	gutter := max(len(fmt.Sprint(lines[f.At].At.Line)), 3)
+	if f.At.File != "" {
+		p.below(gutter-1, faint.ornament("--> "), faint.of(placeText(&f.At))).whole = true
+		p.excerpt(f, lines[f.At], gutter)
+	}
+	named := func(name string) words { return phrase(faint.ornament("="), plain.ornament(" "), name) }
+	const width = len("= caused by")
+	entity := f.Subject.Entity()
+	if f.Fingerprint != f.Rule+"@"+entity { // a golden keeps no subject
+		entity = f.Fingerprint
+	}
+	shown := *f
+	shown.Nodeset, shown.Steps = labelsKept(f.Nodeset), nil
+	for _, detail := range append([][2]string{{"entity", entity}}, details(&shown)...) {
+		p.item(gutter+1, width, named(detail[0]), detail[1])
+	}
+	name := named("fix")
+	for _, line := range condition.Lines(f.Steps, "# ") {
+		p.item(gutter+1, width, name, boldCode.of(line)).whole = true // it is there to be copied
+		name = phrase(" ")
+	}
 }
 
 // suppression is "by configuration: being drained (storage team, until 2027-01-31)".
@@ -101,7 +109,7 @@ func suppression(s *rules.Suppression) string {
 	if s.Expires != "" {
 		more = append(more, "until "+s.Expires)
 	}
-	return strings.TrimSuffix("by "+string(s.By)+": "+s.Reason+" ("+strings.Join(more, ", ")+")", " ()")
+	return "by " + string(s.By) + ": " + s.Reason + bracketed(strings.Join(more, ", "))
 }
 
 // details are what a finding says below its title, each with its name.

@@ -471,6 +471,9 @@ func wellFormedGitLab(t *testing.T, out []byte, _ *analyze.Report) {
 // verdicts are those of a condition.
 var verdicts = regexp.MustCompile(`^(WORKING|CONFIGURATION IS FINE|DEGRADED|OUTAGE|UNDECIDED)(, DATA (AT RISK|LOST))?$`)
 
+// labels are the other words that a report stresses.
+var labels = regexp.MustCompile(`^(error|warning|note|Danger:|[0-9]+ (error|warning|note)s?|CRASHED\\\[metadata-corrupt\\\])$`)
+
 // parser reads GitHub's dialect of Markdown.
 var parser = goldmark.New(goldmark.WithExtensions(extension.GFM)).Parser()
 
@@ -490,7 +493,8 @@ func wellFormedMarkdown(t *testing.T, out []byte, report *analyze.Report) {
 				t.Errorf("a heading in a %v", node.Parent().Kind())
 			}
 		case *ast.List:
-			if node.Parent() != page {
+			// What belongs to an item follows its words, and has no list of its own.
+			if parent := node.Parent(); parent != page && (parent.Parent().Parent() != page || node.PreviousSibling() == nil) {
 				t.Errorf("a list in a %v", node.Parent().Kind())
 			}
 		case *ast.CodeBlock:
@@ -498,7 +502,7 @@ func wellFormedMarkdown(t *testing.T, out []byte, report *analyze.Report) {
 		case *ast.CodeSpan, *ast.FencedCodeBlock:
 			return ast.WalkSkipChildren, nil
 		case *ast.Emphasis:
-			if words := textOf(out, node); !verdicts.MatchString(words) && !slices.Contains([]string{"why", "expected", "observed", "nodeset", "at", "related", "causes", "caused by", "Not checked at all:", "Of the configuration:", "The rule  crashed on this snapshot"}, words) {
+			if words := textOf(out, node); !verdicts.MatchString(words) && !labels.MatchString(words) {
 				t.Errorf("emphasis on %q", words)
 			}
 		case *ast.Text:
@@ -507,7 +511,7 @@ func wellFormedMarkdown(t *testing.T, out []byte, report *analyze.Report) {
 			}
 		case *tables.Table:
 			width := node.FirstChild().ChildCount()
-			if width != 3 && width != 4 {
+			if width != 3 {
 				t.Errorf("a table of %d columns", width)
 			}
 		}

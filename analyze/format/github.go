@@ -107,7 +107,7 @@ func (p *githubPrinter) End(total *Tally) error {
 			wording.Count(total.Undecided, "check")+" undecided, because evidence is missing. That is not the same as passed. The log says what is missing"))
 	}
 	if total.Snapshots > 0 {
-		fmt.Fprintf(&b, "%s: %s · %s\n", wording.Count(total.Snapshots, "snapshot"), total.found(Palette{}, p.text.Show), total.outcomes())
+		fmt.Fprintf(&b, "%s: %s · %s\n", wording.Count(total.Snapshots, "snapshot"), total.found(p.text.Show), total.outcomes())
 	}
 	_, err := io.WriteString(p.w, b.String())
 	return err

@@ -20,8 +20,8 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/text"
-	"restate-lint/snapshots/timeline"
 )
 
 var htmlFormat = Format{
@@ -31,9 +31,13 @@ var htmlFormat = Format{
 	Layout: true,
 	exact:  true,
 	print: func(w io.Writer, options Options) Printer {
-		p := &htmlPrinter{w: w, Tool: options.Tool}
+		p := &htmlPrinter{w: w, htmlFrame: htmlFrame{Tool: options.Tool}}
 		p.json = jsonFormat.print(&p.report, options)
 		return p
+	},
+	Answer: func(w io.Writer, options Options, a Answer) error {
+		p := a.page(options.Text)
+		return htmlFrame{Tool: options.Tool, Title: p.gist()[0], Blocks: p.blocks}.write(w)
 	},
 }
 
@@ -48,14 +52,16 @@ var (
 
 var htmlTemplate = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("page").Funcs(template.FuncMap{
-		"colour": func(s rules.Severity) string { return htmlColours[s] },
+		"colour": func(s rules.Severity) style { return severityStyles[s] },
 		"hash": func(text any) string {
 			hash := sha256.Sum256(fmt.Append(nil, text))
 			return "sha256-" + base64.StdEncoding.EncodeToString(hash[:])
 		},
-		"remembered": remembered,
+		"byRule":     byRule,
+		"together":   together,
+		"find":       rules.Find,
+		"band":       bandOf,
 		"sentence":   wording.Sentence,
-		"title":      func(name string) string { return wording.Sentence(strings.Replace(name, ":", " ", 1)) },
 		"mark":       markOf,
 		"odd":        func(i int) bool { return i%2 == 1 },
 		"percent":    func(at float64) string { return strconv.FormatFloat(at, 'f', 2, 64) + "%" },
@@ -70,53 +76,57 @@ var htmlTemplate = sync.OnceValue(func() *template.Template {
 			}
 			return parts
 		},
-		// words are more words to filter findings by, besides their text.
-		"words": func(f *rules.Finding) string {
-			words := strings.ReplaceAll(f.Subject.Entity(), "/", " ")
-			if rule := rules.Find(f.Rule); rule != nil {
-				words += " " + string(rule.Category)
-			}
-			return words
-		},
 	}).Parse(htmlPage))
 })
 
-// Classes of the stylesheet, by severity and by badness.
-var htmlColours = [...]string{"", "", "amber", "red"}
+// An htmlFrame is a page that needs nothing else: the blocks of an answer, or the clusters of a report.
+type htmlFrame struct {
+	Tool     analyze.Tool
+	Title    string
+	Blocks   []*block
+	Clusters []htmlArticle
+	Report   string // packed, for ReadReport
+}
 
-// An htmlPrinter writes one page that needs nothing else. The report is in it, for ReadReport.
+func (htmlFrame) Style() template.CSS { return template.CSS(htmlStyle) } //nolint:gosec // part of the program
+func (htmlFrame) Script() template.JS { return template.JS(htmlScript) } //nolint:gosec // part of the program
+
+func (f htmlFrame) write(w io.Writer) error { return htmlTemplate().Execute(w, f) }
+
+// An htmlPrinter writes a report with what only a browser can show: a map, a picture of what happened, and problems that unfold.
 type htmlPrinter struct {
-	analyze.Tool
-	w        io.Writer
-	json     Printer
-	report   bytes.Buffer
-	Clusters []*htmlCluster
-	Notices  []string
+	htmlFrame
+	w      io.Writer
+	json   Printer
+	report bytes.Buffer
+}
+
+// An htmlArticle is what remains of a result once it is written.
+type htmlArticle struct {
+	Name, Anchor, Verdict string
+	Colour                style
+	Badness               int
+	Article               template.HTML
 }
 
 type htmlCluster struct {
-	*analyze.Result
-	Anchor, About, Verdict, Colour, Headline, More, Text, Found string
-	Badness                                                     int
-	Capture                                                     string // the command that captures what is missing
+	htmlArticle
+	Result                       *analyze.Result
+	About, Headline, Text, Found string
 
 	Facts    []fact
 	Band     *band
 	Map      *htmlMap
 	Problems []htmlProblem
-	Missing  []fact
-	Article  template.HTML
+	Missing  []*block
 }
 
 // An htmlProblem is a cause with what it explains.
 type htmlProblem struct {
 	*analyze.Problem
-	Title    string
-	Effects  []string
 	Findings []*rules.Finding
 	Excerpts map[*rules.Finding][]string
 	Left     int // findings that are not listed
-	About    *rules.Rule
 }
 
 func (p *htmlPrinter) Result(r *analyze.Result) error {
@@ -124,95 +134,66 @@ func (p *htmlPrinter) Result(r *analyze.Result) error {
 		return err
 	}
 	r = cleaned(r)
-	c := &htmlCluster{Result: r, Anchor: fmt.Sprintf("snapshot-%d", len(p.Clusters)+1), About: subjectText(cmp.Or(r.ClusterName, r.Name), r)}
-	text := &page{}
-	text.line(c.About)
-	c.Badness = badness(c.Condition)
-	c.Verdict, c.Colour = wording.Sentence(strings.ToLower(verdict(c.Condition))), htmlColours[c.Badness]
-	joint, headline := joined(c.Condition)
-	headline, c.More, _ = strings.Cut(headline, ". ")
-	c.Headline = joint + strings.TrimSuffix(headline, ".") + "."
-	c.Facts = factsNow(c.Condition)
-	if c.Badness == 0 {
-		c.Colour = "green"
-		for i := range c.Facts {
-			if r.Inventory.Nodes == 1 { // everybody knows that it has no reserve
-				c.Facts[i].Worst, c.Facts[i].Detail = "", ""
-			}
+	c := &htmlCluster{Result: r, About: subjectText(cmp.Or(r.ClusterName, r.Name), r), Headline: after(r.Condition), Facts: factsNow(r.Condition), Map: mapOf(r)}
+	c.Name, c.Anchor = r.Name.String(), fmt.Sprintf("snapshot-%d", len(p.Clusters)+1)
+	c.Badness = badness(r.Condition)
+	c.Verdict, c.Colour = wording.Sentence(spelled(r.Condition, strings.ToLower)), badnessStyles[c.Badness]
+	for i := range c.Facts {
+		if c.Badness == 0 && r.Inventory.Nodes == 1 { // everybody knows that it has no reserve
+			c.Facts[i].Worst, c.Facts[i].Detail = "", ""
 		}
 	}
-	text.condition(c.Condition)
-	c.Map = mapOf(r)
-	c.Band = bandOf(r.Timeline)
-	c.Text = text.String()
+	text := &page{}
+	text.say(c.About).whole = true
+	text.condition(r.Condition)
+	c.Text = string(asText(text))
+	if r.Timeline != nil {
+		c.Band = bandOf(r.Timeline, r.Timeline.Told(eventsShown))
+	}
 	var tally Tally
 	tally.Add(r)
-	found := [...]*int{rules.Note: &tally.Note, rules.Warning: &tally.Warning, rules.Error: &tally.Error}
-	tally.Note = 0
-	tally.Warning = 0
-	tally.Error = 0
+	var found [rules.Error + 1]int
 	for _, problem := range (Text{}).problems(r) {
 		c.Problems = append(c.Problems, newHTMLProblem(problem))
-		*found[problem.Severity]++
+		found[problem.Severity]++
 	}
-	c.Found = tally.found(Palette{}, rules.Note)
+	tally.Summary = analyze.Summary{Error: found[rules.Error], Warning: found[rules.Warning], Note: found[rules.Note], Suppressed: tally.Suppressed}
+	c.Found = tally.found(rules.Note).String()
 	c.Missing = missingIn(r)
-	c.Capture = "restate-lint capture"
-	for _, missing := range c.Missing {
-		if flag := captureFlags[snapshots.Kind(missing.Name)]; !strings.Contains(c.Capture, flag) {
-			c.Capture += flag
-		}
-	}
-	c.Capture += " | sh > capture.tar"
-	var b bytes.Buffer
+	var b strings.Builder
 	err := htmlTemplate().ExecuteTemplate(&b, "cluster", c)
-	p.Clusters = append(p.Clusters, &htmlCluster{
-		Result: &analyze.Result{Name: r.Name}, Anchor: c.Anchor, Verdict: c.Verdict, Colour: c.Colour, Badness: c.Badness, Article: template.HTML(b.String()), //nolint:gosec // by a template
-	})
+	c.Article = template.HTML(b.String()) //nolint:gosec // by a template
+	p.Clusters = append(p.Clusters, c.htmlArticle)
 	return err
 }
 
-// missingIn lists what was not checked: by rules that crashed, and for lack of documents.
-func missingIn(r *analyze.Result) (list []fact) {
-	for _, o := range r.Outcomes {
-		if o.State == analyze.Crashed {
-			list = append(list, fact{Name: o.Rule, State: "The rule crashed. Please report this mistake of restate-lint.", Detail: o.Crash})
-		}
-	}
+// missingIn says what was not checked, and how to capture it.
+func missingIn(r *analyze.Result) []*block {
+	p := &page{Text: Text{All: true}}
+	p.notChecked(r)
+	var flags []string
 	for _, lacking := range undecided(r) {
-		list = append(list, fact{Name: lacking.document, Detail: strings.Join(lacking.rules, ", ")})
+		flags = append(flags, captureFlags[snapshots.Kind(lacking.document)])
 	}
-	for _, gap := range r.Gaps {
-		if !unreadable(gap) {
-			continue
-		}
-		i := slices.IndexFunc(list, func(f fact) bool { return f.Name == gap.Kind })
-		if i < 0 {
-			i, list = len(list), append(list, fact{Name: gap.Kind})
-		}
-		list[i].State = gap.Source.String() + ": " + gap.Reason
-		if gap.Damaged {
-			list[i].State = "could not be read: " + list[i].State
-		}
+	if len(flags) > 0 {
+		slices.Sort(flags)
+		command := "restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh > capture.tar"
+		p.add(block{Kind: stepsBlock, Steps: []condition.Step{{Do: "A new capture has them:", Command: command}}})
 	}
-	return list
+	p.crashes(r)
+	p.unread(r)
+	p.gaps(slices.DeleteFunc(slices.Clone(r.Gaps), func(gap analyze.Gap) bool { return !unreadable(gap) }))
+	return p.blocks
 }
 
 const findingsOfProblem = 20
 
 func newHTMLProblem(p *analyze.Problem) htmlProblem {
-	h := htmlProblem{Problem: p, Title: together(p.Causes), Excerpts: make(map[*rules.Finding][]string), About: rules.Find(p.Rule())}
-	for _, effects := range byRule(p.Effects) {
-		h.Effects = append(h.Effects, together(effects))
-	}
+	h := htmlProblem{Problem: p, Excerpts: make(map[*rules.Finding][]string)}
 	h.Findings = slices.Concat(p.Causes, p.Effects)
 	h.Left = max(len(h.Findings)-findingsOfProblem, 0)
 	h.Findings = h.Findings[:len(h.Findings)-h.Left]
-	var positions []*snapshots.Position
-	for _, f := range h.Findings {
-		positions = append(positions, &f.At)
-	}
-	lines, _ := analyze.Locate(positions) // there is no excerpt of what cannot be read
+	lines := linesOf(h.Findings)
 	for _, f := range h.Findings {
 		if text, caret := excerpt(lines[f.At]); strings.ContainsFunc(text, unicode.IsLetter) {
 			before := terminal.Truncate(text, caret, "")
@@ -235,43 +216,20 @@ func (p *htmlPrinter) End(total *Tally) error {
 	packer := gzip.NewWriter(encoder)
 	_, _ = packer.Write(p.report.Bytes()) // a builder takes everything
 	_, _ = packer.Close(), encoder.Close()
+	p.Report = packed.String()
 	total = cleaned(total)
+	notices := &page{}
 	for _, f := range total.Failures {
-		p.Notices = append(p.Notices, f.Snapshot.String()+" could not be checked: "+f.Reason)
+		notices.say(boldRed.of(f.Snapshot.String()+" could not be checked:"), " ", f.Reason)
 	}
 	for _, remark := range total.Remarks {
-		p.Notices = append(p.Notices, Clean(remark.String()))
+		notices.say(boldRed.of(Clean(remark.String())))
 	}
-	slices.SortStableFunc(p.Clusters, func(a, b *htmlCluster) int { return b.Badness - a.Badness })
-	title := wording.Count(total.Snapshots, "snapshot")
+	p.Blocks = notices.blocks
+	slices.SortStableFunc(p.Clusters, func(a, b htmlArticle) int { return b.Badness - a.Badness })
+	p.Title = wording.Count(total.Snapshots, "snapshot")
 	if len(p.Clusters) == 1 {
-		title = cmp.Or(p.Clusters[0].Verdict, "Report") + ". " + p.Clusters[0].Name.String()
+		p.Title = p.Clusters[0].Verdict + ". " + p.Clusters[0].Name
 	}
-	return p.page(title, packed.String())
-}
-
-// page writes the page. A report that it holds can be printed in other formats.
-func (p *htmlPrinter) page(title, report string) error {
-	return htmlTemplate().Execute(p.w, struct {
-		*htmlPrinter
-		Title, Report string
-		Style         template.CSS
-		Script        template.JS
-	}{p, title, report, template.CSS(htmlStyle), template.JS(htmlScript)}) //nolint:gosec // both are part of the program
-}
-
-// TimelineHTML writes what happened to clusters as a page of its own.
-func TimelineHTML(w io.Writer, tool analyze.Tool, timelines []*timeline.Timeline) error {
-	var b bytes.Buffer
-	for _, happened := range timelines {
-		happened = cleaned(happened)
-		if err := htmlTemplate().ExecuteTemplate(&b, "happened", struct {
-			Heading string
-			Band    *band
-		}{timelineHeading(happened), bandOf(happened)}); err != nil {
-			return err
-		}
-	}
-	p := &htmlPrinter{w: w, Tool: tool, Clusters: []*htmlCluster{{Article: template.HTML(b.String())}}} //nolint:gosec // by a template
-	return p.page(cleaned(timelines[0]).Headline, "")
+	return p.write(p.w)
 }

@@ -15,10 +15,11 @@ import (
 // A band is a picture of what happened: a lane for each partition and node, and numbered events. All places are per cent of its time.
 type band struct {
 	*timeline.Timeline
-	Span  string
-	Lanes []lane
-	Pins  []pin
-	Ticks []tick
+	Span   string
+	Height int // of all lanes
+	Lanes  []lane
+	Pins   []pin
+	Ticks  []tick
 	// Told are the numbered events, and More the others.
 	Told, More []bandEvent
 
@@ -91,8 +92,8 @@ const (
 )
 
 // bandOf returns nil if there is nothing to draw.
-func bandOf(t *timeline.Timeline) *band {
-	if t == nil || t.To <= t.From {
+func bandOf(t *timeline.Timeline, events []timeline.Event) *band {
+	if t.To <= t.From {
 		return nil
 	}
 	b := &band{Timeline: t, drawn: make(map[string]bool)}
@@ -105,22 +106,13 @@ func bandOf(t *timeline.Timeline) *band {
 	}
 	b.heading("Nodes")
 	b.nodes()
-	top := 0
 	for i := range b.Lanes {
-		b.Lanes[i].Middle = top + laneHeight/2
-		top += b.Lanes[i].Height
+		b.Lanes[i].Middle = b.Height + laneHeight/2
+		b.Height += b.Lanes[i].Height
 	}
-	b.events()
+	b.events(events)
 	b.ticks()
 	return b
-}
-
-// Height is that of all lanes.
-func (b *band) Height() (sum int) {
-	for _, l := range b.Lanes {
-		sum += l.Height
-	}
-	return sum
 }
 
 func (b *band) heading(text string) {
@@ -295,23 +287,19 @@ func (b *band) node(n timeline.Node) {
 }
 
 // events numbers the most important events, and finds room for their numbers.
-func (b *band) events() {
-	all := b.Timeline.Told(eventsShown)
-	order := make([]int, len(all))
-	for i := range order {
-		order[i] = i
-	}
-	rank := func(i int) int { // what harmed somebody comes first, and routine last
+func (b *band) events(all []timeline.Event) {
+	var harms, others, routine []int // in the order of their importance
+	for i, e := range all {
 		switch {
-		case all[i].Harm:
-			return 0
-		case !all[i].Routine():
-			return 1
+		case e.Harm:
+			harms = append(harms, i)
+		case e.Routine():
+			routine = append(routine, i)
+		default:
+			others = append(others, i)
 		}
-		return 2
 	}
-	slices.SortStableFunc(order, func(x, y int) int { return rank(x) - rank(y) })
-	numbered := order[:min(len(order), pinsShown)]
+	numbered := slices.Concat(harms, others, routine)[:min(len(all), pinsShown)]
 	for i, e := range all {
 		if e.Name == "" { // names stay as they are
 			e.Title = wording.Sentence(e.Title)

@@ -23,11 +23,11 @@ type htmlMap struct {
 	Many bool
 }
 
-// An htmlDomain is the nodes at one location. Domain is "zone:eu.a", and empty for nodes without a location.
+// An htmlDomain is the nodes at one location. Domain is "zone:eu.a" and Title "zone eu.a"; both are empty for nodes without a location.
 type htmlDomain struct {
-	Domain, Stops string
-	Hurts         bool
-	Nodes         []htmlNode
+	Domain, Title, Stops string
+	Hurts                bool
+	Nodes                []htmlNode
 }
 
 type htmlNode struct {
@@ -94,14 +94,7 @@ func mapOf(r *analyze.Result) *htmlMap {
 	var critical []cluster.NodeID
 	for _, described := range r.Layout.Nodes {
 		node := htmlNode{NodeDescription: described}
-		node.State, node.Off = stateOf(&described, slices.Contains(r.Condition.Silent, described.Node))
-		if i := slices.IndexFunc(r.Condition.Weak, func(w condition.WeakNode) bool { return w.Node == described.Node }); i >= 0 {
-			node.State = r.Condition.Weak[i].Fault.Brief()
-		}
-		node.Amber = node.State != "" && !node.Off
-		if node.State == "dead" && r.Condition.Basis == condition.OneWitness {
-			node.State, node.Amber = "no answer", true
-		}
+		node.tellState(r.Condition)
 		if described.Class != cluster.Active.String() && (described.Use == nil || described.Use.Open+described.Use.Sealed == 0) {
 			continue // it left, and nothing needs it
 		}
@@ -116,17 +109,10 @@ func mapOf(r *analyze.Result) *htmlMap {
 		if !m.Many {
 			node.Cells = m.cells(&described)
 		}
-		domain := ""
-		if described.Location != "" {
-			domain = "region:" + described.Location
-			if strings.Contains(described.Location, ".") {
-				domain = "zone:" + described.Location
-			}
-		}
-		i := slices.IndexFunc(m.Groups, func(d htmlDomain) bool { return d.Domain == domain })
+		group := domainAt(described.Location)
+		i := slices.IndexFunc(m.Groups, func(d htmlDomain) bool { return d.Domain == group.Domain })
 		if i < 0 {
-			group := htmlDomain{Domain: domain}
-			group.Stops, group.Hurts = m.stops(&htmlNode{}, forecasts[domain])
+			group.Stops, group.Hurts = m.stops(&htmlNode{}, forecasts[group.Domain])
 			i, m.Groups = len(m.Groups), append(m.Groups, group)
 		}
 		m.Groups[i].Nodes = append(m.Groups[i].Nodes, node)
@@ -139,7 +125,7 @@ func mapOf(r *analyze.Result) *htmlMap {
 	case len(critical) == 0:
 		m.Say = "Any one node can fail."
 		if i := slices.IndexFunc(m.Groups, func(d htmlDomain) bool { return d.Hurts }); i >= 0 {
-			m.Say = "Any one node can fail, but not the whole " + strings.Replace(m.Groups[i].Domain, ":", " ", 1) + "."
+			m.Say = "Any one node can fail, but not the whole " + m.Groups[i].Title + "."
 		}
 	case len(critical) == len(r.Layout.Nodes)-len(r.Condition.Silent):
 		m.Say = "If any other node fails, something stops."
@@ -152,18 +138,36 @@ func mapOf(r *analyze.Result) *htmlMap {
 	return m
 }
 
-func stateOf(n *analyze.NodeDescription, silent bool) (state string, off bool) {
-	switch storage, worker := cluster.StorageState(n.StorageState), cluster.WorkerState(n.WorkerState); {
-	case n.Class != cluster.Active.String():
-		return n.Class, true
-	case storage == cluster.StorageDataLoss:
-		return "lost its data", silent
-	case silent:
-		return "dead", true
-	case storage == cluster.StorageReadOnly, storage == cluster.StorageGone, storage == cluster.StorageDisabled, worker == cluster.WorkerDraining, worker == cluster.WorkerDisabled:
-		return "draining", false
+// domainAt is the zone of a location, or its region if it names no zone. Restate writes "region.zone".
+func domainAt(location string) htmlDomain {
+	scope := "region"
+	if location == "" {
+		return htmlDomain{}
+	} else if strings.Contains(location, ".") {
+		scope = "zone"
 	}
-	return "", false
+	return htmlDomain{Domain: scope + ":" + location, Title: scope + " " + location}
+}
+
+// tellState says what is wrong with a node, and how bad it is.
+func (n *htmlNode) tellState(c *condition.Condition) {
+	n.Off = n.Class != cluster.Active.String() || slices.Contains(c.Silent, n.Node)
+	weak := slices.IndexFunc(c.Weak, func(w condition.WeakNode) bool { return w.Node == n.Node })
+	switch storage, worker := cluster.StorageState(n.StorageState), cluster.WorkerState(n.WorkerState); {
+	case weak >= 0:
+		n.State = c.Weak[weak].Fault.Brief()
+	case n.Class != cluster.Active.String():
+		n.State = n.Class
+	case storage == cluster.StorageDataLoss:
+		n.State = "lost its data"
+	case n.Off && c.Basis == condition.OneWitness:
+		n.State, n.Amber = "no answer", true
+	case n.Off:
+		n.State = "dead"
+	case storage == cluster.StorageReadOnly, storage == cluster.StorageGone, storage == cluster.StorageDisabled, worker == cluster.WorkerDraining, worker == cluster.WorkerDisabled:
+		n.State = "draining"
+	}
+	n.Amber = n.Amber || n.State != "" && !n.Off
 }
 
 // stops says what a failure stops, or what works again when a silent node returns.
@@ -178,7 +182,10 @@ func (m *htmlMap) stops(n *htmlNode, f *analyze.Forecast) (text string, hurts bo
 	if n := len(f.Partitions); n == 1 {
 		some[0] = fmt.Sprint("partition ", f.Partitions[0])
 	} else if n <= 3 || n <= 6 && !m.Wide() {
-		some = strings.Fields(strings.Trim(fmt.Sprint(f.Partitions), "[]"))
+		some = nil
+		for _, id := range f.Partitions {
+			some = append(some, fmt.Sprint(id))
+		}
 	}
 	switch {
 	case n.Off && len(f.Partitions) > 0:

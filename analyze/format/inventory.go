@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"restate-lint/analyze"
 	"restate-lint/internal/wording"
@@ -16,13 +15,13 @@ import (
 
 // inventory says in a line which cluster was captured, and how big it is.
 func (p *page) inventory(clusterName snapshots.Untrusted, counts *analyze.Inventory) {
-	p.wrapped("", inventoryText(clusterName, counts))
+	p.say(inventoryText(clusterName, counts))
 }
 
 // subjectText says which cluster was checked, how big it is, and when it was captured.
 func subjectText(name snapshots.Untrusted, r *analyze.Result) string {
 	if r.Condition.Basis == condition.Settings {
-		return strings.TrimPrefix(name.String()+" · "+r.Name.String(), " · ")
+		return dotted(name.String(), r.Name.String())
 	}
 	text := inventoryText(name, &r.Inventory)
 	if len(r.Documents) == 0 {
@@ -31,36 +30,29 @@ func subjectText(name snapshots.Untrusted, r *analyze.Result) string {
 	if slices.ContainsFunc(r.Gaps, func(gap analyze.Gap) bool { return gap.Kind == string(snapshots.SchemaRegistry) && gap.Null }) {
 		text += ", no services" // as on an empty volume
 	}
-	return strings.TrimSuffix(text+" · "+capturedText(r), " · ")
+	if !r.CapturedAt.IsZero() {
+		text += " · captured " + wording.Minute(r.CapturedAt)
+	}
+	return text
 }
 
 func inventoryText(clusterName snapshots.Untrusted, counts *analyze.Inventory) string {
-	var parts []string
-	if clusterName != "" || counts.Nodes <= 0 {
-		parts = append(parts, cmp.Or(clusterName.String(), "cluster of unknown name"))
+	name, restate := clusterName.String(), ""
+	if counts.Nodes <= 0 {
+		name = cmp.Or(name, "cluster of unknown name")
 	}
 	if counts.Nodes > 0 {
 		releases := slices.Clip(counts.Releases)
 		if counts.ReleasesUnknown || len(releases) == 0 {
 			releases = append(releases, "unknown version")
 		}
-		parts = append(parts, "Restate "+wording.And(releases))
+		restate = "Restate " + wording.And(releases)
 	}
 	nodes := size(counts.Nodes-counts.Removed, "node")
 	if counts.Removed > 0 {
 		nodes += fmt.Sprintf(" (and %d removed)", counts.Removed)
 	}
-	parts = append(parts, nodes+", "+size(counts.Logs, "log")+", "+size(counts.Partitions, "partition"))
-	return strings.Join(parts, " · ")
-}
-
-// capturedText is "captured 22 December 2026, 07:22 UTC"; empty where nobody knows when.
-func capturedText(r *analyze.Result) string {
-	moment, err := time.Parse(time.RFC3339, r.CapturedAt)
-	if err != nil {
-		return ""
-	}
-	return "captured " + wording.Minute(moment)
+	return dotted(name, restate, nodes+", "+size(counts.Logs, "log")+", "+size(counts.Partitions, "partition"))
 }
 
 // size counts what was captured; -1 is for what was not.
@@ -88,12 +80,7 @@ func (p *page) gaps(gaps []analyze.Gap) {
 	if len(never) > 0 {
 		lines = append(lines, "not captured: "+strings.Join(p.capped(never, gapsShown), ", "))
 	}
-	if len(lines) > 0 {
-		p.title("gaps:")
-	}
-	for _, line := range p.capped(lines, gapsShown) {
-		p.wrapped("  - ", line)
-	}
+	p.list("gaps", p.capped(lines, gapsShown), bold.ornament(":"))
 }
 
 // gapText is "nodes_config (metadata/nodes.json)", or the source alone where nobody knows what it should be.
@@ -125,13 +112,13 @@ func answered(r *analyze.Result, gap analyze.Gap) bool {
 func (p *page) undecidedParts(parts []analyze.UndecidedPart) {
 	for i, u := range parts {
 		if i == 0 {
-			p.line("")
+			p.blank()
 		}
 		text := u.Reason
 		if len(u.Missing) > 0 {
 			text += " (" + strings.Join(u.Missing, ", ") + " not captured as a whole)"
 		}
-		p.wrapped(p.Palette.paint(bold, "undecided")+" ", u.Part+": "+text)
+		p.labelled(0, bold.of("undecided"), u.Part, ": ", text)
 	}
 }
 

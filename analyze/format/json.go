@@ -2,6 +2,7 @@ package format
 
 import (
 	"encoding/json"
+	"errors"
 	"io"
 
 	"restate-lint/analyze"
@@ -15,6 +16,12 @@ var jsonFormat = Format{
 	exact:  true,
 	print: func(w io.Writer, options Options) Printer {
 		return &jsonPrinter{w: w, tool: options.Tool, snapshots: []json.RawMessage{}}
+	},
+	Answer: func(w io.Writer, _ Options, a Answer) (err error) {
+		for _, value := range a.values {
+			err = errors.Join(err, EncodeJSON(w, value))
+		}
+		return err
 	},
 }
 

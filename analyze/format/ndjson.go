@@ -3,6 +3,7 @@ package format
 import (
 	"io"
 	"strings"
+	"time"
 
 	"restate-lint/analyze"
 )
@@ -16,11 +17,11 @@ var ndjsonFormat = Format{
 
 // A Row is a line of ndjson. Every row has all columns, so that databases find out their types from any of them.
 type Row struct {
-	Snapshot   string  `json:"snapshot"`
-	Cluster    string  `json:"cluster"`
-	CapturedAt *string `json:"captured_at"` // null where nobody knows, so that databases keep the type
-	Service    string  `json:"service"`
-	Data       string  `json:"data"`
+	Snapshot   string     `json:"snapshot"`
+	Cluster    string     `json:"cluster"`
+	CapturedAt *time.Time `json:"captured_at"` // null where nobody knows, so that databases keep the type
+	Service    string     `json:"service"`
+	Data       string     `json:"data"`
 	// Row is "condition" for the first row of a snapshot, then "finding", "suppressed" or "undecided", and what notes are about.
 	Row         string `json:"row"`
 	Rule        string `json:"rule"`
@@ -37,7 +38,7 @@ type ndjsonPrinter struct{ w io.Writer }
 
 func (p ndjsonPrinter) Result(r *analyze.Result) error {
 	of := Row{Snapshot: string(r.Name), Cluster: string(r.ClusterName), Service: string(r.Condition.Service), Data: string(r.Condition.Data)}
-	if r.CapturedAt != "" {
+	if !r.CapturedAt.IsZero() {
 		of.CapturedAt = &r.CapturedAt
 	}
 	condition := of

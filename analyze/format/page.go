@@ -1,19 +1,15 @@
 package format
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
-
-	"github.com/mattn/go-runewidth"
 
 	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/timeline"
 )
 
 // Text is how reports and answers are printed for people. The zero value prints every finding, grouped and without colours.
@@ -33,57 +29,157 @@ type Text struct {
 	Width int
 }
 
-func (t Text) width() int {
-	if t.Width == 0 {
-		return lineWidth
-	}
-	return min(max(t.Width, 40), lineWidth)
-}
-
-// A page is written for people, line by line.
+// A page is what people read, as a list of blocks. An answer builds it once; asText, asMarkdown and the template "blocks" write it.
+// Its texts are clean. Each writer escapes them for its own readers.
 type page struct {
 	Text
-	bytes.Buffer
-	plan []condition.Step // what to do, if it was printed
+	blocks []*block
+	open   *block           // the item that further blocks may belong to
+	plan   []condition.Step // what to do, if it is on the page
+	// comment is true for a report that is posted somewhere. It has no excerpts of the capture, and a bounded number of problems.
+	comment bool
 }
 
-// write prints a value on a page. The texts of the value are clean when show sees them.
-func write[T any](t Text, w io.Writer, value *T, show func(*page, *T)) error {
-	p := &page{Text: t}
-	show(p, cleaned(value))
-	_, err := w.Write(p.Bytes())
-	return err
+// A kind says which fields of a block count.
+type kind string
+
+const (
+	blankBlock     kind = "blank"     // an empty line on a terminal
+	headingBlock   kind = "heading"   // Level and Words
+	paragraphBlock kind = "paragraph" // Words, perhaps behind a Name
+	itemBlock      kind = "item"      // the same in a list
+	tableBlock     kind = "table"     // Head and Rows
+	factsBlock     kind = "facts"     // Facts
+	stepsBlock     kind = "steps"     // Steps
+	eventsBlock    kind = "events"    // Events of a Timeline
+)
+
+// A block is one part of a page.
+type block struct {
+	Kind        kind
+	Name, Words words
+	// Main is true for the answer itself, and Under for what belongs to the item before it.
+	Main, Under bool
+	Level       int
+	Head        []string
+	Rows        [][]string
+	Facts       []fact
+	Steps       []condition.Step
+	Numbered    bool
+	Timeline    *timeline.Timeline
+	Events      []timeline.Event
+
+	// On a terminal the block is indented, and its name takes width columns.
+	indent, width int
+	// Words that do not fit there go on below, unless they stay whole or are cut.
+	whole, cut bool
 }
 
-func (p *page) line(parts ...string) {
-	p.WriteString(soft(strings.Join(parts, ""), p.width()))
-	p.WriteByte('\n')
+// A fact is what one part of a cluster can do.
+type fact struct {
+	Name, State, Detail string
+	// Worst is the worst state of what it is about.
+	Worst condition.State
 }
 
-// title prints a heading behind an empty line. What follows it on its line does not stand out.
-func (p *page) title(title string, more ...string) {
-	p.line("")
-	p.line(p.Palette.paint(bold, title), strings.Join(more, ""))
+func (p *page) add(b block) *block {
+	b.Under = p.open != nil && b.indent > p.open.indent
+	if !b.Under {
+		p.open = nil
+	}
+	if p.open == nil && b.Kind == itemBlock {
+		p.open = &b
+	}
+	p.blocks = append(p.blocks, &b)
+	return &b
 }
 
-// wrapped prints words behind a prefix, and goes on below the words when the line is full.
-func (p *page) wrapped(prefix, text string) {
-	for _, line := range wrap(text, p.width()-columns(prefix)) {
-		p.line(prefix, line)
-		prefix = strings.Repeat(" ", columns(prefix))
+func (p *page) blank() { p.add(block{Kind: blankBlock}) }
+
+// heading adds one of a level: 1 for a page, 2 for a snapshot or a rule, 3 for a part.
+func (p *page) heading(level int, parts ...any) *block {
+	return p.add(block{Kind: headingBlock, Level: level, Words: phrase(parts...)})
+}
+
+// title starts a part. What follows the title on its line does not stand out.
+func (p *page) title(title string, more ...any) *block {
+	p.blank()
+	return p.heading(3, bold.of(title), phrase(more...))
+}
+
+func (p *page) say(parts ...any) *block { return p.below(0, parts...) }
+
+// below adds a paragraph that is indented. It belongs to the item before it, if that is indented less.
+func (p *page) below(indent int, parts ...any) *block {
+	return p.add(block{Kind: paragraphBlock, indent: indent, Words: phrase(parts...)})
+}
+
+// labelled adds a paragraph that goes on below its words, not below its label.
+func (p *page) labelled(indent int, label any, parts ...any) *block {
+	return p.add(block{Kind: paragraphBlock, indent: indent, Name: phrase(label), Words: phrase(parts...)})
+}
+
+func (p *page) item(indent, width int, name any, parts ...any) *block {
+	return p.add(block{Kind: itemBlock, indent: indent, width: width, Name: phrase(name), Words: phrase(parts...)})
+}
+
+func (p *page) bullet(indent int, parts ...any) { p.item(indent, 0, plain.ornament("-"), parts...) }
+
+// list adds a part that is a list. An empty one is left out.
+func (p *page) list(title string, items []string, more ...any) {
+	if len(items) > 0 {
+		p.title(title, more...)
+	}
+	for _, item := range items {
+		p.bullet(2, item)
 	}
 }
 
-// fact prints a text behind its name, which takes so many columns. An empty one is left out.
+// fact adds a text behind its name, which takes so many columns. An empty one is left out.
 func (p *page) fact(width int, name, text string) {
 	if text != "" {
-		p.wrapped(fmt.Sprintf("  %-*s ", width, name), text)
+		p.item(2, width, name, text)
 	}
+}
+
+// steps adds a part on what to do. An empty one is left out.
+func (p *page) steps(title string, steps []condition.Step) {
+	if len(steps) > 0 {
+		p.title(title)
+		p.add(block{Kind: stepsBlock, indent: 2, Steps: steps, Numbered: true})
+	}
+}
+
+// pairs adds a part with things, and what there is to say of each. An empty one is left out. Only a terminal breaks its lines.
+func (p *page) pairs(title string, rows [][2]string) {
+	width := 0
+	for _, row := range rows {
+		width = max(width, columns(row[0])+1)
+	}
+	if len(rows) > 0 {
+		p.title(title)
+	}
+	for _, row := range rows {
+		p.item(2, width, row[0], row[1]).whole = p.Width == 0
+	}
+}
+
+// gist is the answer itself in plain text, or else the first words of the page.
+func (p *page) gist() (lines []string) {
+	for _, b := range p.blocks {
+		if b.Main {
+			lines = append(lines, strings.TrimSpace(phrase(b.Name, " ", b.Words).String()))
+		}
+	}
+	if len(lines) == 0 {
+		return []string{p.blocks[0].Words.String()}
+	}
+	return lines
 }
 
 // capped cuts a list, and says so in its last place.
-func (p *page) capped(list []string, most int) []string {
-	if len(list) <= most || p.All {
+func (t Text) capped(list []string, most int) []string {
+	if len(list) <= most || t.All {
 		return list
 	}
 	return append(slices.Clone(list[:most]), fmt.Sprintf("… and %s more", wording.Thousands(len(list)-most)))
@@ -91,7 +187,7 @@ func (p *page) capped(list []string, most int) []string {
 
 const rowsShown = 40
 
-// table prints a row for each item below names. Empty columns are left out, and rows beyond rowsShown are counted, with a hint.
+// table adds a row for each item below names. Empty columns are left out, and rows beyond rowsShown are counted, with a hint.
 func table[T any](p *page, names []string, items []T, row func(*T) []string, hint string) {
 	shown := items
 	if !p.All {
@@ -111,132 +207,8 @@ func table[T any](p *page, names []string, items []T, row func(*T) []string, hin
 			}
 		}
 	}
-	for _, line := range Align(rows, 0) {
-		p.line("  ", line)
-	}
+	p.add(block{Kind: tableBlock, Head: rows[0], Rows: rows[1:]})
 	if len(shown) < len(items) {
-		p.line("  … and ", wording.Thousands(len(items)-len(shown)), " more: ", hint)
+		p.below(2, "… and ", wording.Thousands(len(items)-len(shown)), " more: ", hint)
 	}
-}
-
-// A Palette colours text for terminals. The zero value leaves text as it is.
-type Palette struct{ On bool }
-
-// A style is the parameter of the escape sequence that selects it.
-type style string
-
-const (
-	bold        style = "1"
-	faint       style = "2"
-	green       style = "32"
-	boldRed     style = "1;31"
-	boldMagenta style = "1;35"
-	boldCyan    style = "1;36"
-)
-
-var severityStyles = [...]style{rules.Error: boldRed, rules.Warning: boldMagenta, rules.Note: boldCyan}
-
-func (p Palette) paint(s style, text string) string {
-	if !p.On || text == "" {
-		return text
-	}
-	return "\x1b[" + string(s) + "m" + text + "\x1b[0m"
-}
-
-// lineWidth is how wide lines are made where it is up to the program.
-const lineWidth = 110
-
-// helpWidth is that of help: a manual page indents it, and fits a terminal of 80 columns.
-const helpWidth = 73
-
-const hardSpace = text.HardSpace
-
-// terminal counts columns the same way whatever the language of the user is.
-var terminal = &runewidth.Condition{StrictEmojiNeutral: true}
-
-var colours = text.Pattern("\x1b\\[[0-9;]*m")
-
-// columns is the width of a clean text on a terminal. It may have been painted.
-func columns(text string) int { return terminal.StringWidth(colours().ReplaceAllString(text, "")) }
-
-// wrap breaks a text into lines of at most so many columns, at spaces. A word that is longer has a line of its own.
-func wrap(text string, width int) []string {
-	lines, used := []string{""}, 0
-	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return r == ' ' }) {
-		size, last := columns(word), len(lines)-1
-		switch {
-		case used == 0:
-			lines[last] = word
-		case used+1+size > width:
-			lines, used = append(lines, word), 0
-		default:
-			lines[last] += " " + word
-			used++
-		}
-		used += size
-	}
-	for i := range lines {
-		lines[i] = soft(lines[i], width)
-	}
-	return lines
-}
-
-// soft has common spaces for hard ones. Where the terminal may break a quoted text, dots show that it goes on.
-func soft(line string, width int) string {
-	space := " "
-	if strings.Contains(line, hardSpace) && strings.Contains(line, `"`) && columns(line) > width {
-		space = "·"
-	}
-	return strings.ReplaceAll(line, hardSpace, space)
-}
-
-// Hanging breaks a text that stands behind so many columns into lines that all fit behind them.
-func Hanging(text string, behind int) []string { return wrap(text, helpWidth-behind) }
-
-// Paragraphs breaks a text into lines. An empty line parts paragraphs; a line that is indented stays as it is.
-func Paragraphs(text string) string {
-	var lines []string
-	paragraph := ""
-	for line := range strings.SplitSeq(strings.TrimSpace(text)+"\n", "\n") {
-		if line != "" && !strings.HasPrefix(line, " ") {
-			paragraph += line + " "
-			continue
-		}
-		if paragraph != "" {
-			lines = append(lines, wrap(paragraph, helpWidth)...)
-			paragraph = ""
-		}
-		lines = append(lines, line)
-	}
-	return strings.TrimSuffix(strings.Join(lines, "\n"), "\n")
-}
-
-// Align puts the cells of rows into columns, two spaces apart. Rows may have different numbers of cells. Columns that do not fit into the width stand on
-// further lines. A width of 0 is no limit.
-func Align(rows [][]string, width int) []string {
-	var widths []int
-	for _, row := range rows {
-		for k, cell := range row {
-			if k == len(widths) {
-				widths = append(widths, 0)
-			}
-			widths[k] = max(widths[k], columns(cell))
-		}
-	}
-	const indent = "    "
-	lines := make([]string, len(rows))
-	for i, row := range rows {
-		used, line := 0, ""
-		for k, cell := range row {
-			if width > 0 && used > 0 && used+widths[k] > width {
-				lines[i] += strings.TrimRight(line, " ") + "\n"
-				used, line = len(indent), indent
-				cell = strings.Join(wrap(cell, width-used), "\n"+indent)
-			}
-			line += cell + strings.Repeat(" ", max(widths[k]-columns(cell), 0)+2)
-			used += widths[k] + 2
-		}
-		lines[i] += strings.TrimRight(line, " ")
-	}
-	return lines
 }

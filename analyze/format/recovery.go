@@ -14,16 +14,16 @@ import (
 func (t Text) Recovery(w io.Writer, r *recovery.Plan) error {
 	return write(t, w, r, func(p *page, r *recovery.Plan) {
 		p.inventory(r.ClusterName, &r.Inventory)
-		p.line("")
-		p.wrapped("", r.Headline)
+		p.blank()
+		p.say(r.Headline)
 		if len(r.Copies) > 1 {
-			p.line("")
+			p.blank()
 			table(p, []string{"FOLDER", "NODE", "RECORDS", "METADATA-TERM", "LAST-WRITE", "IS"}, r.Copies, func(c *recovery.Copy) []string {
 				return []string{c.Folder, c.Node, fmt.Sprint(c.Records), fmt.Sprint(c.Term), fmt.Sprint(c.Index), string(c.Use)}
 			}, allShows)
 		}
 		if slices.ContainsFunc(r.Partitions, func(left recovery.PartitionLeft) bool { return left.Cut }) {
-			p.line("")
+			p.blank()
 			table(p, []string{"PARTITION", "KEEPS-UNTIL", "LOSES"}, r.Partitions, func(left *recovery.PartitionLeft) []string {
 				gone, until := "", "LSN "+fmt.Sprint(left.Until)
 				if left.Saved != nil {
@@ -51,14 +51,9 @@ func (t Text) Recovery(w io.Writer, r *recovery.Plan) error {
 func (t Text) Recovered(w io.Writer, r *recovery.Outcome) error {
 	return write(t, w, r, func(p *page, r *recovery.Outcome) {
 		p.inventory(r.ClusterName, &r.Inventory)
-		p.line("")
-		p.wrapped("", r.Headline)
-		if len(r.Tell) > 0 {
-			p.title("What to tell")
-			for _, sentence := range r.Tell {
-				p.wrapped("  - ", sentence)
-			}
-		}
+		p.blank()
+		p.say(r.Headline)
+		p.list("What to tell", r.Tell)
 		p.steps("What to do", r.Steps)
 		p.gaps(r.Gaps)
 	})

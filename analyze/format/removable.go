@@ -2,7 +2,6 @@ package format
 
 import (
 	"fmt"
-	"io"
 	"strconv"
 	"strings"
 
@@ -15,16 +14,16 @@ var verdictStyles = map[analyze.Verdict]style{
 	analyze.Safe: green, analyze.Blocked: boldRed, analyze.RemovedTooEarly: boldRed, analyze.NotKnown: bold,
 }
 
-// Removable prints for people which nodes may be removed: a line for each, or everything about each.
-func (t Text) Removable(w io.Writer, r *analyze.Removable, brief bool) error {
-	return write(t, w, r, func(p *page, r *analyze.Removable) {
+// Removable says which nodes may be removed: a line for each, or everything about each.
+func Removable(r *analyze.Removable, brief bool) Answer {
+	return answer(r, func(p *page, r *analyze.Removable) {
 		p.inventory(r.ClusterName, &r.Inventory)
 		if badness(r.Condition) > 0 {
-			p.line("")
+			p.blank()
 			p.verdict("Now", r.Condition)
 		}
 		if brief {
-			p.line("")
+			p.blank()
 			table(p, []string{"NODE", "NAME", "STORAGE", "WORKER", "VERDICT", "RESTATECTL", "IN-THE-WAY"}, r.Nodes, func(n *analyze.NodeRemoval) []string {
 				return []string{n.Node.String(), n.Name.String(), n.StorageState, n.WorkerState, verdictWords(n), restatectlWord(&n.Restatectl), inTheWay(n)}
 			}, allShows)
@@ -78,7 +77,7 @@ func inTheWay(n *analyze.NodeRemoval) string {
 }
 
 func (p *page) removal(n *analyze.NodeRemoval) {
-	p.title(wording.Node(n.Node.String(), n.Name), ": ", p.Palette.paint(verdictStyles[n.Verdict], verdictWords(n)))
+	p.title(wording.Node(n.Node.String(), n.Name), ": ", verdictStyles[n.Verdict].of(verdictWords(n))).Main = true
 	facts := []string{n.Class}
 	if n.Class == cluster.Undetermined.String() {
 		facts[0] = "its entry in nodes_config cannot be read"
@@ -86,22 +85,22 @@ func (p *page) removal(n *analyze.NodeRemoval) {
 	if len(n.Roles) > 0 {
 		facts = append(facts, strings.Join(n.Roles, ", "), "storage "+n.StorageState, "worker "+n.WorkerState)
 	}
-	p.wrapped("  ", strings.Join(facts, " · "))
+	p.below(2, strings.Join(facts, " · "))
 	before, todo := "in the way:", "To remove it"
 	if n.Verdict == analyze.RemovedTooEarly {
 		before, todo = "still there:", "To repair it"
 	}
 	p.blockers(before, n.Blockers)
-	p.line("")
-	p.wrapped("  restatectl nodes remove ", restatectlSentence(n))
+	p.blank()
+	p.labelled(2, code.of("restatectl nodes remove"), restatectlSentence(n))
 	p.afterwards(n.Afterwards)
 	p.steps(todo, n.Steps)
 }
 
 func (p *page) blockers(title string, blockers []analyze.Blocker) {
 	if len(blockers) > 0 {
-		p.line("")
-		p.line("  ", title)
+		p.blank()
+		p.below(2, title)
 	}
 	for _, b := range blockers {
 		text := b.Message
@@ -110,24 +109,24 @@ func (p *page) blockers(title string, blockers []analyze.Blocker) {
 		} else if len(b.Partitions) > 0 {
 			text += ": " + wording.Numbers(b.Partitions)
 		}
-		p.fact(20, "  "+string(b.Kind), text)
+		p.item(4, 18, string(b.Kind), text)
 	}
 }
 
 func (p *page) afterwards(a *analyze.Afterwards) {
 	if a != nil && a.Warning != "" {
-		p.line("")
-		p.wrapped("  ", a.Warning)
+		p.blank()
+		p.below(2, a.Warning)
 	}
 }
 
 // together prints what several removals mean that does not follow from each.
 func (p *page) together(t *analyze.Together) {
-	verdict := p.Palette.paint(green, "enough nodes remain") + ". First clear what is in the way of each."
+	verdict := phrase(green.of("enough nodes remain"), ". First clear what is in the way of each.")
 	if len(t.Blockers) > 0 {
-		verdict = p.Palette.paint(verdictStyles[analyze.Blocked], string(analyze.Blocked)) + ", besides what is in the way of each alone"
+		verdict = phrase(boldRed.of(string(analyze.Blocked)), ", besides what is in the way of each alone")
 	}
-	p.title(wording.And(t.Nodes)+" together", ": ", verdict)
+	p.title(wording.And(t.Nodes)+" together", ": ", verdict).Main = true
 	p.blockers("in the way:", t.Blockers)
 	p.afterwards(t.Afterwards)
 }

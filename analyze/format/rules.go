@@ -23,7 +23,7 @@ func RuleTable(w *bytes.Buffer, palette Palette, list []*rules.Rule) {
 			rows = append(rows, row)
 		}
 	}
-	fmt.Fprintln(w, strings.Join(Align(rows, 0), "\n"))
+	fmt.Fprintln(w, strings.Join(Align(rows), "\n"))
 }
 
 type ruleJSON struct {
@@ -66,7 +66,7 @@ func ProfileTable(w *bytes.Buffer, palette Palette, profile *analyze.Profile, ch
 	add("skip", profile.Skip)
 	add("only what needs", kindNames(profile.Documents))
 	add("chooses", []string{fmt.Sprintf("%d of %d rules", chosen, len(rules.All()))})
-	fmt.Fprintf(w, "  %s\n\n", strings.Join(Align(rows, 0), "\n  "))
+	fmt.Fprintf(w, "  %s\n\n", strings.Join(Align(rows), "\n  "))
 }
 
 func kindNames(kinds []snapshots.Kind) (names []string) {
@@ -85,49 +85,56 @@ func ReferenceMarkdown(w *bytes.Buffer, all []*rules.Rule) {
 	fmt.Fprintln(w)
 }
 
-// ExplainMarkdown prints the whole documentation of a rule as Markdown, in the order in which somebody with a finding wants it.
+// ExplainMarkdown prints the whole documentation of a rule as Markdown.
 func ExplainMarkdown(w *bytes.Buffer, _ Palette, rule *rules.Rule) {
-	fmt.Fprintf(w, "## `%s`\n\n%s.\n\n", rule.ID, wording.Sentence(rule.Summary))
-	fmt.Fprintf(w, "- severity: %s\n- category: %s\n", rule.Severity, rule.Category)
-	if len(rule.Needs) > 0 {
-		fmt.Fprintf(w, "- needs: %s\n", strings.Join(kindNames(rule.Needs), ", "))
-	}
-	if rule.Since.IsZero() {
-		fmt.Fprintln(w, "- applies to: every release of Restate")
-	} else {
-		fmt.Fprintf(w, "- applies to: Restate %s and later\n", rule.Since)
-	}
-	doc := &rule.Doc
-	for _, section := range [][2]string{{"What it checks", doc.Checks}, {"Why it matters", doc.Why}, {"When it is harmless", doc.Legal}, {"What to do", doc.Fix}} {
-		fmt.Fprintf(w, "\n### %s\n\n%s\n", section[0], section[1])
-	}
-	if len(rule.Options) > 0 {
-		fmt.Fprint(w, "\n### Options\n\n")
-	}
-	for _, o := range rule.Options {
-		fmt.Fprintf(w, "- `%s`: %s Default: %d; from %d to %d.\n", o.Name, o.Doc, o.Default, o.Min, o.Max)
-	}
-	fmt.Fprint(w, "\n### Evidence\n\n")
-	for _, source := range doc.Evidence {
-		fmt.Fprintf(w, "- %s\n", source)
-	}
+	w.Write(asMarkdown(explained(Text{}, rule)))
 }
 
 // ExplainText prints the same for a terminal.
 func ExplainText(w *bytes.Buffer, palette Palette, rule *rules.Rule) {
-	var markdown bytes.Buffer
-	ExplainMarkdown(&markdown, palette, rule)
-	p := &page{Text: Text{Palette: palette, Width: 80}}
-	for line := range strings.SplitSeq(strings.TrimSpace(strings.ReplaceAll(markdown.String(), "**", "")), "\n") {
-		if heading := strings.TrimLeft(line, "#"); heading != line {
-			p.line(palette.paint(bold, strings.Trim(heading, " `")))
-		} else if item, found := strings.CutPrefix(line, "- "); found {
-			p.wrapped("  - ", item)
-		} else if line == "" {
-			p.line("")
-		} else {
-			p.wrapped("  ", line)
+	w.Write(asText(explained(Text{Palette: palette, Width: 80}, rule)))
+}
+
+// explained is the documentation of a rule, in the order in which somebody with a finding wants it.
+func explained(t Text, rule *rules.Rule) *page {
+	p := &page{Text: t}
+	list := func(items ...string) {
+		p.blank()
+		for _, item := range items {
+			p.bullet(2, authored.of(item))
 		}
 	}
-	_, _ = p.WriteTo(w)
+	prose := func(text string) {
+		for paragraph := range strings.SplitSeq(text, "\n\n") {
+			p.blank()
+			p.below(2, authored.of(paragraph))
+		}
+	}
+	p.heading(2, boldCode.of(rule.ID))
+	prose(wording.Sentence(rule.Summary) + ".")
+	about := []string{"severity: " + rule.Severity.String(), "category: " + string(rule.Category)}
+	if len(rule.Needs) > 0 {
+		about = append(about, "needs: "+strings.Join(kindNames(rule.Needs), ", "))
+	}
+	releases := "every release of Restate"
+	if !rule.Since.IsZero() {
+		releases = "Restate " + rule.Since.String() + " and later"
+	}
+	list(append(about, "applies to: "+releases)...)
+	doc := &rule.Doc
+	for _, section := range [][2]string{{"What it checks", doc.Checks}, {"Why it matters", doc.Why}, {"When it is harmless", doc.Legal}, {"What to do", doc.Fix}} {
+		p.title(section[0])
+		prose(section[1])
+	}
+	var options []string
+	for _, o := range rule.Options {
+		options = append(options, fmt.Sprintf("`%s`: %s Default: %d; from %d to %d.", o.Name, o.Doc, o.Default, o.Min, o.Max))
+	}
+	if len(options) > 0 {
+		p.title("Options")
+		list(options...)
+	}
+	p.title("Evidence")
+	list(doc.Evidence...)
+	return p
 }

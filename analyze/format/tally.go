@@ -1,6 +1,7 @@
 package format
 
 import (
+	"cmp"
 	"io"
 	"strings"
 
@@ -37,63 +38,46 @@ func (t *Tally) Add(r *analyze.Result) {
 	}
 }
 
-func (t *Tally) severities() []int {
-	return []int{rules.Note: t.Note, rules.Warning: t.Warning, rules.Error: t.Error}
-}
-
-// hidden counts the findings that are milder than what is shown.
-func (t *Tally) hidden(show rules.Severity) (n int) {
-	for _, found := range t.severities()[:min(show, rules.Error+1)] {
-		n += found
-	}
-	return n
-}
-
 // found is "1 error, 7 warnings, 2 notes (3 not shown)".
-func (t *Tally) found(palette Palette, show rules.Severity) string {
-	var found, beside []string
+func (t *Tally) found(show rules.Severity) (found words) {
+	counts := [...]int{rules.Note: t.Note, rules.Warning: t.Warning, rules.Error: t.Error}
+	comma, hidden := "", 0
 	for severity := rules.Error; severity >= rules.Note; severity-- {
-		if n := t.severities()[severity]; n > 0 {
-			found = append(found, palette.paint(severityStyles[severity], wording.Count(n, severity.String())))
+		if severity < show {
+			hidden += counts[severity]
+		}
+		if n := counts[severity]; n > 0 {
+			found, comma = phrase(found, comma, severityStyles[severity].of(wording.Count(n, severity.String()))), ", "
 		}
 	}
-	text := strings.Join(found, ", ")
-	if text == "" {
-		text = "nothing found"
+	if len(found) == 0 {
+		nothing := green.of("nothing found")
 		if t.Suppressed > 0 {
-			text += " that counts"
+			nothing.Text += " that counts"
 		}
 		if t.unread {
-			text += " in what could be read"
-		} else {
-			text = palette.paint(green, text)
+			nothing = plain.of(nothing.Text + " in what could be read")
 		}
+		found = words{nothing}
 	}
-	if hidden := t.hidden(show); hidden > 0 {
+	var beside []string
+	if hidden > 0 {
 		beside = append(beside, wording.Thousands(hidden)+" not shown")
 	}
 	if t.Suppressed > 0 {
 		beside = append(beside, wording.Thousands(t.Suppressed)+" suppressed")
 	}
-	if len(beside) > 0 {
-		text += " (" + strings.Join(beside, ", ") + ")"
-	}
-	return text
+	return phrase(found, bracketed(strings.Join(beside, ", ")))
 }
+
+var stateWords = map[analyze.State]string{analyze.Found: "found something", analyze.Crashed: "CRASHED"}
 
 // outcomes is "64 rules: 53 passed, 8 found something, 3 undecided".
 func (t *Tally) outcomes() string {
 	var list []string
 	for _, state := range []analyze.State{analyze.Passed, analyze.Found, analyze.Undecided, analyze.NotApplicable, analyze.Suppressed, analyze.Crashed} {
-		word := string(state)
-		switch state {
-		case analyze.Found:
-			word = "found something"
-		case analyze.Crashed:
-			word = "CRASHED"
-		}
 		if n := t.states[state]; n > 0 {
-			list = append(list, wording.Thousands(n)+" "+word)
+			list = append(list, wording.Thousands(n)+" "+cmp.Or(stateWords[state], string(state)))
 		}
 	}
 	noun := "rule"
@@ -130,6 +114,8 @@ type Format struct {
 	// Exact formats get texts as they were captured, and escape them on their own. Others get clean ones.
 	exact bool
 	print func(w io.Writer, options Options) Printer
+	// Answer writes the answer to a question. It is nil for a format that only reports have.
+	Answer func(w io.Writer, options Options, a Answer) error
 }
 
 // New returns a printer that writes to w.

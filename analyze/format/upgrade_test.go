@@ -51,7 +51,7 @@ func TestUpgradeTextIsClean(t *testing.T) {
 			t.Fatal(err)
 		}
 		var text bytes.Buffer
-		if err := (format.Text{}).Upgrade(&text, report); err != nil {
+		if err := (format.Text{}).Print(&text, format.Upgrade(report)); err != nil {
 			t.Fatal(err)
 		}
 		if strings.ContainsAny(text.String(), "\x1b\u202e") || !strings.HasPrefix(text.String(), "no go: ") {
@@ -66,9 +66,9 @@ func TestUpgradeStepsCanBeCopied(t *testing.T) {
 	prose := strings.TrimSpace(strings.Repeat("Wait until each is back. ", 8))
 	step := []condition.Step{{Do: prose, Command: command, Danger: prose}}
 	var text bytes.Buffer
-	if err := (format.Text{}).Upgrade(&text, &upgrade.Report{
+	if err := (format.Text{}).Print(&text, format.Upgrade(&upgrade.Report{
 		Verdict: upgrade.NoGo, To: "1.7", Warnings: []upgrade.Item{{Check: "c", Message: "m", Steps: []condition.Step{{Do: prose, Command: command}}}}, Steps: step,
-	}); err != nil {
+	})); err != nil {
 		t.Fatal(err)
 	}
 	if strings.Count(text.String(), command+"\n") != 2 {

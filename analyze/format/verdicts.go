@@ -22,20 +22,19 @@ var VerdictFormats = map[string]func(Text, io.Writer, []Verdict) error{"markdown
 
 // verdictsMarkdown writes nothing if all reports are as accepted.
 func verdictsMarkdown(t Text, w io.Writer, verdicts []Verdict) error {
-	for _, v := range verdicts {
+	p := &page{Text: t}
+	for _, v := range *cleaned(&verdicts) {
 		if v.Problem == "" {
 			continue
 		}
-		if _, err := io.WriteString(w, "## "+markdown(Clean(v.Snapshot))+": "+markdown(Clean(v.Problem))+"\n\n"); err != nil {
-			return err
-		}
+		p.heading(2, v.Snapshot, ": ", v.Problem)
 		if v.Difference != nil {
-			if err := t.DifferenceMarkdown(w, v.Difference); err != nil {
-				return err
-			}
+			p.anotherCluster(v.Difference)
+			p.difference(v.Difference)
 		}
 	}
-	return nil
+	_, err := w.Write(asMarkdown(p))
+	return err
 }
 
 // verdictsGitHub writes an annotation for each report that is not as accepted, and a line of the log about all.

@@ -2,7 +2,6 @@ package format
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -12,12 +11,12 @@ import (
 	"restate-lint/snapshots/condition"
 )
 
-// WhatIf prints for people what would become of a cluster without some nodes, what stops then, and what to do.
-func (t Text) WhatIf(w io.Writer, r *analyze.WhatIf) error {
-	return write(t, w, r, func(p *page, r *analyze.WhatIf) {
+// WhatIf says what would become of a cluster without some nodes, what stops then, and what to do.
+func WhatIf(r *analyze.WhatIf) Answer {
+	return answer(r, func(p *page, r *analyze.WhatIf) {
 		p.inventory(r.ClusterName, &r.Inventory)
-		p.line("")
-		p.verdict("Without "+wording.And(r.Without), r.After)
+		p.blank()
+		p.verdict("Without "+wording.And(r.Without), r.After).Main = true
 		if badness(r.Before) > 0 {
 			p.verdict("Already now", r.Before)
 		}
@@ -41,23 +40,23 @@ func (p *page) mayRestart(r *analyze.WhatIf) {
 	if slices.ContainsFunc(r.Without, ails) || r.Before.Basis != condition.Observed || r.Before.Service == condition.Outage || analyze.LeavesOpen(r.After) {
 		return
 	}
-	p.line("")
+	p.blank()
 	switch {
 	case len(r.Before.Steps) > 0:
-		p.wrapped("", "Before you restart "+nodes+", do the steps above.")
+		p.say("Before you restart " + nodes + ", do the steps above.")
 	case r.After.Service == condition.Outage:
-		p.wrapped("", "A part of the cluster stops while "+nodes+wording.Agree(len(r.Without), " restarts.", " restart."))
+		p.say("A part of the cluster stops while " + nodes + wording.Agree(len(r.Without), " restarts.", " restart."))
 	case len(r.Pauses) > 0:
-		p.wrapped("", "Restart "+nodes+" one after the other: "+wording.Numbered("partition", r.Pauses)+wording.Agree(len(r.Pauses), " has", " have")+" no other copies, and would pause.")
+		p.say("Restart " + nodes + " one after the other: " + wording.Numbered("partition", r.Pauses) + wording.Agree(len(r.Pauses), " has", " have") + " no other copies, and would pause.")
 	default:
-		p.wrapped("", nodes+" may be restarted"+wording.Agree(len(r.Without), ".", " at the same time."))
+		p.say(nodes + " may be restarted" + wording.Agree(len(r.Without), ".", " at the same time."))
 	}
 }
 
 // freshStarts answers whether every partition could be rebuilt without the copies of the workers: from where, or what is in the way.
 func (p *page) freshStarts(list []condition.FreshStart, now *condition.Condition) {
 	var from []string
-	var no, unknown [][]string
+	var no, unknown [][2]string
 	for _, start := range list {
 		partitions := wording.Numbered("partition", start.Partitions)
 		switch start.From {
@@ -66,9 +65,9 @@ func (p *page) freshStarts(list []condition.FreshStart, now *condition.Condition
 		case condition.FromLog:
 			from = append(from, partitions+wording.Agree(len(start.Partitions), " from its log (no snapshot yet)", " from their logs (no snapshots yet)"))
 		case condition.FromNothing:
-			no = append(no, []string{"  " + partitions, start.Why})
+			no = append(no, [2]string{partitions, start.Why})
 		default:
-			unknown = append(unknown, []string{"  " + partitions, start.Why})
+			unknown = append(unknown, [2]string{partitions, start.Why})
 		}
 	}
 	if len(no)+len(unknown) == 0 && len(from) > 0 {
@@ -76,38 +75,23 @@ func (p *page) freshStarts(list []condition.FreshStart, now *condition.Condition
 		if now.Service == condition.Outage {
 			when = " once the cluster works again"
 		}
-		p.line("")
-		p.wrapped("", "If only the partition stores of the workers were lost, every partition could be rebuilt"+when+": "+wording.And(from)+".")
+		p.blank()
+		p.say("If only the partition stores of the workers were lost, every partition could be rebuilt" + when + ": " + wording.And(from) + ".")
 	}
-	if len(no) > 0 {
-		p.title("Partitions that could not be rebuilt without the partition stores")
-		for _, line := range Align(no, p.Width) {
-			p.line(line)
-		}
-	}
-	if len(unknown) > 0 {
-		p.title("Not known: could partitions be rebuilt without the partition stores?")
-		for _, line := range Align(unknown, p.Width) {
-			p.line(line)
-		}
-	}
+	p.pairs("Partitions that could not be rebuilt without the partition stores", no)
+	p.pairs("Not known: could partitions be rebuilt without the partition stores?", unknown)
 }
 
-// verdict is "Without N3: OUTAGE, DATA AT RISK. 2 of 4 logs cannot be written. …".
-func (p *page) verdict(when string, c *condition.Condition) {
-	p.wrapped(when+": ", p.Palette.paint(badnessStyles[badness(c)], verdict(c))+". "+c.Headline)
-}
-
-// Survey prints for people which losses a cluster survives.
-func (t Text) Survey(w io.Writer, v *analyze.Survey) error {
-	return write(t, w, v, func(p *page, v *analyze.Survey) {
+// Survey says which losses a cluster survives.
+func Survey(v *analyze.Survey) Answer {
+	return answer(v, func(p *page, v *analyze.Survey) {
 		p.inventory(v.ClusterName, &v.Inventory)
-		p.line("")
+		p.blank()
 		when := "Now"
 		if len(v.Without) > 0 {
 			when = "Without " + wording.And(v.Without)
 		}
-		p.verdict(when, v.Before)
+		p.verdict(when, v.Before).Main = v.Before.Service == condition.Outage
 		p.steps("What to do first", v.Before.Steps)
 		p.freshStarts(v.FreshStarts, v.Before)
 		var shown []analyze.Loss
@@ -121,17 +105,17 @@ func (t Text) Survey(w io.Writer, v *analyze.Survey) error {
 				shown = append(shown, loss)
 			}
 		}
-		p.line("")
+		p.blank()
 		switch {
 		case v.Before.Service == condition.Outage:
 		case least > 0:
-			p.line("Losing ", wording.Count(least, "node"), " can cause an outage.")
+			p.say("Losing ", wording.Count(least, "node"), " can cause an outage.").Main = true
 		case v.Tried == 0:
-			p.line("The cluster is too large to try the loss of every node: ask with --without.")
+			p.say("The cluster is too large to try the loss of every node: ask with --without.").Main = true
 		case v.Before.Service == condition.UndecidedService:
-			p.line("No loss that was tried is known to cause an outage.")
+			p.say("No loss that was tried is known to cause an outage.").Main = true
 		default:
-			p.line("Losing up to ", wording.Count(v.Tried, "node"), " causes no outage.")
+			p.say("Losing up to ", wording.Count(v.Tried, "node"), " causes no outage.").Main = true
 		}
 		table(p, []string{"LOST", "CLUSTER", "METADATA", "LOGS-STOPPED", "PARTITIONS-STOPPED"}, shown, func(loss *analyze.Loss) []string {
 			name, c := wording.Joined(loss.Nodes, "+"), loss.Condition
@@ -148,16 +132,16 @@ func (t Text) Survey(w io.Writer, v *analyze.Survey) error {
 	})
 }
 
-// Replication prints for people whether a replication property could be fulfilled.
-func (t Text) Replication(w io.Writer, r *analyze.ReplicationAnswer) error {
-	return write(t, w, r, func(p *page, r *analyze.ReplicationAnswer) {
+// Replication says whether a replication property could be fulfilled.
+func Replication(r *analyze.ReplicationAnswer) Answer {
+	return answer(r, func(p *page, r *analyze.ReplicationAnswer) {
 		without := ""
 		if len(r.Without) > 0 {
 			without = ", without " + wording.And(r.Without)
 		}
 		p.selection(&logWords, r.Replication, without, &r.Logs)
 		if r.Partitions != nil {
-			p.line("")
+			p.blank()
 			p.selection(&partitionWords, r.Replication, without, r.Partitions)
 		}
 		p.undecidedParts(r.Undecided)
@@ -188,14 +172,14 @@ var (
 
 func (p *page) selection(words *selectionWords, replication, without string, a *analyze.SelectionAnswer) {
 	fact := func(name, text string) { p.fact(12, name, text) }
-	verdict := p.Palette.paint(green, "possible")
+	verdict := green.of("possible")
 	switch effect := fragility(a); {
 	case !a.Possible:
-		verdict = p.Palette.paint(boldRed, "NOT possible")
+		verdict = boldRed.of("NOT possible")
 	case effect != "":
-		verdict = "possible, but the loss of one node can " + effect
+		verdict = plain.of("possible, but the loss of one node can " + effect)
 	}
-	p.line(p.Palette.paint(bold, "replication "+replication+" for "+words.use), without, ": ", verdict)
+	p.heading(3, bold.of("replication "+replication+" for "+words.use), without, ": ", verdict).Main = true
 	if len(a.Missing) > 0 {
 		fact("missing", "there are only "+wording.And(a.Missing))
 	}
@@ -212,7 +196,7 @@ func (p *page) selection(words *selectionWords, replication, without string, a *
 	fact("candidates", candidates)
 	if a.Possible {
 		fact(words.chosen, chosenWords(a))
-		p.survival(fact, a)
+		survival(fact, a)
 	}
 	if a.Weaker {
 		fact("now", a.Now+", which promises more")
@@ -220,7 +204,7 @@ func (p *page) selection(words *selectionWords, replication, without string, a *
 		fact("now", a.Now)
 	}
 	if a.Possible && a.Now != "" && a.Now != replication {
-		fact("to set it", "restatectl config set --"+words.flag+" '"+replication+"'")
+		p.item(2, 12, "to set it", code.of("restatectl config set --"+words.flag+" '"+replication+"'"))
 	}
 }
 
@@ -253,9 +237,8 @@ func fragility(a *analyze.SelectionAnswer) string {
 	return strings.Join(effects, " and ")
 }
 
-func (p *page) survival(fact func(name, text string), a *analyze.SelectionAnswer) {
-	s := a.Survives
-	switch {
+func survival(fact func(name, text string), a *analyze.SelectionAnswer) {
+	switch s := a.Survives; {
 	case s != nil:
 		fact("writes", survivalWords("survive", s, func(l *analyze.Losable) int { return l.Writes }))
 		fact("sealing", survivalWords("survives", s, func(l *analyze.Losable) int { return l.Sealing }))

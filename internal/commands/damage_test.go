@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"restate-lint/analyze/format"
 	"restate-lint/snapshots/reading"
 )
 
@@ -68,7 +69,7 @@ var alarms = map[string]string{
 // To cut off, empty or garble one document of a failing capture repairs no cluster, and turns no format green.
 func TestLostEvidenceIsNoRepair(t *testing.T) {
 	reports, command := t.TempDir(), []string{"check"}
-	for _, name := range formatNames() {
+	for _, name := range formatNames(format.Formats()) {
 		command = append(command, "--format", name+"="+filepath.Join(reports, name))
 	}
 	damages := []func([]byte) []byte{
@@ -97,7 +98,7 @@ func TestLostEvidenceIsNoRepair(t *testing.T) {
 			if code, out, _ := runQuietly(append(command, dir)); code != int(unreadable) {
 				t.Errorf("exit code %d without a part of %s\n%s", code, file, out)
 			}
-			for _, name := range formatNames() {
+			for _, name := range formatNames(format.Formats()) {
 				report, err := os.ReadFile(filepath.Join(reports, name))
 				if err != nil || !regexp.MustCompile(alarms[name]).Match(report) {
 					t.Errorf("%s says nothing of the damage in %s: %v\n%.3000s", name, file, err, report)

@@ -1,13 +1,14 @@
 package commands
 
 import (
-	"io"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/reading"
 )
 
 func diffCommand(env *Environment) *cli.Command {
@@ -18,14 +19,20 @@ func diffCommand(env *Environment) *cli.Command {
 		Description: `Says what changed for the users of the cluster, then what happened to its nodes, logs, partitions and services, then which
 problems are new or solved. What only one of the snapshots shows counts as unchanged.
 
+` + answerHelp + `
+Markdown is a comment for a pull request: it is empty if there is no difference.
+
 exit codes: 0 nothing changed, or only what a healthy cluster does by itself (snapshots, trims, new segments), 1 a difference,
 2 wrong usage, 3 an input could not be read, 4 a rule crashed`,
-		Flags: append([]cli.Flag{
-			choiceFlag("format", "how to print the difference", "text", "json", "markdown"),
+		Flags: slices.Concat(formatFlags(format.AnswerFormats()), []cli.Flag{
 			&cli.BoolFlag{Name: "all", Usage: "print long lists as a whole"},
 			colourFlag(),
-		}, configFlags()...),
+		}, configFlags()),
 		Action: func(c *cli.Context) error {
+			outputs, err := outputsOf(c, format.AnswerFormats())
+			if err != nil {
+				return err
+			}
 			arguments, err := snapshotArguments(c, 2)
 			if err != nil {
 				return err
@@ -34,6 +41,7 @@ exit codes: 0 nothing changed, or only what a healthy cluster does by itself (sn
 				return usagef("diff takes two snapshots: BEFORE AFTER")
 			}
 			var results []*analyze.Result
+			var both []reading.Capture
 			for _, argument := range arguments {
 				captures, _, code := env.searchCaptures([]string{argument})
 				if code != clean {
@@ -42,6 +50,7 @@ exit codes: 0 nothing changed, or only what a healthy cluster does by itself (sn
 				if len(captures) != 1 {
 					return usagef("diff takes two snapshots, but %q contains %d", argument, len(captures))
 				}
+				both = append(both, captures[0])
 				checker, err := env.newChecker(c, captures)
 				if err != nil {
 					return err
@@ -56,20 +65,10 @@ exit codes: 0 nothing changed, or only what a healthy cluster does by itself (sn
 				}
 			}
 			d := analyze.NewDiff(Version, results[0], results[1])
-			err = env.print(c, d, func(t format.Text, w io.Writer) error {
-				if c.String("format") == "markdown" {
-					return t.DiffMarkdown(w, d)
-				}
-				return t.Diff(w, d)
-			})
-			code := clean
-			if d.Any() {
-				code = found
-			}
-			if err != nil {
+			if err := env.answer(c, outputs, format.Diff(d), both...); err != nil || !d.Any() {
 				return err
 			}
-			return exitWith(code)
+			return exitWith(found)
 		},
 	}
 }

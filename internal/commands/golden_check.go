@@ -51,7 +51,7 @@ var goldenFormats = []string{"text", "json", "markdown", "github", "junit"}
 
 // check prints how the reports stand to their goldens, and leaves those that are not as accepted among the pending ones.
 func (run *goldenRun) check() error {
-	outputs, err := outputsOf(run.c)
+	outputs, err := outputsOf(run.c, format.Formats())
 	if err != nil {
 		return err
 	}

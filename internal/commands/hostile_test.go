@@ -111,6 +111,8 @@ func TestNoCommandPrintsWhatDoesHarm(t *testing.T) {
 			{"removable"}, {"removable", "N2"}, {"removable", "--format=json"},
 			{"recover"}, {"recover", "--lost=N1"}, {"recover", "--format=json"},
 			{"upgrade", "--to=1.7"}, {"upgrade", "--to=1.7", "--format=json"},
+			{"whatif", "--format=markdown"}, {"whatif", "--without=N1", "--format=html"}, {"removable", "--format=html"}, {"removable", "N2", "--format=markdown"},
+			{"upgrade", "--to=1.7", "--format=markdown"}, {"upgrade", "--to=1.7", "--format=html"},
 			{"export", "--to=" + filepath.Join(to, "export")},
 			{"golden", "accept", "--dir=" + filepath.Join(to, "goldens")}, {"golden", "check", "--diff", "--dir=" + filepath.Join(to, "none")},
 			{"golden", "review", "--dir=" + filepath.Join(to, "none")}, {"golden", "review", "--format=json", "--dir=" + filepath.Join(to, "none")},

@@ -1,7 +1,6 @@
 package commands
 
 import (
-	"io"
 	"math"
 	"slices"
 	"strings"
@@ -27,14 +26,19 @@ which checks less, and which other nodes must not fail afterwards.
 A NODE is N4, the name of a node, zone:eu.a, region:eu, @FILE with one on a line, or a list with commas. Several nodes are
 judged one by one, and then together. Without a NODE, every node gets one line.
 
+` + answerHelp + `
+
 exit codes: 0 every NODE may be removed (without a NODE: none was removed too early), 1 a NODE must stay, or the cluster has an
 outage, 2 wrong usage, 3 evidence is missing, or an input could not be read`,
-		Flags: []cli.Flag{
-			choiceFlag("format", "how to print the answer", "text", "json"),
+		Flags: append(formatFlags(format.AnswerFormats()),
 			&cli.BoolFlag{Name: "all", Usage: "print long tables as a whole"},
 			colourFlag(),
-		},
+		),
 		Action: func(c *cli.Context) error {
+			outputs, err := outputsOf(c, format.AnswerFormats())
+			if err != nil {
+				return err
+			}
 			arguments, err := snapshotArguments(c, math.MaxInt)
 			if err != nil {
 				return err
@@ -52,12 +56,12 @@ outage, 2 wrong usage, 3 evidence is missing, or an input could not be read`,
 			if err != nil {
 				return err
 			}
-			return env.withSnapshot(c, arguments[last], func(_ reading.Capture, s *snapshots.Snapshot) (exitCode, error) {
+			return env.withSnapshot(c, arguments[last], func(capture reading.Capture, s *snapshots.Snapshot) (exitCode, error) {
 				answer, err := analyze.NewRemovable(Version, s, words)
 				if err != nil {
 					return clean, missingEvidence(s, "", err)
 				}
-				err = env.print(c, answer, func(t format.Text, w io.Writer) error { return t.Removable(w, answer, len(words) == 0) })
+				err = env.answer(c, outputs, format.Removable(answer, len(words) == 0), capture)
 				return sure(s, removableCode(answer, len(words) == 0)), err
 			})
 		},

@@ -25,7 +25,7 @@ func renderCommand(env *Environment) *cli.Command {
 snapshots are not needed. Without them, text and html show no excerpts. The exit code says nothing about findings.
 
 ` + formatHelp,
-		Flags: append(formatFlags(), []cli.Flag{
+		Flags: append(formatFlags(format.Formats()), []cli.Flag{
 			choiceFlag("fail-on", "in junit, fail tests on findings of this severity and above", "error", "warning", "note", "never"),
 			showFlag(),
 			&cli.BoolFlag{Name: "all", Usage: "print every finding in full, including notes"},
@@ -33,7 +33,7 @@ snapshots are not needed. Without them, text and html show no excerpts. The exit
 			colourFlag(),
 		}...),
 		Action: func(c *cli.Context) error {
-			outputs, err := outputsOf(c)
+			outputs, err := outputsOf(c, format.Formats())
 			if err != nil {
 				return err
 			}

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -22,11 +23,11 @@ import (
 const formatValue = "FORMAT[=FILE]"
 
 // formatFlags choose the formats of a report, and where it goes; see outputsOf.
-func formatFlags() []cli.Flag {
+func formatFlags(formats []format.Format) []cli.Flag {
 	return []cli.Flag{
 		&cli.StringSliceFlag{
 			Name:  "format",
-			Usage: "print the report as `" + formatValue + "`: " + strings.Join(formatNames(), ", ") + " (default: text); may be repeated",
+			Usage: "print the report as `" + formatValue + "`: " + strings.Join(formatNames(formats), ", ") + " (default: text); may be repeated",
 		},
 		&cli.StringSliceFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the report to `FILE`; without --format, its name says the format, as in report.html; may be repeated. -o json is --format json"},
 	}
@@ -35,8 +36,10 @@ func formatFlags() []cli.Flag {
 const formatHelp = `Only one format can go to standard output. Send the others to files: "--format text --format sarif=out.sarif". Nothing is ever
 written into a snapshot.`
 
-func formatNames() (names []string) {
-	for _, f := range format.Formats() {
+const answerHelp = `Only one format can go to standard output. Send the others to files: "--format text --format html=answer.html", or "-o answer.html".`
+
+func formatNames(formats []format.Format) (names []string) {
+	for _, f := range formats {
 		names = append(names, f.Name)
 	}
 	return names
@@ -48,14 +51,14 @@ type output struct {
 	file   string // empty for standard output
 }
 
-// outputsOf are the outputs that a command with a formatFlag was asked for.
-func outputsOf(c *cli.Context) ([]output, error) {
-	given := c.StringSlice("format")
+// outputsOf are the outputs that a command with formatFlags was asked for, among its formats.
+func outputsOf(c *cli.Context, formats []format.Format) ([]output, error) {
+	given, names := c.StringSlice("format"), formatNames(formats)
 	explicit := len(given) > 0
 	var files []string
 	for _, to := range c.StringSlice("output") {
 		bare := to != "-" && !strings.ContainsAny(to, `./\`)
-		if slices.Contains(formatNames(), to) || bare && to != "" && !explicit { // "-o json", as with kubectl; a file has a dot or a slash
+		if slices.Contains(names, to) || bare && to != "" && !explicit { // "-o json", as with kubectl; a file has a dot or a slash
 			given = append(given, to)
 		} else if to != "" {
 			files = append(files, to)
@@ -72,7 +75,7 @@ func outputsOf(c *cli.Context) ([]output, error) {
 		to = files[0]
 	}
 	if len(given) == 0 {
-		given = formatNames()[:1]
+		given = names[:1]
 	}
 	var outputs []output
 	for _, word := range given {
@@ -80,10 +83,10 @@ func outputsOf(c *cli.Context) ([]output, error) {
 		if !named {
 			file = to
 		}
-		i := slices.Index(formatNames(), name)
+		i := slices.Index(names, name)
 		switch {
 		case i < 0:
-			return nil, notOneOf("format", name, formatNames())
+			return nil, notOneOf("format", name, names)
 		case named && file == "":
 			return nil, usagef("--format %s: the file name after = is missing", word)
 		case file == "-":
@@ -95,7 +98,7 @@ func outputsOf(c *cli.Context) ([]output, error) {
 			return nil, usagef("%s and %s cannot both go to %s; name a file: --format %[2]s=FILE",
 				outputs[k].format.Name, name, cmp.Or(file, "standard output"))
 		}
-		outputs = append(outputs, output{format.Formats()[i], file})
+		outputs = append(outputs, output{formats[i], file})
 	}
 	return outputs, nil
 }
@@ -105,10 +108,10 @@ func formatOf(file string) string {
 	extension := strings.ToLower(strings.TrimPrefix(filepath.Ext(file), "."))
 	if extension == "md" {
 		return "markdown"
-	} else if slices.Contains(formatNames(), extension) {
+	} else if slices.Contains(formatNames(format.Formats()), extension) {
 		return extension
 	}
-	return formatNames()[0]
+	return format.Formats()[0].Name
 }
 
 // rootOf is the absolute path of --root; empty without it.
@@ -143,6 +146,40 @@ func locate(result *analyze.Result, root string, capture reading.Capture) {
 	}
 }
 
+// optionsFor keeps the colours and the width of a terminal out of files.
+func (env *Environment) optionsFor(o output, options format.Options) format.Options {
+	if o.file != "" && isTerminal(env.Stdout) {
+		options.Text.Palette, options.Text.Width = format.Palette{}, 0
+	}
+	return options
+}
+
+// answer writes an answer about some captures in each format that was asked for. If all go to files, standard output tells its gist.
+func (env *Environment) answer(c *cli.Context, outputs []output, a format.Answer, captures ...reading.Capture) error {
+	for _, o := range outputs {
+		if o.file == "" {
+			continue
+		}
+		if err := apart(captures, o.file); err != nil {
+			return err
+		}
+	}
+	options := format.Options{Tool: analyze.Tool{Name: Name, Version: Version}, Text: env.textOf(c, 0, false)}
+	printed := []byte(a.Gist() + "\n")
+	for _, o := range outputs {
+		var out bytes.Buffer
+		if err := o.format.Answer(&out, env.optionsFor(o, options), a); err != nil {
+			return err
+		}
+		if o.file == "" {
+			printed = out.Bytes()
+		} else if err := os.WriteFile(o.file, out.Bytes(), 0o666); err != nil { //nolint:gosec // a report for everybody
+			return fmt.Errorf("%s: %w", shown(o.file), committed.Reason(err))
+		}
+	}
+	return write(env.Stdout, printed)
+}
+
 // reports are what a command writes while it goes through snapshots: one report in each format that was asked for.
 type reports struct {
 	env     *Environment
@@ -175,7 +212,7 @@ func (env *Environment) openReports(outputs []output, captures []reading.Capture
 			to = file
 		}
 		r.formats = append(r.formats, o.format)
-		r.all = append(r.all, &report{o, o.format.New(to, options), to})
+		r.all = append(r.all, &report{o, o.format.New(to, env.optionsFor(o, options)), to})
 	}
 	return r, nil
 }

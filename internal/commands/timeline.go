@@ -1,8 +1,9 @@
 package commands
 
 import (
-	"bytes"
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"time"
@@ -10,7 +11,6 @@ import (
 	multierror "github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/reading"
@@ -32,17 +32,22 @@ Each cluster has its own timeline. All times are UTC.
 
 A TIME is 07:22, 2026-12-22T07:22:21Z, or 2h for two hours before the end of the logs.
 
+` + answerHelp + `
+
 exit codes: 0 the logs were read, 2 wrong usage, 3 an input could not be read`,
-		Flags: []cli.Flag{
-			choiceFlag("format", "how to print the timeline", "text", "json", "markdown", "html"),
+		Flags: append(formatFlags(format.AnswerFormats()),
 			&cli.StringFlag{Name: "since", Usage: "leave out what ended before `TIME`"},
 			&cli.StringFlag{Name: "until", Usage: "leave out what began after `TIME`"},
 			&cli.StringSliceFlag{Name: "partition", Usage: "show only partition `N`; may be repeated"},
 			&cli.StringSliceFlag{Name: "node", Usage: "show only the events of `NODE`: N3 or a name; may be repeated"},
 			&cli.BoolFlag{Name: "all", Usage: "print every event"},
 			colourFlag(),
-		},
+		),
 		Action: func(c *cli.Context) error {
+			outputs, err := outputsOf(c, format.AnswerFormats())
+			if err != nil {
+				return err
+			}
 			if !c.Args().Present() {
 				return usagef("timeline needs a PATH: logs, or directories and archives with logs")
 			}
@@ -73,7 +78,7 @@ exit codes: 0 the logs were read, 2 wrong usage, 3 an input could not be read`,
 			for _, t := range timelines {
 				t.Select(selection)
 			}
-			if err := env.printTimelines(c, timelines); err != nil {
+			if err := env.answer(c, outputs, format.Timelines(Version, timelines), inputsAt(c.Args().Slice())...); err != nil {
 				return err
 			}
 			return exitWith(code)
@@ -81,28 +86,19 @@ exit codes: 0 the logs were read, 2 wrong usage, 3 an input could not be read`,
 	}
 }
 
-// printTimelines prints one for each cluster, one after the other. In HTML they are one page.
-func (env *Environment) printTimelines(c *cli.Context, timelines []*timeline.Timeline) (err error) {
-	var out bytes.Buffer
-	text, chosen := env.textOf(c, 0, false), c.String("format")
-	if chosen == "html" {
-		err = format.TimelineHTML(&out, analyze.NewHappened(Version, timelines[0]).Tool, timelines)
-		timelines = nil
-	}
-	for i, t := range timelines {
-		if i > 0 && chosen != "json" {
-			out.WriteString("\n")
+// inputsAt are the files and directories that paths name or lead into. Nothing is written there.
+func inputsAt(paths []string) (inputs []reading.Capture) {
+	for _, path := range paths {
+		at := path
+		for !exists(at) && at != filepath.Dir(at) {
+			at = filepath.Dir(at)
 		}
-		switch chosen {
-		case "json":
-			err = errors.Join(err, format.EncodeJSON(&out, analyze.NewHappened(Version, t)))
-		case "markdown":
-			err = errors.Join(err, text.TimelineMarkdown(&out, t))
-		default:
-			err = errors.Join(err, text.Timeline(&out, t))
+		if info, err := os.Stat(at); at != path && (err != nil || info.IsDir()) { // no archive: it is standard input, or nothing
+			at = ""
 		}
+		inputs = append(inputs, reading.Capture{Name: path, Path: at})
 	}
-	return errors.Join(err, write(env.Stdout, out.Bytes()))
+	return inputs
 }
 
 // selectionOf is what the flags leave of timelines.

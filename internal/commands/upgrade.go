@@ -2,7 +2,6 @@ package commands
 
 import (
 	"errors"
-	"io"
 	"slices"
 	"strings"
 
@@ -33,18 +32,23 @@ restate.toml of every node, and a list of the files in every data directory (fro
 What the capture does not show is listed as not checked. With --require-complete, that means "no go", with exit code 3 if there is
 no other reason. The exit code is also 3 if nothing shows what the cluster runs and nodes_config is missing.
 
+` + answerHelp + `
+
 Only the options of rules count in a configuration, such as the limit in "explain metadata-oversize". Severities and suppressions
 change nothing here.`,
-		Flags: append([]cli.Flag{
+		Flags: slices.Concat(formatFlags(format.AnswerFormats()), []cli.Flag{
 			&cli.StringFlag{Name: "to", Usage: "the `RELEASE` to upgrade to"},
 			&cli.StringFlag{Name: "from", Usage: "the `RELEASE` that the cluster runs, if the capture does not show it"},
 			&cli.StringFlag{Name: "rollback-to", Usage: "check the way back to this `RELEASE`: after the upgrade, or without --to from what runs now"},
 			&cli.StringSliceFlag{Name: "uses", Usage: "the cluster uses this `FEATURE`; with \"none\", it uses no others than you name: " + strings.Join(upgrade.Features(), ", ") + "; may be repeated"},
 			&cli.BoolFlag{Name: "require-complete", Usage: "answer \"no go\" if something was not checked"},
-			choiceFlag("format", "how to print the answer", "text", "json"),
 			colourFlag(),
-		}, configFlags()...),
+		}, configFlags()),
 		Action: func(c *cli.Context) error {
+			outputs, err := outputsOf(c, format.AnswerFormats())
+			if err != nil {
+				return err
+			}
 			request, err := upgradeRequest(c)
 			if err != nil {
 				return err
@@ -82,7 +86,7 @@ change nothing here.`,
 					env.complain("%s: %s", s.Name, format.Clean(strings.Join(strings.Fields(err.Error()), " ")))
 					code = worst(code, unreadable)
 				}
-				return sure(s, code), env.print(c, report, func(t format.Text, w io.Writer) error { return t.Upgrade(w, report) })
+				return sure(s, code), env.answer(c, outputs, format.Upgrade(report), capture)
 			})
 		},
 	}

@@ -38,18 +38,23 @@ Add --without to the second or third question if some nodes have failed already.
 The first two questions also show whether every partition could be rebuilt from its snapshot or its log, if only the partition
 stores of the workers (the directory db) were lost.
 
+` + answerHelp + `
+
 exit codes: 0 the cluster would serve (with --survey: it serves now), 1 an outage, or an impossible replication,
 2 wrong usage, 3 an input could not be read or lacks nodes_config`,
-		Flags: []cli.Flag{
+		Flags: append(formatFlags(format.AnswerFormats()),
 			&cli.StringSliceFlag{Name: "without", Usage: "these `NODES` fail: N3, a name, zone:eu.a, region:eu, @FILE with one on a line, or a list with commas; may be repeated"},
 			&cli.BoolFlag{Name: "survey", Usage: "try every node, zone and region, and every set of two or three nodes"},
 			&cli.StringFlag{Name: "replication", Usage: "try `PROPERTY` as the default replication: 3 or '{node: 3, zone: 2}'"},
-			choiceFlag("format", "how to print the answer", "text", "json"),
 			&cli.BoolFlag{Name: "all", Usage: "print long tables as a whole"},
 			&cli.BoolFlag{Name: "require-complete", Usage: "exit with 3 if a part of the answer is undecided"},
 			colourFlag(),
-		},
+		),
 		Action: func(c *cli.Context) error {
+			outputs, err := outputsOf(c, format.AnswerFormats())
+			if err != nil {
+				return err
+			}
 			words, err := nodeWords("--without", c.StringSlice("without"))
 			if err != nil {
 				return err
@@ -71,7 +76,7 @@ exit codes: 0 the cluster would serve (with --survey: it serves now), 1 an outag
 			if err != nil {
 				return err
 			}
-			return env.withSnapshot(c, arguments[0], func(_ reading.Capture, s *snapshots.Snapshot) (exitCode, error) {
+			return env.withSnapshot(c, arguments[0], func(capture reading.Capture, s *snapshots.Snapshot) (exitCode, error) {
 				code := func(lost, undecided bool) exitCode {
 					switch {
 					case undecided && c.Bool("require-complete"):
@@ -86,20 +91,20 @@ exit codes: 0 the cluster would serve (with --survey: it serves now), 1 an outag
 					if err != nil {
 						return clean, missingEvidence(s, "--without", err)
 					}
-					return code(!a.Possible(), len(a.Undecided) > 0), env.print(c, a, func(t format.Text, w io.Writer) error { return t.Replication(w, a) })
+					return code(!a.Possible(), len(a.Undecided) > 0), env.answer(c, outputs, format.Replication(a), capture)
 				}
 				if survey {
 					a, err := analyze.NewSurvey(Version, s, words)
 					if err != nil {
 						return clean, missingEvidence(s, "--without", err)
 					}
-					return code(a.Before.Service == condition.Outage, analyze.LeavesOpen(a.Before)), env.print(c, a, func(t format.Text, w io.Writer) error { return t.Survey(w, a) })
+					return code(a.Before.Service == condition.Outage, analyze.LeavesOpen(a.Before)), env.answer(c, outputs, format.Survey(a), capture)
 				}
 				a, err := analyze.NewWhatIf(Version, s, words)
 				if err != nil {
 					return clean, missingEvidence(s, "--without", err)
 				}
-				return code(a.After.Service == condition.Outage, analyze.LeavesOpen(a.After)), env.print(c, a, func(t format.Text, w io.Writer) error { return t.WhatIf(w, a) })
+				return code(a.After.Service == condition.Outage, analyze.LeavesOpen(a.After)), env.answer(c, outputs, format.WhatIf(a), capture)
 			})
 		},
 	}

@@ -54,7 +54,17 @@ type Gap struct {
 	Null bool
 	// Damaged is true for what was captured and cannot be read, or not as a whole: its file was cut off, emptied or overwritten.
 	Damaged bool
+	Cause   GapCause
 }
+
+// A GapCause says why a capture did not get what it asked for. It is empty for all other gaps.
+type GapCause string
+
+// The causes of gaps.
+const (
+	SilentStore   GapCause = "silent-store"   // the metadata store answered nothing at all
+	FailedRequest GapCause = "failed-request" // restatectl ended with an error
+)
 
 func (g Gap) String() string {
 	switch {

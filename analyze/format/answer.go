@@ -1,0 +1,43 @@
+package format
+
+import (
+	"io"
+	"strings"
+)
+
+// An Answer is what a command says to a question. A format writes it: see Format.Answer.
+type Answer struct {
+	// values are what programs get: a JSON document for each.
+	values []any
+	// build makes the page that people get.
+	build func(*page)
+	// noNews is true if it is not worth a comment on a pull request. Markdown writes nothing then.
+	noNews bool
+}
+
+// answer is a value with its page. The texts of the value are clean when show sees them.
+func answer[T any](value *T, show func(*page, *T)) Answer {
+	return Answer{values: []any{value}, build: func(p *page) { show(p, cleaned(value)) }}
+}
+
+func (a Answer) page(t Text) *page {
+	p := &page{Text: t}
+	a.build(p)
+	return p
+}
+
+// Gist is the answer without its reasons, in a line or a few.
+func (a Answer) Gist() string {
+	return strings.ReplaceAll(strings.Join(a.page(Text{}).gist(), "\n"), hardSpace, " ")
+}
+
+// Print writes an answer for a terminal.
+func (t Text) Print(w io.Writer, a Answer) error {
+	_, err := w.Write(asText(a.page(t)))
+	return err
+}
+
+// write prints a value for a terminal.
+func write[T any](t Text, w io.Writer, value *T, show func(*page, *T)) error {
+	return t.Print(w, answer(value, show))
+}
