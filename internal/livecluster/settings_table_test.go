@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"debug/elf"
 	"encoding/binary"
+	"fmt"
 	"maps"
 	"os/exec"
 	"regexp"
@@ -13,23 +14,29 @@ import (
 	"strings"
 	"sync"
 
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/settings"
 )
 
-// A renewal asks a release that is newer than all in the table.
+// A renewal asks a release that is not in the table.
 type renewal struct {
 	*oracle
 	version string
+	until   string   // of the settings that it is the last to read; empty for the newest release
 	words   []string // that may be names of settings
 	types   []string // of settings in the table, but for tables and choices
 	mutex   sync.Mutex
 	rows    map[string][]string // name, type, since, until, new name, flag
 }
 
-// renew returns the table with a newer release.
-func (o *oracle) renew(table, version string) string {
+// renew returns the table with one more release.
+func (o *oracle) renew(table string, release cluster.Release) string {
 	head, rest, _ := strings.Cut(table, "\n")
-	r := &renewal{oracle: o, version: version, words: o.words(), rows: make(map[string][]string)}
+	r := &renewal{oracle: o, version: release.String(), words: o.words(), rows: make(map[string][]string)}
+	_, newest := settings.Releases()
+	if release.Compare(newest) < 0 {
+		r.until = r.version
+	}
 	for line := range strings.Lines(rest) {
 		row := append(strings.Split(strings.TrimSpace(line), "\t"), "", "", "", "")[:6]
 		r.rows[row[0]] = row
@@ -46,20 +53,26 @@ func (o *oracle) renew(table, version string) string {
 	}
 
 	known := names(o)
-	_, newest := settings.Releases()
+	read := make(map[string]bool)
 	each(known, func(name string) {
-		row := r.rows[name]
-		reads, now := o.reads(settings.Find(name), wrongValue(settings.Find(name), 0))
-		row[4] = cmp.Or(now, row[4])
-		if reads {
-			row[3] = ""
-		} else {
+		s, row := settings.Find(name), r.rows[name]
+		reads, now := o.reads(s, wrongValue(s, 0))
+		row[4] = cmp.Or(row[4], now)
+		switch {
+		case reads && release.Compare(s.Since) < 0:
+			row[2] = r.version
+		case reads && !s.Until.IsZero() && release.Compare(s.Until) > 0:
+			row[3] = r.until
+		case !reads && r.until == "":
 			row[3] = cmp.Or(row[3], newest.String())
 		}
+		r.mutex.Lock()
+		defer r.mutex.Unlock()
+		read[name] = reads
 	})
 	tables := []string{""}
 	for _, name := range known {
-		if settings.Find(name).Type == "table" && settings.Find(name+".*") == nil && r.rows[name][3] == "" {
+		if settings.Find(name).Type == "table" && settings.Find(name+".*") == nil && read[name] {
 			tables = append(tables, name)
 		}
 	}
@@ -68,9 +81,13 @@ func (o *oracle) renew(table, version string) string {
 			r.explore(table, lines)
 		}
 	})
-	o.flags(r.rows)
+	if r.until == "" {
+		o.flags(r.rows)
+	}
 
-	lines := []string{head + " " + version}
+	asked := append(settings.Asked(), release)
+	slices.SortFunc(asked, cluster.Release.Compare)
+	lines := []string{head[:strings.LastIndexByte(head, '\t')+1] + strings.Trim(fmt.Sprint(asked), "[]")}
 	for _, name := range slices.Sorted(maps.Keys(r.rows)) {
 		lines = append(lines, strings.TrimRight(strings.Join(r.rows[name], "\t"), "\t"))
 	}
@@ -120,7 +137,7 @@ func (r *renewal) known(lines, names []string) []string {
 func (r *renewal) add(name, kind, now string) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	r.rows[name] = []string{name, kind, r.version, "", now, ""}
+	r.rows[name] = []string{name, kind, r.version, r.until, now, ""}
 	r.Logf("new in %s: %s, %s", r.version, name, kind)
 }
 

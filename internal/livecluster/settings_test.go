@@ -4,6 +4,7 @@ package livecluster
 
 import (
 	"bytes"
+	"encoding/json"
 	"flag"
 	"os"
 	"os/exec"
@@ -254,33 +255,39 @@ func TestSettingsAreAsServersAnswer(t *testing.T) {
 	}
 }
 
-// The newest release of npm is in the table. This adds it, in two minutes: ASK_SERVERS=1 go test ./internal/livecluster -run NewestRelease -timeout 1h -update
-func TestSettingsOfTheNewestRelease(t *testing.T) {
+// Every release of npm is in the table, from its oldest on. This adds one that is missing, in two minutes:
+// ASK_SERVERS=1 go test ./internal/livecluster -run SettingsOfAllReleases -timeout 1h -update
+func TestSettingsOfAllReleases(t *testing.T) {
 	if os.Getenv("ASK_SERVERS") == "" {
 		t.Skip("asks real servers: set ASK_SERVERS=1 to run it")
 	}
-	listed, err := exec.Command("npm", "view", "@restatedev/restate-server", "version").Output()
+	listed, err := exec.Command("npm", "view", "@restatedev/restate-server", "versions", "--json").Output()
 	if err != nil {
 		t.Skip("npm does not answer: ", err)
 	}
-	version := strings.TrimSpace(string(listed))
-	release, err := cluster.ParseRelease(version)
-	if err != nil {
+	var versions []string
+	if err := json.Unmarshal(listed, &versions); err != nil {
 		t.Fatal(err)
 	}
-	if _, newest := settings.Releases(); release.Compare(newest) <= 0 {
-		return
-	}
-	table, err := os.ReadFile(tableFile)
-	if err != nil {
-		t.Fatal(err)
-	}
-	o := &oracle{t, program(t, "restate-server", version), t.TempDir()}
-	renewed := o.renew(string(table), version)
-	if flag.Lookup("update").Value.String() != "true" {
-		t.Fatalf("Restate %s is not in the table: run this test with -update", version)
-	}
-	if err := os.WriteFile(tableFile, []byte(renewed), 0o644); err != nil {
-		t.Fatal(err)
+	oldest, _ := settings.Releases()
+	for _, version := range versions {
+		release, err := cluster.ParseRelease(version)
+		if err != nil || strings.Contains(version, "-") || release.Compare(oldest) < 0 || slices.Contains(settings.Asked(), release) {
+			continue
+		}
+		if flag.Lookup("update").Value.String() != "true" {
+			t.Errorf("Restate %s is not in the table: run this test with -update", version)
+			continue
+		}
+		table, err := os.ReadFile(tableFile)
+		if err != nil {
+			t.Fatal(err)
+		}
+		o := &oracle{t, program(t, "restate-server", version), t.TempDir()}
+		if err := os.WriteFile(tableFile, []byte(o.renew(string(table), release)), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		t.Logf("added Restate %s: run this test again for the next one", version)
+		return // this program still has the old table
 	}
 }

@@ -68,6 +68,9 @@ func (s *Setting) isTable() bool { return s.Type == "table" }
 // Find returns the setting of this name; nil if no release reads it.
 func Find(name string) *Setting { return known().settings[name] }
 
+// Asked returns the releases that were asked for their settings, the oldest first.
+func Asked() []cluster.Release { return slices.Clone(known().asked) }
+
 // Releases returns the oldest and the newest release that was asked for its settings.
 func Releases() (oldest, newest cluster.Release) {
 	asked := known().asked
