@@ -46,7 +46,7 @@ var _ = register(Rule{
 						Expected: "two copies",
 						Why:      "If the disk of a node is lost, so are its records. While it is down, its partitions stop.",
 						At:       config.At("default-replication"),
-						Steps:    []Step{{Do: "Set " + config.Spelt("default-replication", "default-replication") + " to 2 on all nodes."}},
+						Steps:    []Step{{Do: "Set " + config.Written("default-replication") + " to 2 on all nodes."}},
 					})
 					break
 				}
@@ -68,9 +68,9 @@ func checkVolume(pass *Pass, config *settings.Server) {
 	case c.Volume != "" && c.Renamed && !c.Open && !config.Has("node-name"):
 		f.Title, f.Why = name+" does not find its data again in a new container", "The node is called like its host, which gets another name each time. It starts an empty cluster beside the old data."
 		f.Expected, f.At = "a name that stays", config.At("node-name")
-		f.Steps = []Step{{Do: "Set " + config.Spelt("node-name", "node-name") + ". If there is data already, use the name of its directory on the volume."}}
+		f.Steps = []Step{{Do: "Set " + config.Written("node-name") + ". If there is data already, use the name of its directory on the volume."}}
 		if c.Nodes > 1 {
-			f.Steps = []Step{{Do: "Give each node a service of its own, with its own " + config.Spelt("node-name", "node-name") + "."}}
+			f.Steps = []Step{{Do: "Give each node a service of its own, with its own " + config.Written("node-name") + "."}}
 		}
 	default:
 		return

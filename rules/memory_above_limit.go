@@ -33,12 +33,12 @@ var _ = register(Rule{
 				rocksdb = 2 << 30
 			}
 			sum, parts := rocksdb, []string{settings.FormatSize(rocksdb) + " for RocksDB"}
-			names := []string{config.Spelt(rocksdbMemory, rocksdbMemory)}
+			names := []string{config.Written(rocksdbMemory)}
 			for _, setting := range otherMemory {
 				if bytes, given := memoryOf(config, setting); given {
 					sum += min(bytes, 1<<50)
 					parts = append(parts, settings.FormatSize(bytes)+" by "+setting)
-					names = append(names, config.Spelt(setting, setting))
+					names = append(names, config.Written(setting))
 				}
 			}
 			if rocksdb <= limit/10*9 && sum <= limit {

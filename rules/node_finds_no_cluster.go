@@ -37,7 +37,7 @@ var _ = register(Rule{
 				name, several := servers(config)
 				joins := i != first && (len(together) > 1 || several || replicates(config)) && knowsOnlyItself(config, several, owners)
 				never := knowsNobody(config)
-				if !joins && !never || config.Has(metadataKind) && config.Get(metadataKind) != "replicated" {
+				if !joins && !never || metadataElsewhere(config) {
 					continue
 				}
 				f := Finding{
@@ -47,7 +47,7 @@ var _ = register(Rule{
 					Expected: "the addresses of all metadata servers",
 					Why:      "It waits for a cluster, and looks for it only at itself.",
 					At:       config.At(snapshots.MetadataAddresses),
-					Steps:    []Step{{Do: "Set " + config.Spelt(snapshots.MetadataAddresses, snapshots.MetadataAddresses) + " to the addresses of all metadata servers."}},
+					Steps:    []Step{{Do: "Set " + config.Written(snapshots.MetadataAddresses) + " to the addresses of all metadata servers."}},
 				}
 				if never {
 					f.Why = "It has no metadata of its own without the role metadata-server, and crashes at the start."
@@ -67,8 +67,7 @@ var _ = register(Rule{
 
 // knowsNobody reports whether a node without a metadata server has no address of another one.
 func knowsNobody(config *settings.Server) bool {
-	roles := config.Texts("roles")
-	return config.Container != nil && len(roles) > 0 && !slices.Contains(roles, "metadata-server") && !slices.Contains(roles, "metadata-store") && !config.Has("metadata-client.address") &&
+	return config.Container != nil && fits(config, "roles", "!none|metadata-") && !config.Has("metadata-client.address") &&
 		fits(config, snapshots.MetadataAddresses, "^none$")
 }
 

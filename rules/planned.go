@@ -39,12 +39,12 @@ type reporter func(config *settings.Server, setting string, f Finding)
 func reportSettings(pass *Pass) reporter {
 	reported := make(map[snapshots.Position]bool)
 	return func(config *settings.Server, setting string, f Finding) {
-		f.At = config.At(setting)
+		f.At = cmp.Or(f.At, config.At(setting))
 		if reported[f.At] {
 			return
 		}
 		reported[f.At] = true
-		written := config.Spelt(setting, setting)
+		written := config.Written(setting)
 		f.Subject = Subject{Document: "restate.toml", Part: partName(setting)}
 		f.Title = cmp.Or(f.Title, written+" "+f.Says)
 		f.Why = cmp.Or(f.Why, "The server does not start with it.")
@@ -115,9 +115,17 @@ type meeting struct {
 	at endpoint
 }
 
+// metadataElsewhere reports whether somebody chose another store for the metadata than that of the nodes.
+func metadataElsewhere(c *settings.Server) bool {
+	return c.Has(snapshots.MetadataStore) && !ownStore(c.Value(snapshots.MetadataStore))
+}
+
+// ownStore reports whether a kind of metadata store is that of the nodes, which is the default.
+func ownStore(kind string) bool { return kind == "" || kind == "replicated" || kind == "embedded" }
+
 // metadataServers are the addresses at which a server looks for its cluster, unless that keeps its metadata elsewhere.
 func metadataServers(c *settings.Server) []endpoint {
-	if kind := c.Value("metadata-client.type"); c.Has("metadata-client.type") && kind != "replicated" {
+	if metadataElsewhere(c) {
 		return nil
 	}
 	return endpoints(c, snapshots.MetadataAddresses)

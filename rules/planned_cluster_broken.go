@@ -17,7 +17,7 @@ var _ = register(Rule{
 	Category: Nodes,
 	Summary:  "the servers that a file starts cannot work as one cluster",
 	Doc: Doc{
-		Checks: "The servers of one cluster in a compose file or in manifests, before there is a cluster. An **error** if two of them have the same `node-name` or `advertised-address`, " +
+		Checks: "The servers of one cluster in a compose file or in manifests, before there is a cluster. An **error** if two of them have the same `node-name`, `advertised-address` or `force-node-id`, " +
 			"if one announces `localhost` to nodes on other machines, if `metadata-client.addresses` has a port at which no node listens for others, such as 8080, " +
 			"if no service has the name in `advertised-address`, if no node is a log server, a worker or has the role `admin`, if the operator refuses `autoProvision`, or if `default-replication` needs more nodes than there are.",
 		Why:   "Some of the nodes do not start, or the others do not reach them. Without enough nodes, nothing can be written.",
@@ -81,7 +81,7 @@ func checkPlanned(all []*settings.Server, report reporter) {
 			return fits(config, "roles", "!none|"+string(role)) && (role != cluster.RoleLogServer || config.Value("bifrost.default-provider") != "local")
 		}
 		if nodes > 0 && len(hosts) <= nodes && !slices.ContainsFunc(all, func(config *settings.Server) bool { return !without(config) }) {
-			written := all[0].Spelt("roles", "roles")
+			written := all[0].Written("roles")
 			report(all[0], "roles", Finding{
 				Title:    "No node has the role " + string(role),
 				Expected: written + " with " + string(role) + " on some nodes",
@@ -92,6 +92,7 @@ func checkPlanned(all []*settings.Server, report reporter) {
 	}
 	sameSetting(all, "node-name", "A node finds its entry in the cluster by its name, so only one of them can run.", report)
 	sameSetting(all, "advertised-address", "The other nodes reach only one of them there.", report)
+	sameSetting(all, "force-node-id", "Only one of them can join with this id.", report)
 	for _, config := range all {
 		name, several := servers(config)
 		for _, at := range endpoints(config, "advertised-address") {
@@ -100,13 +101,13 @@ func checkPlanned(all []*settings.Server, report reporter) {
 					Title:    "Other nodes cannot reach " + name + " at " + snapshots.Untrusted(at.host).String(),
 					Expected: "an address that the other nodes reach",
 					Why:      "They connect to themselves there, and consider this node dead.",
-					Steps:    []Step{{Do: "Set " + config.Spelt("advertised-address", "advertised-address") + " to an address that the other nodes reach."}},
+					Steps:    []Step{{Do: "Set " + config.Written("advertised-address") + " to an address that the other nodes reach."}},
 				})
 			}
 		}
 		for _, at := range metadataServers(config) {
 			if (at.port == "8080" || at.port == "9070") && !ports[at.port] {
-				written := config.Spelt(snapshots.MetadataAddresses, snapshots.MetadataAddresses)
+				written := config.Written(snapshots.MetadataAddresses)
 				report(config, snapshots.MetadataAddresses, Finding{
 					Title:    written + " has port " + at.port + ", which is not for nodes",
 					Expected: "the advertised addresses of the metadata servers",
@@ -117,7 +118,7 @@ func checkPlanned(all []*settings.Server, report reporter) {
 		}
 		replication, err := cluster.ParseReplication(config.Value("default-replication"))
 		if copies := replication.Copies(); err == nil && copies > nodes && (len(all) > 1 || several && nodes > 1) && len(hosts) <= nodes {
-			written := config.Spelt("default-replication", "default-replication")
+			written := config.Written("default-replication")
 			report(config, "default-replication", Finding{
 				Title:    fmt.Sprintf("%s needs %d nodes, and there are %d", written, copies, nodes),
 				Expected: "no more copies than nodes",
@@ -126,14 +127,18 @@ func checkPlanned(all []*settings.Server, report reporter) {
 			})
 		}
 		if c := config.Container; c != nil && c.Nowhere != "" {
-			report(config, "advertised-address", Finding{
+			setting := "advertised-address"
+			if !config.Has(setting) {
+				setting = "advertised-host"
+			}
+			report(config, setting, Finding{
 				Title:    "Nothing is called " + c.Nowhere.String() + ", where " + name + " shall be",
 				Expected: "the name of a service",
 				Why:      "Nobody reaches the node there.",
-				Steps:    []Step{{Do: "Write the name of the node's service in " + config.Spelt("advertised-address", "advertised-address") + "."}},
+				Steps:    []Step{{Do: "Write the name of the node's service in " + config.Written(setting) + "."}},
 			})
 		}
-		if c := config.Container; c != nil && c.Provisioned && (!config.Off(autoProvision) || !config.InFile(autoProvision)) {
+		if c := config.Container; c != nil && c.Provisioned && config.NoTOML.Source == nil && (!config.Off(autoProvision) || !config.InFile(autoProvision)) {
 			report(config, autoProvision, Finding{
 				Title:    "The operator refuses " + name + ": its config needs auto-provision = false",
 				Expected: "auto-provision = false in spec.config",
@@ -148,14 +153,14 @@ func checkPlanned(all []*settings.Server, report reporter) {
 func sameSetting(all []*settings.Server, setting, why string, report reporter) {
 	owners := make(map[string][]*settings.Server)
 	for _, config := range all {
-		for _, value := range config.Texts(setting) {
-			owners[value] = append(owners[value], config)
+		if config.Get(setting) != nil {
+			owners[config.Value(setting)] = append(owners[config.Value(setting)], config)
 		}
 	}
 	for _, value := range slices.Sorted(maps.Keys(owners)) {
 		same := owners[value]
 		last := same[len(same)-1]
-		written := last.Spelt(setting, setting)
+		written := last.Written(setting)
 		copied := last.Container != nil && last.Container.Nodes > 1 && !last.Container.Open && written != setting // a file may give way to an operator
 		if len(same) == 1 && !copied || placeholder.MatchString(value) {
 			continue

@@ -1,8 +1,11 @@
 package rules
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -42,7 +45,7 @@ var _ = register(Rule{
 					if !runsWith(live, config, running.Node) {
 						continue
 					}
-					if follows, known := running.Follows(value); follows {
+					if follows, known := runsAs(running, value); follows {
 						equal[setting] = true
 					} else if known {
 						differing[running.Node] = append(differing[running.Node], setting)
@@ -81,6 +84,48 @@ var _ = register(Rule{
 		}
 	},
 })
+
+// runsAs reports whether a node runs with the value that a file has: sizes and durations have many spellings. known is false for values that
+// cannot be compared.
+func runsAs(running *snapshots.Setting, value any) (same, known bool) {
+	if running.Is("<REDACTED>") { // what servers say instead of a secret
+		return false, false
+	}
+	switch value := value.(type) {
+	case bool:
+		return running.Is(strconv.FormatBool(value)), true
+	case int64:
+		return running.Is(strconv.FormatInt(value, 10)) || value >= 0 && running.Is(settings.FormatSize(uint64(value))), true
+	case []any:
+		known = running.Key == snapshots.MetadataAddresses
+		return known && maps.Equal(endpointSet(value), endpointSet(running.Texts())), known
+	case string:
+		forms := []string{value} // 5m may be five minutes or five megabytes
+		if bytes, ok := settings.ParseSize(value); ok {
+			forms = append(forms, settings.FormatSize(bytes))
+		}
+		if duration, ok := settings.ParseDuration(value); ok {
+			forms = append(forms, settings.FormatDuration(duration))
+		}
+		if slices.Contains(comparedTexts, running.Key) {
+			forms = append(forms, value+"/", strings.TrimSuffix(value, "/"))
+		}
+		return slices.ContainsFunc(forms, running.Is), len(forms) > 1
+	}
+	return false, false
+}
+
+// comparedTexts are settings with texts that have one spelling.
+var comparedTexts = []string{snapshots.SnapshotDestination, snapshots.MetadataStore, "metadata-client.path", "bifrost.default-provider"}
+
+func endpointSet[T any](addresses []T) map[endpoint]bool {
+	set := make(map[endpoint]bool)
+	for _, address := range addresses {
+		at, _ := parseEndpoint(snapshots.Untrusted(fmt.Sprint(address)))
+		set[at] = true
+	}
+	return set
+}
 
 // readsFile is the configuration file that a node read at its last start, by its log; empty if that is not known.
 func readsFile(s *snapshots.Snapshot, id cluster.NodeID) (file string) {

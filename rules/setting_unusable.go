@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/settings"
 )
 
@@ -18,7 +19,7 @@ var _ = register(Rule{
 	Category: Nodes,
 	Summary:  "a setting has a value that no server can use",
 	Doc: Doc{
-		Checks: "The value of every setting against what Restate takes: durations, sizes, choices, numbers within their limits. Also what a table needs to have, such as `cert-file` in `[tls]`. " +
+		Checks: "The value of every setting against what Restate takes: durations, sizes, choices, numbers within their limits. Also what a table needs to have, such as `cert-file` in `[tls]`, and whether the file of a container is TOML. " +
 			"Names, addresses and places of buckets must have no placeholders that nobody filled in: `<host>`, `${HOST}`, `REPLACE_ME`. A **warning** for `example.com`. " +
 			"What compose or Kubernetes fill in counts as filled in.",
 		Why:   "The server does not start, or nobody reaches it. After a mistake in `[metadata-client]` it starts, and makes a metadata store of its own, on its own disk.",
@@ -35,52 +36,58 @@ var _ = register(Rule{
 			if config.Mounted {
 				continue // it counts with its container
 			}
-			for setting, value := range config.All() {
-				if slices.Contains(filledIn, setting) && hasPlaceholder(config, setting, report) {
-					continue
-				}
-				known := settings.Find(setting)
-				if value == nil || known == nil || !known.Refuses(value) || !known.ReadBy(releaseOf(pass, config)) {
-					continue
-				}
-				expected := cmp.Or(known.Instead(value), known.Takes())
-				report(config, setting, Finding{Says: "must be " + expected, Expected: expected, Why: droppedKind(config, setting)})
-			}
-			missing := config.Missing()
-			for _, setting := range slices.Sorted(maps.Keys(missing)) {
-				if config.Container == nil || !config.Container.Open {
-					names := wording.And(mapped(missing[setting], func(name string) string { return config.Spelt(name, setting) }))
-					report(config, setting, Finding{Says: "needs " + names, Expected: names + " as well", Why: droppedKind(config, setting), Steps: []Step{{Do: "Set " + names + " as well."}}})
-				}
-			}
+			checkValues(config, releaseOf(pass, config), report)
 		}
 	},
 })
 
+func checkValues(config *settings.Server, release cluster.Release, report reporter) {
+	if config.NoTOML.Source != nil {
+		report(config, "syntax", Finding{Title: "The configuration is not valid TOML", Expected: "TOML", At: config.NoTOML, Steps: []Step{{Do: "Correct this line. Texts need quotes, and a name may stand only once."}}})
+	}
+	for setting, value := range config.All() {
+		if slices.Contains(filledIn, setting) && hasPlaceholder(config, setting, report) {
+			continue
+		}
+		if known := settings.Find(setting); config.Refused(setting) && known.ReadBy(release) {
+			expected := cmp.Or(known.Instead(value, !config.InFile(setting)), known.Takes())
+			report(config, setting, dropsKind(config, setting, Finding{Says: "must be " + expected, Expected: expected}))
+		}
+	}
+	if config.Container != nil && config.Container.Open {
+		return
+	}
+	missing := config.Missing()
+	for _, setting := range slices.Sorted(maps.Keys(missing)) {
+		if settings.Ignored(setting, release) == "" {
+			names := wording.And(mapped(missing[setting], func(name string) string { return config.Spelt(name, setting) }))
+			f := Finding{Says: "needs " + names, Expected: names + " as well", Steps: []Step{{Do: "Set " + names + " as well."}}}
+			report(config, setting, dropsKind(config, setting, f))
+		}
+	}
+}
+
 // ofBuckets are the settings that only a metadata store in a bucket or in DynamoDB has.
 var ofBuckets = regexp.MustCompile(`^metadata-client\.(?:type|path|table|key-prefix|aws-|object-store-retry-policy)`)
 
-// droppedKind says what a server does with a mistake beside the place of its metadata; empty for any other setting.
-func droppedKind(config *settings.Server, setting string) string {
-	kind := config.Get(metadataKind)
-	if !ofBuckets.MatchString(setting) || kind == nil || kind == "replicated" || kind == "embedded" || kind == "etcd" {
-		return ""
+// dropsKind adds to a finding what a server does with a mistake beside the place of its metadata.
+func dropsKind(config *settings.Server, setting string, f Finding) Finding {
+	if ofBuckets.MatchString(setting) && metadataElsewhere(config) && config.Get(snapshots.MetadataStore) != "etcd" {
+		f.Says += ", or the server keeps its metadata on its own disk"
+		f.Why = "It ignores " + snapshots.MetadataStore + " after any mistake beside it, without a word."
 	}
-	return "The server ignores " + metadataKind + " then, without a word, and keeps its metadata on its own disk."
+	return f
 }
 
-const (
-	metadataKind = "metadata-client.type"
-	unreached    = "The server does not start with it, or nobody reaches it."
-)
+const unreached = "The server does not start with it, or nobody reaches it."
 
 // hasPlaceholder reports a placeholder in a setting.
 func hasPlaceholder(config *settings.Server, setting string, report reporter) bool {
 	for _, text := range config.Texts(setting) {
 		if found := placeholder.FindString(text); found != "" {
 			f := Finding{Says: "has a placeholder that nobody filled in: " + settings.ShownPlaceholder(found), Expected: "the real value", Why: unreached}
-			if variable, ok := strings.CutPrefix(found, "$("); ok && !config.InFile(setting) && searchable.MatchString(found) {
-				f.Steps = []Step{{Do: "Declare " + strings.TrimSuffix(variable, ")") + " in env, and " + config.Spelt(setting, setting) + " below it. Kubernetes fills in variables only there."}}
+			if variable, ok := strings.CutPrefix(found, "$("); ok && !config.InFile(setting) && settings.Searchable.MatchString(found) {
+				f.Steps = []Step{{Do: "Declare " + strings.TrimSuffix(variable, ")") + " in env, and " + config.Written(setting) + " below it. Kubernetes fills in variables only there."}}
 			}
 			report(config, setting, f)
 			return true
@@ -99,7 +106,6 @@ var filledIn = []string{"node-name", "cluster-name", "advertised-address", "adve
 
 var (
 	placeholder = settings.Placeholder
-	searchable  = settings.Searchable
 	exampleHost = regexp.MustCompile(`\bexample\.(?:com|org|net)\b`)
 )
 

@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -20,7 +21,7 @@ var _ = register(Rule{
 	Category: Nodes,
 	Summary:  "a server does not work with its settings, though each is fine alone",
 	Doc: Doc{
-		Checks: "What must hold between settings, in configurations that are checked before there is a cluster: a place for snapshots that Restate knows, and what it needs to get there; " +
+		Checks: "What must hold between settings, in configurations that are checked before there is a cluster (a **warning** where AWS may supply what is missing): a place for snapshots that Restate knows, and what it needs to get there; " +
 			"a metadata store in a bucket, and its roles; `https://` and `[tls]`; three different ports; health checks of containers at paths that the release answers.",
 		Why:      "Most of these servers end at the start. Some run, and answer nobody.",
 		Legal:    "If an environment variable sets what is missing, and was not checked.",
@@ -34,43 +35,65 @@ var _ = register(Rule{
 		report := reportSettings(pass)
 		for _, config := range pass.Snapshot.Configs {
 			checkProbes(pass, config)
-			special := []contradiction{{
-				setting: sharedPort(config), says: "has a port that the server uses already", expected: "three different ports", why: stops,
-				do: "Choose another port: 5122 is for nodes, 9070 for the admin API, 8080 for requests.",
-			}, {
-				setting: slowHeartbeat(config), says: "is wrong: raft-heartbeat-tick must be below raft-election-tick", expected: "fewer ticks for a heartbeat, such as 2 and 10", why: stops,
-				do: "Raise raft-election-tick, or lower raft-heartbeat-tick.",
-			}}
-			for _, c := range slices.Concat(special, contradictions) {
-				if c.setting != "" && !config.Mounted && config.Has(c.setting) && c.in(config) {
-					report(config, c.setting, Finding{Says: c.says, Expected: c.expected, Why: c.why, Steps: []Step{{Do: c.do}}})
-				}
+			if !config.Mounted {
+				checkRelations(config, report)
 			}
 		}
 	},
 })
 
-// A contradiction is between a setting and the value of another one, if there is one. Both are patterns; what nobody set is "none".
+func checkRelations(config *settings.Server, report reporter) {
+	special := []contradiction{{
+		setting: sharedPort(config), says: "has a port that the server uses already", expected: "three different ports",
+		do: "Choose another port: 5122 is for nodes, 9070 for the admin API, 8080 for requests.",
+	}, {
+		setting: slowHeartbeat(config), says: "is wrong: raft-heartbeat-tick must be below raft-election-tick", expected: "fewer ticks for a heartbeat, such as 2 and 10",
+		do: "Raise raft-election-tick, or lower raft-heartbeat-tick.",
+	}}
+	for _, c := range slices.Concat(special, contradictions) {
+		if config.Has(c.setting) && c.in(config) {
+			report(config, c.setting, Finding{Severity: c.severity, Says: c.says, Expected: c.expected, Why: cmp.Or(c.why, stops), Steps: []Step{{Do: c.do}}})
+		}
+	}
+}
+
+// A contradiction is a setting that is wrong while others have certain values. Unless it says why, the server ends at the start.
 type contradiction struct {
 	setting, is             string
-	other, has              string
+	while                   values
+	severity                Severity
 	says, expected, why, do string
 }
 
+// values are patterns by settings or variables, as fits takes them. What nobody set is "none".
+type values map[string]string
+
 func (c contradiction) in(config *settings.Server) bool {
-	return fits(config, c.setting, c.is) && (c.other == "" || fits(config, c.other, c.has))
+	if !fits(config, c.setting, c.is) {
+		return false
+	}
+	for other, pattern := range c.while {
+		if !fits(config, other, pattern) {
+			return false
+		}
+	}
+	return true
 }
 
 // fits reports whether the value of a setting is known and matches a pattern, or does not match one that begins with "!".
 func fits(config *settings.Server, setting, pattern string) bool {
 	value, wanted := "none", true
 	switch {
+	case config.Refused(setting):
+		return false // nothing follows from it
 	case config.Get(setting) != nil:
 		value = config.Value(setting)
-	case setting == snapshotsIn+"aws-allow-http" && config.Reads("AWS_ALLOW_HTTP"):
+	case strings.HasSuffix(setting, "aws-allow-http") && config.Reads("AWS_ALLOW_HTTP"):
 		value = "true"
-	case config.Has(setting) || config.Reads(setting) || config.Container != nil && config.Container.Open || config.Container == nil && setting == azureAccount:
+	case config.Has(setting) || config.Reads(setting) || config.Container != nil && config.Container.Open:
 		return false // it comes from elsewhere
+	case config.Container == nil && settings.Find(setting) == nil:
+		return false // a file does not tell of variables
 	}
 	if rest, ok := strings.CutPrefix(pattern, "!"); ok {
 		pattern, wanted = rest, false
@@ -83,84 +106,104 @@ const (
 	metadataIn  = "metadata-client."
 	// azureAccount is a variable: no setting has the account.
 	azureAccount = "AZURE_STORAGE_ACCOUNT_NAME"
+	unset        = "^none$"
+	inS3         = "^(?i:s3a?)://"
 	stops        = "The server ends at the start."
 	bucket       = `^(?i:s3a?|gs|adl|az|azure|abfss?)://.|^https://[^/]*(?:amazonaws|windows|cloudflarestorage|microsoft)\.(?:com|net)(?:/|$)`
 	levels       = `\[|^(?:[^=,]*|[^=,]+=\s*(?i:error|warn|info|debug|trace|off|[0-5])?\s*)(?:,(?:[^=,]*|[^=,]+=\s*(?i:error|warn|info|debug|trace|off|[0-5])?\s*))*$`
 )
 
-var contradictions = []contradiction{
-	{
-		snapshots.SnapshotDestination, "!" + bucket, "", "",
-		"leads to no bucket", "an address that begins with s3://, gs:// or az://", stops, "Write the address of a bucket, such as s3://bucket/path.",
+// ofS3 are the contradictions among the settings for S3 in a table. They count only while the server uses S3 there.
+func ofS3(table string, used values) []contradiction {
+	while := func(more values) values {
+		maps.Copy(more, used)
+		return more
+	}
+	return []contradiction{{
+		setting: table + "aws-endpoint-url", is: "^(?i:http):", while: while(values{table + "aws-allow-http": "^(none|false)$"}),
+		says: "begins with http://, which aws-allow-http must allow", expected: table + "aws-allow-http = true", do: "Set " + table + "aws-allow-http to true.",
 	}, {
-		snapshots.SnapshotDestination, `^(?i:adl|az|azure|abfss?)://[^/.]*(?:/|$)`, azureAccount, "^none$",
-		"needs " + azureAccount, "the name of the storage account in " + azureAccount, stops, "Set " + azureAccount + " in the environment of the container.",
+		setting: table + "aws-access-key-id", while: while(values{table + "aws-secret-access-key": unset}),
+		says: "has no aws-secret-access-key beside it", expected: "both, or none of them", do: "Set " + table + "aws-secret-access-key as well.",
 	}, {
-		snapshotsIn + "snapshot-interval", "", snapshots.SnapshotDestination, "^none$",
-		"needs a destination", "worker.snapshots.destination as well", stops, "Set worker.snapshots.destination, or take the interval out.",
-	}, {
-		snapshotsIn + "snapshot-interval-num-records", "", snapshots.SnapshotDestination, "^none$",
-		"needs a destination", "worker.snapshots.destination as well", stops, "Set worker.snapshots.destination, or take the interval out.",
-	}, {
-		snapshotsIn + "aws-endpoint-url", "^(?i:http):", snapshotsIn + "aws-allow-http", "^(none|false)$",
-		"begins with http://, which aws-allow-http must allow", "worker.snapshots.aws-allow-http = true", stops, "Set worker.snapshots.aws-allow-http to true.",
-	}, {
-		snapshotsIn + "aws-access-key-id", "", snapshotsIn + "aws-secret-access-key", "^none$",
-		"has no aws-secret-access-key beside it", "both, or none of them", stops, "Set worker.snapshots.aws-secret-access-key as well.",
-	}, {
-		metadataIn + "aws-access-key-id", "", metadataIn + "aws-secret-access-key", "^none$",
-		"has no aws-secret-access-key beside it", "both, or none of them", stops, "Set metadata-client.aws-secret-access-key as well.",
-	}, {
-		metadataIn + "path", "!^(s3|gs)://.", metadataKind, "^object-store$",
-		"leads to no bucket", "an address that begins with s3:// or gs://", stops, "Write the address of a bucket, such as s3://bucket/path.",
-	}, {
-		metadataIn + "path", "", metadataKind, "^none$",
-		"is ignored without metadata-client.type", `metadata-client.type = "object-store"`, "The server keeps its metadata on its own disk.", `Set metadata-client.type to "object-store", or take the path out.`,
-	}, {
-		metadataKind, "^(object-store|etcd|dynamo-db)$", "roles", "none|metadata-server",
-		"does not go with the role metadata-server, which nodes have by default", "roles without metadata-server", stops, `Set roles = ["http-ingress", "admin", "worker", "log-server"].`,
-	}, {
-		metadataIn + "address", "", snapshots.MetadataAddresses, "!^none$",
-		"stands beside metadata-client.addresses", "one of them", stops, "Take metadata-client.address out.",
-	}, {
-		"tls.require-client-auth", "true", "tls.allowed-subject-names", "^none$",
-		"needs tls.allowed-subject-names", "the names of the clients", stops, "Set tls.allowed-subject-names.",
-	}, {
-		"advertised-address", "^(?i:http):", "tls.mode", "^require$",
-		"begins with http://, and tls.mode is require", "an address that begins with https://", stops, "Write https:// in advertised-address.",
-	}, {
-		"advertised-address", "^(?i:https):", "tls.mode", "^(off|none)$",
-		"begins with https://, and TLS is off", "http://, or [tls] with a mode, cert-file, key-file and ca-files", "The server runs, and answers on no port.",
-		"Write http:// in advertised-address, or set tls.mode to require and the files of the certificate in [tls].",
-	}, {
-		"tls.ca-files", `^\[\]$`, "tls.mode", "!^(off|none)$",
-		"is empty", "the certificate of whoever signed those of the nodes", stops, "Write the file of that certificate in tls.ca-files.",
-	}, {
-		"bifrost.default-provider", "in-memory", "", "",
-		"is in-memory, which keeps nothing", "replicated", "The partitions do not start.", "Set bifrost.default-provider to replicated.",
-	}, {
-		"log-filter", "!" + levels, "", "",
-		"has a level that does not exist", "error, warn, info, debug, trace or off", stops, "Write levels as in warn,restate=info.",
-	}, {
-		"tracing-endpoint", `!^[\w+.-]+://`, "", "",
-		"is no URL", "an address such as http://host:4317", stops, "Write the address with http:// or https://.",
-	}, {
-		"default-thread-pool-size", "^0$", "", "",
-		"is 0", "at least one thread", stops, "Set it to 1 or more, or take it out.",
-	}, {
-		"default-thread-stack-size", `^(\d{1,4}|[1-6]?\d ?[kK]i?[bB]?)$`, "", "",
-		"is too small", "a stack such as 2MB", "The server crashes at the start.", "Set it to 2MB, or take it out.",
-	},
+		setting: table + "aws-endpoint-url", severity: Warning,
+		while: while(values{table + "aws-region": unset, table + "aws-profile": unset, "AWS_REGION": unset, "AWS_DEFAULT_REGION": unset, "AWS_PROFILE": unset}),
+		says:  "has no aws-region beside it", expected: "a region", why: "The server ends at the start, unless it runs in AWS.", do: "Set " + table + "aws-region as well.",
+	}}
 }
+
+// needsDestination is the contradiction of an interval for snapshots without a place for them.
+func needsDestination(interval string) contradiction {
+	return contradiction{
+		setting: snapshotsIn + interval, while: values{snapshots.SnapshotDestination: unset},
+		says: "needs a destination", expected: "worker.snapshots.destination as well", do: "Set worker.snapshots.destination, or take the interval out.",
+	}
+}
+
+var contradictions = slices.Concat(
+	ofS3(snapshotsIn, values{snapshots.SnapshotDestination: inS3}),
+	ofS3(metadataIn, values{snapshots.MetadataStore: "^object-store$", metadataIn + "path": inS3}),
+	[]contradiction{needsDestination("snapshot-interval"), needsDestination("snapshot-interval-num-records"), {
+		setting: snapshots.SnapshotDestination, is: "!" + bucket,
+		says: "leads to no bucket", expected: "an address that begins with s3://, gs:// or az://", do: "Write the address of a bucket, such as s3://bucket/path.",
+	}, {
+		setting: snapshots.SnapshotDestination, is: `^(?i:adl|az|azure|abfss?)://[^/.]*(?:/|$)`, while: values{azureAccount: unset},
+		says: "needs " + azureAccount, expected: "the name of the storage account in " + azureAccount, do: "Set " + azureAccount + " in the environment of the container.",
+	}, {
+		setting: metadataIn + "path", is: "!^(s3|gs)://.", while: values{snapshots.MetadataStore: "^object-store$"},
+		says: "leads to no bucket", expected: "an address that begins with s3:// or gs://", do: "Write the address of a bucket, such as s3://bucket/path.",
+	}, {
+		setting: metadataIn + "path", while: values{snapshots.MetadataStore: unset},
+		says: "is ignored without metadata-client.type: the server keeps its metadata on its own disk", expected: `metadata-client.type = "object-store"`,
+		why: "Without a type, the server takes its own store, and says nothing.", do: `Set metadata-client.type to "object-store", or take the path out.`,
+	}, {
+		setting: snapshots.MetadataStore, is: "^(object-store|etcd|dynamo-db)$", while: values{"roles": "none|metadata-server"},
+		says: "does not go with the role metadata-server, which nodes have by default", expected: "roles without metadata-server",
+		do: `Set roles = ["http-ingress", "admin", "worker", "log-server"].`,
+	}, {
+		setting: metadataIn + "address", while: values{snapshots.MetadataAddresses: "!" + unset},
+		says: "stands beside metadata-client.addresses", expected: "one of them", do: "Take metadata-client.address out.",
+	}, {
+		setting: "tls.require-client-auth", is: "true", while: values{"tls.allowed-subject-names": unset},
+		says: "needs tls.allowed-subject-names", expected: "the names of the clients", do: "Set tls.allowed-subject-names.",
+	}, {
+		setting: "advertised-address", is: `^:?\d+$`,
+		says: "has a port, and no host", expected: "an address such as http://host:5122", why: "Nobody reaches the node there.", do: "Write the whole address, such as http://host:5122.",
+	}, {
+		setting: "advertised-address", is: "^(?i:http):", while: values{"tls.mode": "^require$"},
+		says: "begins with http://, and tls.mode is require", expected: "an address that begins with https://", do: "Write https:// in advertised-address.",
+	}, {
+		setting: "advertised-address", is: "^(?i:https):", while: values{"tls.mode": "^(off|none)$"},
+		says: "begins with https://, and TLS is off", expected: "http://, or [tls] with a mode, cert-file, key-file and ca-files", why: "The server runs, and answers on no port.",
+		do: "Write http:// in advertised-address, or set tls.mode to require and the files of the certificate in [tls].",
+	}, {
+		setting: "tls.ca-files", is: `^\[\]$`, while: values{"tls.mode": "!^(off|none)$"},
+		says: "is empty", expected: "the certificate of whoever signed those of the nodes", do: "Write the file of that certificate in tls.ca-files.",
+	}, {
+		setting: "bifrost.default-provider", is: "in-memory",
+		says: "is in-memory, which keeps nothing", expected: "replicated", why: "The partitions do not start.", do: "Set bifrost.default-provider to replicated.",
+	}, {
+		setting: "log-filter", is: "!" + levels,
+		says: "has a level that does not exist", expected: "error, warn, info, debug, trace or off", do: "Write levels as in warn,restate=info.",
+	}, {
+		setting: "tracing-endpoint", is: `!^[\w+.-]+://`,
+		says: "is no URL", expected: "an address such as http://host:4317", do: "Write the address with http:// or https://.",
+	}, {
+		setting: "default-thread-stack-size", is: `^(\d{1,4}|[1-6]?\d ?[kK]i?[bB]?)$`,
+		says: "is too small", expected: "a stack such as 2MB", why: "The server crashes at the start.", do: "Set it to 2MB, or take it out.",
+	}},
+)
 
 // A listener is a part of the server with a port of its own.
 type listener struct {
 	table, port string
+	// role is what a node needs to have the part; empty if all have it.
+	role string
 	// health is the path at which it says that it is well.
 	health string
 }
 
-var listeners = []listener{{"", "5122", "/health"}, {"admin.", "9070", "/health"}, {"ingress.", "8080", "/restate/health"}}
+var listeners = []listener{{"", "5122", "", "/health"}, {"admin.", "9070", "admin", "/health"}, {"ingress.", "8080", "http-ingress", "/restate/health"}}
 
 // at returns where a part listens, and the setting that says so; no setting where that is the default. Without a host, it listens at all addresses.
 func (l listener) at(config *settings.Server) (setting, host, port string) {
@@ -192,6 +235,7 @@ func sharedPort(config *settings.Server) string {
 		setting, host, port := l.at(config)
 		other, taken := used[port]
 		switch {
+		case fits(config, "roles", "!none|"+l.role):
 		case host != "" || port == "0" || setting != "" && config.Get(setting) == nil: // other addresses can share a port
 		case taken:
 			return cmp.Or(setting, other)

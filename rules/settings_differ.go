@@ -71,8 +71,11 @@ func compareSettings(pass *Pass, nodes []nodeSettings) {
 		f := Finding{Subject: Subject{Document: "restate.toml", Part: key}}
 		if key == autoProvision {
 			several := said[key]["true"]
-			if len(several) == 0 || len(said["metadata-client.path"]) < 2 && several[0].keepsMetadataElsewhere() || len(several) == 1 && !several[0].several {
+			if len(several) == 0 || len(several) == 1 && !several[0].several {
 				continue
+			}
+			if len(said["metadata-client.path"]) < 2 && !ownStore(several[0].values[snapshots.MetadataStore]) {
+				continue // nodes with the same etcd or bucket make one cluster, whichever starts first
 			}
 			f.Title = nodeNames(several) + " may each start a cluster of their own"
 			f.Observed, f.Expected = "auto-provision = true on each", "auto-provision on one node at most"
@@ -114,12 +117,6 @@ type nodeSettings struct {
 	at     map[string]snapshots.Position
 	// several is true for settings with which several nodes run.
 	several bool
-}
-
-// keepsMetadataElsewhere reports whether the node uses etcd or a bucket. Nodes with the same one make one cluster, whichever starts first.
-func (n nodeSettings) keepsMetadataElsewhere() bool {
-	kind := n.values["metadata-client.type"]
-	return kind != "" && kind != "replicated"
 }
 
 func nodeNames(nodes []nodeSettings) string {

@@ -327,6 +327,7 @@ func (r *Reader) other(f *file) bool {
 	found := false
 	if f.Size <= maxCompanion {
 		if config := settings.ReadFile(f.Source, whole); config != nil {
+			f.Secret = documents.SeemsSecret(string(whole)) || bytes.Contains(whole, []byte("@")) // a URL may have a password
 			s.Configs = append(s.Configs, config)
 			return true
 		}
@@ -372,6 +373,7 @@ func (r *Reader) containers(f *file, alone bool) bool {
 		return true
 	case (alone || mounted) && c != '{':
 		configs = settings.ReadVariables(f.Source, whole, mounted)
+		f.Secret = f.Secret || len(configs) > 0
 	}
 	s.Configs = append(s.Configs, configs...)
 	return isManifest || len(configs) > 0

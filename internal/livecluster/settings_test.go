@@ -239,10 +239,10 @@ func TestSettingsAreAsServersAnswer(t *testing.T) {
 					t.Errorf("%s: the server reads it: %v (%s)", name, reads, wrong)
 				}
 				ignored, refused := found(name, example(s))
-				if refused || ignored == reads && name != "networking.http2-adaptive-window" {
+				if refused || ignored == reads && !s.Unused(release) {
 					t.Errorf("%s = %s: ignored %v, refused %v", name, example(s), ignored, refused)
 				}
-				if _, refused := found(name, wrong); refused != reads && name != "networking.http2-adaptive-window" {
+				if _, refused := found(name, wrong); refused != reads {
 					t.Errorf("%s = %s: refused %v", name, wrong, refused)
 				}
 				if other := strings.ReplaceAll(name, "-", "_"); other != name {

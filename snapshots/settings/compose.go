@@ -58,7 +58,7 @@ func compose(root *value) (found []workload) {
 		for _, config := range service.list("configs") {
 			declared := root.get("configs", config.str()+config.str("source"))
 			if content := declared.get("content"); content != nil {
-				w.files = append(w.files, content)
+				w.files = append(w.files, field{name: path.Base(cmp.Or(config.str("target"), config.str("source"), config.str())), value: content})
 			} else {
 				w.mount(declared.str("file"))
 				w.Open = w.Open || declared.str("file") == ""
@@ -82,10 +82,9 @@ var withDefault = text.Pattern(`\$\{\w+:?-([^{}]*)\}`)
 
 // fillIn puts defaults where compose does.
 func (v *value) fillIn() {
-	if v == nil || v.filled {
+	if v == nil {
 		return
 	}
-	v.filled = true
 	for depth := 0; depth < 3 && strings.Contains(v.text, "${"); depth++ {
 		v.text = withDefault().ReplaceAllString(v.text, "$1")
 	}

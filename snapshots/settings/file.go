@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 	"sync"
 
@@ -18,39 +17,49 @@ import (
 // with all before it.
 const maxNames = 1 << 13
 
-// marks are names at the top of a file that only a server of Restate has: one of them tells its configuration apart.
-var marks = []string{"bifrost", "metadata-client", "metadata-server", "metadata-store", "metadata-store-client", "log-server", "worker",
-	"cluster-name", "node-name", "auto-provision", "allow-bootstrap", "force-node-id", "rocksdb-total-memory-size", "default-replication", "advertised-address", "log-filter",
-	"default-num-partitions", "bootstrap-num-partitions"}
+// usualName is what the documentation calls a configuration file.
+const usualName = "restate.toml"
 
-// ReadFile reads the configuration file of a server; nil for any other text. What is called restate.toml needs no more to be one.
+// ReadFile reads the configuration file of a server; nil for any other text. What has the usual name needs no known setting to be one.
 func ReadFile(source *text.Source, content []byte) *Server {
 	if !tomlBegins().Match(content) { // which is much quicker than the decoder
 		return nil
 	}
 	table, err := decode(content)
-	if err != nil || !marked(table) && path.Base(string(source.Name)) != "restate.toml" {
+	if err != nil || !ofServer(table) && path.Base(string(source.Name)) != usualName {
 		return nil
 	}
+	return readFile(source, content)
+}
+
+// readFile reads a file that is known to be the configuration of a server.
+func readFile(source *text.Source, content []byte) *Server {
 	s := newServer(source, 0)
-	s.hasFile = true
-	s.read(table, bytes.Clone(content), func(offset int64) text.Position { return source.At(offset, "") })
+	s.read(bytes.Clone(content), func(offset int64) text.Position { return source.At(offset, "") })
 	s.name()
 	return s
 }
 
-// isMark reports whether only a server of Restate has a setting. Its clients have other variables.
-func isMark(setting string) bool {
-	top, _, _ := strings.Cut(setting, ".")
-	return slices.Contains(marks, top)
-}
-
-func marked(table map[string]any) bool {
-	return slices.ContainsFunc(marks, func(name string) bool {
-		value, ok := table[name]
-		known := Find(name)
-		return ok && (is[map[string]any](value) || known == nil || known.Type != "table")
-	})
+// ofServer reports whether a file is for a server of Restate: half of what it sets or more is known, though it may be misplaced or have underscores.
+func ofServer(file map[string]any) bool {
+	known, all := 0, 0
+	for name, value := range file {
+		inner, isTable := value.(map[string]any)
+		all += max(len(inner), 1)
+		setting := Find(strings.ReplaceAll(name, "_", "-"))
+		if setting == nil || setting.isTable() != isTable {
+			continue
+		}
+		if !isTable {
+			known++
+		}
+		for name := range inner {
+			if Known(name) {
+				known++
+			}
+		}
+	}
+	return known > 0 && 2*known >= all
 }
 
 // decode reads TOML, unless it has more names than any configuration.
@@ -68,8 +77,8 @@ func decode(content []byte) (table map[string]any, err error) {
 
 // Problem says why a TOML file is no configuration of a server.
 func Problem(content []byte) string {
-	problem := (*toml.DecodeError)(nil)
-	if _, err := decode(content); errors.As(err, &problem) {
+	_, err := decode(content)
+	if problem, ok := errors.AsType[*toml.DecodeError](err); ok {
 		line, _ := problem.Position()
 		return fmt.Sprintf("line %d: %s", line, strings.TrimPrefix(problem.Error(), "toml: "))
 	} else if err != nil {
@@ -79,20 +88,28 @@ func Problem(content []byte) string {
 }
 
 // read adds the settings of a file. The place of an offset in its text is looked for when somebody asks for it.
-func (s *Server) read(table map[string]any, content []byte, at func(offset int64) text.Position) {
+func (s *Server) read(content []byte, at func(offset int64) text.Position) {
+	table, err := decode(content)
+	s.hasFile, s.unread = true, s.unread || err != nil
+	if problem, ok := errors.AsType[*toml.DecodeError](err); ok && !Placeholder.Match(content) { // a template need not be TOML yet
+		line, _ := problem.Position()
+		rest := bytes.SplitAfterN(content, []byte("\n"), max(line, 1))
+		s.NoTOML = at(int64(len(content) - len(rest[len(rest)-1])))
+	}
 	places := sync.OnceValue(func() map[string]int64 { return tomlLines(content) })
-	s.add("", table, func(setting string) text.Position { return at(places()[setting]) })
+	s.add("", table, entry{at: func(setting string) text.Position { return at(places()[setting]) }})
 }
 
-// add takes over the settings of a table. Tables that no server has are one entry each: their names can be long.
-func (s *Server) add(prefix string, table map[string]any, at func(setting string) text.Position) {
+// add takes over the settings of a table, which all come from one place. Tables that no server has are one entry each: their names can be long.
+func (s *Server) add(prefix string, table map[string]any, from entry) {
 	for name, value := range table {
 		name = prefix + text.Shorten(name, 100)
 		inner, _ := value.(map[string]any)
 		if known := Find(name); len(inner) > 0 && known != nil && known.isTable() {
-			s.add(name+".", inner, at)
+			s.add(name+".", inner, from)
 		} else {
-			s.entries[name] = entry{value: value, at: at}
+			from.value = value
+			s.entries[name] = from
 		}
 	}
 }

@@ -2,8 +2,8 @@ package settings
 
 import (
 	"cmp"
-	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"restate-lint/snapshots/text"
@@ -11,12 +11,12 @@ import (
 
 // kubernetes reads the objects of manifests. Configuration that no container uses is there by itself, in a server without an image.
 func kubernetes(objects []*value) (found []workload) {
-	configs := make(map[string]*value) // the ConfigMaps by their names
+	configs := &configMaps{named: make(map[string]*value)}
 	var services []string
 	for _, object := range objects {
 		switch name := object.str("metadata", "name"); object.str("kind") {
 		case "ConfigMap":
-			configs[name] = object
+			configs.named[name] = object
 		case "Service":
 			services = append(services, name)
 		}
@@ -33,7 +33,7 @@ func kubernetes(objects []*value) (found []workload) {
 			w.Name, w.Nodes = text.Untrusted(name), nodes(spec.str("compute", "replicas"))
 			w.cluster, w.Provisioned = cmp.Or(spec.str("clusterName"), name), spec.str("cluster", "autoProvision") == "true"
 			if config := spec.get("config"); config != nil {
-				w.files = append(w.files, config)
+				w.files = append(w.files, field{value: config})
 			}
 			w.at = object.get("kind").start()
 			found = append(found, w)
@@ -58,8 +58,8 @@ func kubernetes(objects []*value) (found []workload) {
 			for _, volume := range pod.list("volumes") {
 				w.Open = w.Open || volume.get("secret") != nil || volume.get("projected") != nil
 				if volume.get("configMap") != nil {
-					config := configs[volume.str("configMap", "name")]
-					w.files = append(w.files, files(config)...)
+					config := configs.use(volume.str("configMap", "name"))
+					w.files = append(w.files, config.mapping("data")...)
 					used[config] = true
 					w.Open = w.Open || config == nil
 				}
@@ -77,13 +77,30 @@ func kubernetes(objects []*value) (found []workload) {
 		}
 	}
 	for _, object := range objects {
-		if w := (workload{at: object.get("kind").start(), files: files(object)}); object.str("kind") == "ConfigMap" && !used[object] && len(w.files) > 0 {
-			w.Name = text.Untrusted(object.str("metadata", "name"))
-			w.Nodes = 1
-			w.Open = true
-			found = append(found, w)
+		if object.str("kind") != "ConfigMap" || used[object] {
+			continue
+		}
+		if files := configurations(object.mapping("data")); len(files) > 0 {
+			alone := Container{Name: text.Untrusted(object.str("metadata", "name")), Nodes: 1, Open: true}
+			found = append(found, workload{Container: alone, at: object.get("kind").start(), files: files})
 		}
 	}
+	return found
+}
+
+// configMaps are those of a manifest, and the weight of what containers took from them.
+type configMaps struct {
+	named  map[string]*value
+	weight int
+}
+
+// use returns a ConfigMap, or a part of it. It is nil if there is none, and after more uses than any cluster has.
+func (c *configMaps) use(name string, path ...string) *value {
+	found := c.named[name].get(path...)
+	if found == nil || c.weight > mostWeight {
+		return nil
+	}
+	c.weight += found.weight()
 	return found
 }
 
@@ -95,14 +112,15 @@ var reference = text.Pattern(`\$\(([^()]*)\)`)
 
 // containerOf reads what containers and a RestateCluster have alike. The variables named in declared stand above its own. Those of a ConfigMap stand
 // above them as well, and nothing is filled in there.
-func containerOf(v *value, declared []string, configs map[string]*value) workload {
-	w := workload{image: v.str("image")}
+func containerOf(v *value, declared []string, configs *configMaps) workload {
+	limit, _ := ParseSize(v.str("resources", "limits", "memory"))
+	w := workload{Container: Container{Memory: limit}, image: v.str("image")}
 	known := make(map[string]bool)
 	for _, name := range declared {
 		known[name] = true
 	}
 	for _, from := range v.list("envFrom") {
-		config := configs[from.str("configMapRef", "name")]
+		config := configs.use(from.str("configMapRef", "name"))
 		for _, entry := range config.mapping("data") {
 			name := from.str("prefix") + entry.name
 			known[name] = true
@@ -121,15 +139,18 @@ func containerOf(v *value, declared []string, configs map[string]*value) workloa
 			filled = filled || known[match[1]] || ofService || elsewhere
 		}
 		from := entry.get("valueFrom", "configMapKeyRef")
-		if config := configs[from.str("name")].get("data", from.str("key")); config != nil {
+		if config := configs.use(from.str("name"), "data", from.str("key")); config != nil {
 			value, filled = config.str(), false
+		}
+		resource := entry.get("valueFrom", "resourceFieldRef")
+		if limit > 0 && resource.str("resource") == "limits.memory" && resource.get("divisor") == nil {
+			value, filled = strconv.FormatUint(limit, 10), false
 		}
 		known[name] = true
 		w.variables = append(w.variables, variable{name, value, filled, at})
 	}
 	w.run(v.get("command"), true)
 	w.run(v.get("args"), false)
-	w.Memory, _ = ParseSize(v.str("resources", "limits", "memory"))
 	for _, name := range []string{"livenessProbe", "readinessProbe", "startupProbe"} {
 		port := v.str(name, "httpGet", "port")
 		for _, declared := range v.list("ports") {
@@ -145,23 +166,9 @@ func containerOf(v *value, declared []string, configs map[string]*value) workloa
 	return w
 }
 
-// files are the configuration files in a ConfigMap.
-func files(config *value) (found []*value) {
-	for _, entry := range config.mapping("data") {
-		if entry.value == nil {
-			continue
-		}
-		table, err := decode([]byte(entry.text))
-		if path.Ext(entry.name) == ".toml" || err == nil && marked(table) {
-			found = append(found, entry.value)
-		}
-	}
-	return found
-}
-
 // chart reads the values of the Helm chart of Restate, in which the image can be left out.
 func chart(root *value) []workload {
-	w := containerOf(root, ofOperator, nil)
+	w := containerOf(root, ofOperator, &configMaps{})
 	w.image = root.str("image", "repository")
 	if root.get("kind") != nil || root.get("services") != nil || !w.isServer() {
 		return nil

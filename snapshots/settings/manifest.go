@@ -3,14 +3,12 @@ package settings
 import (
 	"bytes"
 	"errors"
+	"path"
 	"slices"
 	"strings"
 
 	"restate-lint/snapshots/text"
 )
-
-// mostBytes bounds a manifest.
-const mostBytes = 1 << 20
 
 var (
 	manifest = text.Pattern(`(?m)^["{ ]*(apiVersion|kind|services|volumes|networks|configs|image|replicaCount)"?:`)
@@ -28,7 +26,8 @@ func ReadManifest(source *text.Source, file []byte) (servers []*Server, err erro
 		return nil, ErrOther
 	}
 	var objects []*value
-	offset, keys := int64(0), 0
+	var keys, weight int
+	offset := int64(0)
 	for len(file) > 0 {
 		end := bytes.Index(file, divider)
 		end++
@@ -40,10 +39,11 @@ func ReadManifest(source *text.Source, file []byte) (servers []*Server, err erro
 		if (bytes.Contains(lower, []byte("restate")) || bytes.Contains(lower, []byte("configmap")) || bytes.Contains(lower, []byte("kind: service"))) && !empty().Match(document) {
 			keys += bytes.Count(document, []byte(":"))
 			root := parseYAML(document, offset)
+			weight += root.weight()
 			switch {
 			case bytes.Contains(document, []byte("{{")) && root == nil:
 				return nil, errors.New("a template: render it first, such as with helm template, and check the result")
-			case root == nil || keys > 2*mostKeys:
+			case root == nil || keys > 2*mostKeys || weight > mostWeight:
 				return nil, errors.New("no YAML, or too much of it: check the part with the Restate servers alone")
 			case root.get("items") != nil:
 				objects = append(objects, root.list("items")...)
@@ -71,9 +71,15 @@ const name = `((?:RESTATE|AWS|AZURE|MEMORY)_[A-Z0-9_]+)`
 var assignment = text.Pattern(`'` + name + `=([^'\n]*)'|"` + name + `=((?:[^"\\\n]|\\.)*)"|` +
 	`\b` + name + `=((?:"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|\\.|[^\s"'\\])*)`)
 
+// imageInText matches the image in a script or a Dockerfile.
+var imageInText = text.Pattern(`restatedev/restate:v?\d[\w.-]*`)
+
 // ReadVariables returns the server that the variables in any text are for, such as a file of the environment, a unit of systemd or a script, if there
-// is one. Whoever is sure that they are for one gets it whatever they are.
-func ReadVariables(source *text.Source, content []byte, sure bool) []*Server {
+// is one. A file that a container of Restate uses counts whatever it holds.
+func ReadVariables(source *text.Source, content []byte, mounted bool) []*Server {
+	if mounted && path.Ext(string(source.Name)) == ".toml" {
+		return []*Server{readFile(source, content)}
+	}
 	w := workload{Container: Container{Nodes: 1, Open: true}}
 	content = content[:min(len(content), mostBytes)]
 	for _, match := range assignment().FindAllSubmatchIndex(content, mostKeys) {
@@ -89,8 +95,9 @@ func ReadVariables(source *text.Source, content []byte, sure bool) []*Server {
 		value = strings.ReplaceAll(value, `\"`, `"`)
 		w.variables = append(w.variables, variable{name, value, strings.Contains(value, "$"), int64(groups[0])})
 	}
-	if !sure && !w.isServer() {
+	if !mounted && !w.isServer() {
 		return nil
 	}
+	w.image = string(imageInText().Find(content))
 	return []*Server{w.server(source)}
 }

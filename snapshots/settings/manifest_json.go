@@ -7,24 +7,19 @@ import (
 	"github.com/tidwall/gjson"
 )
 
-// mostPrinted bounds what aliases can blow a file up to, in bytes.
-const mostPrinted = 4 * mostBytes
-
 // ManifestJSON returns the documents of a YAML file as JSON, with all scalars as texts. Aliases are resolved, and comments left out.
 func ManifestJSON(file []byte) (documents [][]byte, err error) {
 	if len(file) > mostBytes {
 		return nil, ErrOther
 	}
+	weight := 0
 	for _, document := range bytes.Split(file, divider) {
 		root := parseYAML(document, 0)
-		if root == nil {
+		weight += root.weight()
+		if root == nil || weight > 8*mostWeight {
 			return nil, errors.New("no YAML, or too much of it")
 		}
-		out := root.print(nil)
-		if len(out) > mostPrinted {
-			return nil, errors.New("its aliases stand for too much")
-		}
-		documents = append(documents, out)
+		documents = append(documents, root.print(nil))
 	}
 	return documents, nil
 }
@@ -32,7 +27,7 @@ func ManifestJSON(file []byte) (documents [][]byte, err error) {
 func (v *value) print(out []byte) []byte {
 	begin, end := byte('{'), byte('}')
 	switch {
-	case v == nil || v.null || len(out) > mostPrinted:
+	case v == nil || v.null:
 		return append(out, "null"...)
 	case len(v.fields) > 0:
 		for _, f := range v.fields {

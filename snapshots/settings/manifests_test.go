@@ -107,6 +107,22 @@ func TestExpensiveManifestsAreNone(t *testing.T) {
 	}
 }
 
+// Aliases and ConfigMaps can be used again and again. The work must not grow with the product.
+func TestUsesOfTheSameAreBounded(t *testing.T) {
+	pod := func(containers, volumes int) []byte {
+		return []byte("kind: ConfigMap\nmetadata: {name: c}\ndata:\n  restate.toml: |\n    roles = []\n    #" + strings.Repeat("x", 1<<18) +
+			"\n---\nkind: Pod\nspec:\n  containers:\n  - &c {image: restate}\n" + strings.Repeat("  - *c\n", containers) +
+			"  volumes:\n  - &v {configMap: {name: c}}\n" + strings.Repeat("  - *v\n", volumes))
+	}
+	if _, err := ReadManifest(text.Held("pod", nil), pod(6000, 6000)); err == nil {
+		t.Error("aliases stand for any amount")
+	}
+	servers, err := ReadManifest(text.Held("pod", nil), pod(100, 100))
+	if err != nil || !servers[0].Has("roles") || servers[100].Has("roles") || !servers[100].Container.Open {
+		t.Error("the ConfigMap is read for each use", err)
+	}
+}
+
 // Brackets count over all lines, unless they stand in comments and texts.
 func TestDeepBracketsAreNotParsed(t *testing.T) {
 	for file, want := range map[string]bool{

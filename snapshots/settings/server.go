@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"maps"
@@ -21,10 +22,13 @@ type Server struct {
 	Container *Container
 	// Mounted is true for a file that a container uses: it is then no server of its own.
 	Mounted bool
+	// NoTOML is where the file that a container uses stops being TOML; the zero value if all is well.
+	NoTOML text.Position
 
 	entries map[string]entry
 	start   int64 // in the source
 	hasFile bool  // for settings, beside variables
+	unread  bool  // the file
 }
 
 // A Container is what a compose file or a manifest says of the container that a server runs in.
@@ -114,6 +118,12 @@ func (s *Server) All() iter.Seq2[string, any] {
 	}
 }
 
+// Refused reports whether servers refuse the value of a setting.
+func (s *Server) Refused(setting string) bool {
+	known := Find(setting)
+	return known != nil && s.Get(setting) != nil && known.Refuses(s.Get(setting))
+}
+
 // Texts is a setting that is a text, or a list of them.
 func (s *Server) Texts(setting string) (texts []string) {
 	list, ok := s.Get(setting).([]any)
@@ -156,6 +166,14 @@ func (s *Server) At(setting string) text.Position {
 func (s *Server) InFile(setting string) bool {
 	e := s.find(setting)
 	return e != nil && e.written == "" || e == nil && s.hasFile
+}
+
+// Written is how somebody wrote a setting, or would write it: as it is in a file, as a variable, or as a flag. Changing that has an effect.
+func (s *Server) Written(setting string) string {
+	if written := s.entries[setting].written; written != "" && !strings.HasPrefix(written, prefix) {
+		return written
+	}
+	return s.Spelt(setting, setting)
 }
 
 // Spelt is how to write a setting where another one stands: as it is in a file, or as a variable.
@@ -205,11 +223,12 @@ func Mount(servers []*Server) []*Server {
 			}
 			file := servers[i]
 			file.Mounted, s.hasFile = true, s.hasFile || file.hasFile
+			s.NoTOML, s.Container.Open = cmp.Or(s.NoTOML, file.NoTOML), s.Container.Open || file.unread
 			if file.Container != nil { // variables
 				s.Container.names = append(s.Container.names, file.Container.names...)
 			}
 			for setting, e := range file.entries {
-				if !s.Has(setting) {
+				if _, set := s.entries[setting]; !set {
 					s.entries[setting] = e
 				}
 			}

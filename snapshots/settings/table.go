@@ -1,4 +1,5 @@
-// Package settings knows the settings of Restate's servers, as the servers themselves answered.
+// Package settings knows the settings of Restate's servers, as the servers themselves answered. TestSettingsOfAllReleases in internal/livecluster
+// adds a release to table.tsv.
 package settings
 
 import (
@@ -88,8 +89,10 @@ func (s *Setting) ReadBy(release cluster.Release) bool {
 	return s.Since.Compare(after) <= 0 && (s.Until.IsZero() || s.Until.Compare(before) >= 0)
 }
 
-// withoutEffect are settings that Restate 1.8 still knows, but does not use.
-var withoutEffect = []string{"networking.http2-adaptive-window"}
+// Unused reports whether a release knows the setting, and does nothing with it. Only release notes tell that.
+func (s *Setting) Unused(release cluster.Release) bool {
+	return s.Name == "networking.http2-adaptive-window" && release.AtLeast(1, 8, 0)
+}
 
 // Ignored returns the part of a setting's name that a release does not read: the setting itself, or a table that it is in. It is empty if the
 // release reads it.
@@ -101,7 +104,7 @@ func Ignored(name string, release cluster.Release) string {
 		part := name[:end]
 		known := Find(part)
 		switch {
-		case known == nil || !known.ReadBy(release) || slices.Contains(withoutEffect, part) && release.AtLeast(1, 8, 0):
+		case known == nil || !known.ReadBy(release) || known.Unused(release):
 			return part
 		case !known.isTable() || Find(part+".*") != nil:
 			return "" // what stands in it is free
@@ -133,7 +136,7 @@ func Renamed(name string, release cluster.Release) string {
 			near = append(near, other)
 		}
 	}
-	if len(inside) == 1 && (!strings.HasPrefix(inside[0], parent) || !Find(inside[0]).ReadBy(release)) {
+	if len(inside) == 1 && !(strings.HasPrefix(inside[0], parent) && Find(inside[0]).ReadBy(release) && Find(inside[0]).namesItself()) {
 		inside = nil
 	}
 	for _, found := range [][]string{same, near, inside} {
@@ -144,13 +147,24 @@ func Renamed(name string, release cluster.Release) string {
 	return ""
 }
 
-// misspelt reports whether a name is another one with one slip, or with two letters in the wrong order. Two slips can turn min into max.
+// namesItself reports whether the last part of the name says what the setting is for. Names such as in-memory, path or mode could be for anything.
+func (s *Setting) namesItself() bool {
+	table, own := split(s.Name)
+	words := strings.Split(own, "-")
+	return s.isTable() || len(words) > 2 || strings.Contains(table, words[0])
+}
+
+var noDigits = text.Pattern(`\D+`)
+
+// misspelt reports whether a name is another one with one slip, or with two letters in the wrong order. Two slips can turn min into max, and
+// another digit is another version.
 func misspelt(written, name string) bool {
 	if len(written) < 6 || len(written) > 100 {
 		return false
 	}
 	slips := smetrics.WagnerFischer(written, name, 1, 1, 1)
-	return slips == 1 || slips == 2 && slices.Equal(slices.Sorted(slices.Values([]byte(written))), slices.Sorted(slices.Values([]byte(name))))
+	swapped := slips == 2 && slices.Equal(slices.Sorted(slices.Values([]byte(written))), slices.Sorted(slices.Values([]byte(name))))
+	return (slips == 1 || swapped) && noDigits().ReplaceAllString(written, "") == noDigits().ReplaceAllString(name, "")
 }
 
 var plain = strings.NewReplacer("_", "", "-", "", ".", "")

@@ -40,8 +40,10 @@ var kinds = map[string]kind{
 	"ip":                 {`an IP address, such as "0.0.0.0"`, texts(func(written string) bool { _, err := netip.ParseAddr(written); return err == nil })},
 	"ip:port":            {`an IP address with a port, such as "0.0.0.0:5122"`, texts(isSocket)},
 	"rate":               {`a rate, such as "5/s"`, texts(func(written string) bool { return rate().MatchString(written) })},
-	"region.zone":        {`a region, or "region.zone"`, texts(func(written string) bool { return strings.Count(written, ".") < 2 && !strings.Contains(written, " ") })},
-	"replication":        {`a number of copies, or "{zone: 2, node: 3}"`, isReplication},
+	"region.zone": {`a region, or "region.zone"`, texts(func(written string) bool {
+		return strings.Count(written, ".") < 2 && !strings.ContainsAny(written, " :")
+	})},
+	"replication": {`a number of copies, or "{zone: 2, node: 3}"`, isReplication},
 }
 
 func is[T any](value any) bool {
@@ -85,7 +87,11 @@ func isSpan(written string) bool {
 
 // isAddress leaves out what no address can have. Servers take more than they can reach.
 func isAddress(written string) bool {
-	return written != "" && written[0] != ':' && written[0] != '\'' && !strings.HasSuffix(written, "://") && !strings.ContainsFunc(written, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune("<>{}\"\\^`|#%", r) })
+	if strings.ContainsFunc(written, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune("<>{}\"\\^`|#%", r) }) {
+		return false
+	}
+	pathWithoutScheme := strings.Index(written, "/") > 0 && !strings.Contains(written, "://") && !strings.HasPrefix(written, "unix:")
+	return written != "" && written[0] != '\'' && !strings.HasPrefix(written, "::") && !strings.HasSuffix(written, "://") && !pathWithoutScheme
 }
 
 func isSocket(written string) bool {
@@ -95,8 +101,8 @@ func isSocket(written string) bool {
 }
 
 func isReplication(value any) bool {
-	if _, ok := value.(map[string]any); ok {
-		return true
+	if table, ok := value.(map[string]any); ok {
+		return len(table) > 0
 	}
 	_, err := cluster.ParseReplication(fmt.Sprint(value))
 	return err == nil
@@ -168,14 +174,22 @@ func (s *Setting) isList() bool {
 	return strings.HasPrefix(s.Type, "list of ") && strings.Contains(s.Type, "|")
 }
 
-// Instead is how to write a value that a server refuses, if only its form is wrong; empty if something else is.
-func (s *Setting) Instead(value any) string {
+// Instead is how to write a value that a server refuses, if only its form is wrong; empty if something else is. It repeats no text: that may be a secret.
+func (s *Setting) Instead(value any, inVariable bool) string {
 	written, isText := value.(string)
-	if !isText {
-		if text := fmt.Sprint(value); !is[[]any](value) && !is[map[string]any](value) && !s.Refuses(text) {
-			return strconv.Quote(text)
-		}
+	port := onlyPort().FindStringSubmatch(fmt.Sprint(value))
+	switch {
+	case s.Type == "ip:port" && port != nil && port[1] == "":
+		return `"0.0.0.0:` + port[2] + `"`
+	case s.Type == "ip:port" && port != nil:
+		return `"127.0.0.1:` + port[2] + `"`
+	case isText:
+	case is[[]any](value) || is[map[string]any](value) || s.Refuses(fmt.Sprint(value)):
 		return ""
+	case inVariable:
+		return `a text with quotes of its own, as in '"1"'`
+	default:
+		return "a text in quotes"
 	}
 	for _, word := range s.choices() {
 		if !s.isList() && plain.Replace(word) == plain.Replace(strings.ToLower(written)) {
@@ -183,7 +197,7 @@ func (s *Setting) Instead(value any) string {
 		}
 	}
 	if number := parse(written); !is[string](number) && !is[[]any](number) && !s.Refuses(number) {
-		return fmt.Sprint(number)
+		return fmt.Sprint(number, ", without quotes")
 	}
 	if list := parse("[" + written + "]"); s.isList() && !s.Refuses(list) {
 		return strings.ReplaceAll(fmt.Sprintf("%q", list), `" "`, `", "`)
@@ -192,6 +206,7 @@ func (s *Setting) Instead(value any) string {
 }
 
 var (
+	onlyPort   = text.Pattern(`^(?:(localhost)?:)?([1-9]\d{0,3}|[1-5]\d{4})$`)
 	rate       = text.Pattern(`(?i)^\s*0*[1-9]\d*(\s*/\s*(s|sec|second|m|min|minute|h|hour))?$`)
 	size       = text.Pattern(`(?i)^\+?(\d{1,18}|\d{0,18}\.\d{1,9}) *([kmgtpe]?)(i?)(b?)$`)
 	magnitudes = "kmgtpe"
@@ -295,33 +310,4 @@ func FormatDuration(duration time.Duration) string {
 		return "0s"
 	}
 	return strings.Join(parts, " ")
-}
-
-// parse reads a value as a server reads those of its environment: a number, a truth value, a list in brackets, a table in braces, or a text.
-func parse(written string) any {
-	written = strings.TrimSpace(written)
-	inner := written[min(len(written), 1):max(len(written)-1, min(len(written), 1))]
-	switch {
-	case strings.HasPrefix(written, "[") && strings.HasSuffix(written, "]"):
-		list := []any{}
-		for entry := range strings.SplitSeq(inner, ",") {
-			if strings.TrimSpace(entry) != "" {
-				list = append(list, parse(entry))
-			}
-		}
-		return list
-	case strings.HasPrefix(written, "{") && strings.HasSuffix(written, "}") && strings.Contains(inner, "="):
-		return map[string]any{inner: true}
-	case len(written) > 1 && written[0] == '"' && strings.HasSuffix(written, `"`):
-		return inner
-	case written == "true" || written == "false":
-		return written == "true"
-	}
-	if number, err := strconv.ParseInt(written, 10, 64); err == nil {
-		return number
-	}
-	if number, err := strconv.ParseFloat(written, 64); err == nil && !slices.Contains([]string{"inf", "nan"}, written) {
-		return number
-	}
-	return written
 }

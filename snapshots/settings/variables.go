@@ -4,6 +4,13 @@ import (
 	"strings"
 )
 
+// A variable is one of the environment, or a flag. Its value is unknown if it comes from elsewhere, or a part of it.
+type variable struct {
+	name, value string
+	unknown     bool
+	at          int64
+}
+
 // prefix begins the variables that are settings.
 const prefix = "RESTATE_"
 
@@ -40,15 +47,18 @@ func ReadNames(names []byte) (settings []string) {
 	return settings
 }
 
-// parseFor reads a value of a variable or a flag for a setting. Flags, and variables that stand for one, need no quotes.
-func parseFor(setting, written string, isFlag bool) any {
-	value := parse(written)
-	known := Find(setting)
-	if known == nil || known.Flag == "" || !isFlag && !strings.Contains(known.Flag, "variable") || !known.Refuses(value) {
+// parse reads the value for a setting; nil if it is not known. Flags, and variables that stand for one, need no quotes and no brackets.
+func (v variable) parse(setting string) any {
+	if v.unknown {
+		return nil
+	}
+	value, known := parse(v.value), Find(setting)
+	likeFlag := known != nil && (strings.HasPrefix(v.name, "--") || strings.Contains(known.Flag, "variable"))
+	if !likeFlag || !known.Refuses(value) {
 		return value
 	}
 	if known.isList() {
-		return parse("[" + written + "]")
+		return parse("[" + v.value + "]")
 	}
-	return written
+	return v.value
 }

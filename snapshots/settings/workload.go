@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"maps"
 	"net/netip"
 	"net/url"
@@ -21,8 +22,8 @@ type workload struct {
 	image string
 	// cluster is its name if the manifest gives it one.
 	cluster string
-	// files are those with settings that stand in the manifest itself.
-	files []*value
+	// files stand in the manifest itself. One without a name is the server's; the others may be for other programs.
+	files []field
 	// volumes are what its directories are kept on, by their paths. One without a name is deleted with the container.
 	volumes   map[string]string
 	variables []variable
@@ -34,13 +35,6 @@ type workload struct {
 	service string
 }
 
-// A variable is one of the environment. Its value is unknown if it comes from elsewhere, or a part of it.
-type variable struct {
-	name, value string
-	unknown     bool
-	at          int64
-}
-
 // serverImage matches the images of restate-server, from any registry.
 var serverImage = regexp.MustCompile(`(?i)(^|/)restate(-server)?([:@]|$)`)
 
@@ -48,7 +42,10 @@ var serverImage = regexp.MustCompile(`(?i)(^|/)restate(-server)?([:@]|$)`)
 func (w *workload) isServer() bool {
 	name, _, _ := strings.Cut(w.image, ":")
 	if strings.ContainsAny(name, "${}") || w.image == "" {
-		return slices.ContainsFunc(w.variables, func(v variable) bool { return isMark(settingOf(v.name)) })
+		return slices.ContainsFunc(w.variables, func(v variable) bool {
+			known := Find(settingOf(v.name))
+			return known != nil && !known.isTable() && strings.HasPrefix(v.name, prefix) // clients have RESTATE_ADMIN and RESTATE_INGRESS
+		})
 	}
 	return serverImage.MatchString(w.image)
 }
@@ -61,6 +58,9 @@ func (w *workload) keep(directory, volume string) {
 	w.volumes[path.Clean(directory)] = volume
 }
 
+// mostArguments is more than a server has flags.
+const mostArguments = 200
+
 // run takes over a command line, which is a list or one text. One that starts something else than the server is a script, which may set anything.
 func (w *workload) run(command *value, hasProgram bool) {
 	words := command.list()
@@ -71,7 +71,7 @@ func (w *workload) run(command *value, hasProgram bool) {
 	}
 	for i, word := range words {
 		switch {
-		case word == nil:
+		case word == nil || len(w.arguments) == mostArguments:
 		case i == 0 && hasProgram && !strings.HasPrefix(word.text, "-"):
 			w.Open = w.Open || path.Base(word.text) != "restate-server"
 		default:
@@ -95,68 +95,100 @@ func (w *workload) ask(command []*value) {
 func (w *workload) server(source *text.Source) *Server {
 	source.Secret = true
 	s := newServer(source, w.at)
-	s.Container, s.hasFile = &w.Container, len(w.files) > 0
+	s.Container = &w.Container
 	set := func(setting, written string, value any, offset int64) {
-		s.entries[setting] = entry{value, written, func(string) text.Position { return source.At(offset, "") }}
+		s.add("", map[string]any{setting: value}, entry{written: written, at: func(string) text.Position { return source.At(offset, "") }})
 	}
 	if w.cluster != "" {
 		set("cluster-name", "", w.cluster, w.at)
 	}
-	for _, file := range w.files {
-		table, err := decode([]byte(file.text))
-		w.Open = w.Open || err != nil
-		s.read(table, []byte(file.text), func(offset int64) text.Position {
-			return source.At(file.line(strings.Count(file.text[:offset], "\n")), "")
-		})
-	}
-	configured := ""
+	flags := w.flags()
+	w.readFiles(s, cmp.Or(last(flags, "-c"), last(flags, "--config-file"), last(w.variables, fileVariable)))
 	for _, own := range []bool{true, false} {
 		for _, v := range w.variables {
-			setting := settingOf(v.name)
 			w.names = append(w.names, v.name)
-			if v.name == fileVariable {
-				configured = v.value
+			if setting := settingOf(v.name); setting != "" && own == strings.HasPrefix(v.name, prefix) {
+				set(setting, v.name, v.parse(setting), v.at)
 			}
-			if setting == "" || own != strings.HasPrefix(v.name, prefix) {
-				continue
-			}
-			value := parseFor(setting, v.value, false)
-			if v.unknown {
-				value = nil
-			}
-			set(setting, v.name, value, v.at)
 		}
 	}
-	flags := make(map[string]string)
-	for i, argument := range w.arguments {
-		name, given, joined := strings.Cut(strings.TrimPrefix(argument.text, "--"), "=")
-		for j := i + 1; !joined && j < len(w.arguments) && !strings.HasPrefix(w.arguments[j].text, "-"); j++ {
-			given += "," + w.arguments[j].text
+	for _, flag := range flags {
+		setting := strings.TrimPrefix(flag.name, "--")
+		if known := Find(setting); known != nil && known.Flag != "" {
+			set(setting, flag.name, flag.parse(setting), flag.at)
+		} else if setting == "production" && !s.Has("auto-provision") {
+			set("auto-provision", flag.name, false, flag.at)
 		}
-		flags[name] = strings.Trim(flags[name]+","+given, ",") // a list can be given in parts
-		given = flags[name]
-		known := Find(name)
-		switch {
-		case strings.HasPrefix(argument.text, "-c") || name == "config-file":
-			configured = given
-		case !strings.HasPrefix(argument.text, "--"):
-		case name == "production" && !s.Has("auto-provision"):
-			set("auto-provision", "--production", false, argument.start())
-		case known != nil && known.Flag != "" && strings.Contains(given, "$"):
-			set(name, "--"+name, nil, argument.start())
-		case known != nil && known.Flag != "":
-			set(name, "--"+name, parseFor(name, given, true), argument.start())
-		}
-	}
-	if configured != "" {
-		w.mount(w.volumes[path.Clean(configured)])
-		w.Open = w.Open || len(w.files)+len(w.mounts) == 0
 	}
 	w.Release = releaseOf(w.image)
 	w.findData(s)
 	w.findHost()
 	s.name()
 	return s
+}
+
+// last is the value of the last variable or flag with a name; empty if there is none.
+func last(variables []variable, name string) (value string) {
+	for _, v := range variables {
+		if v.name == name {
+			value = v.value
+		}
+	}
+	return value
+}
+
+// flags are those of the command line, with their values. A list can be given in parts.
+func (w *workload) flags() (flags []variable) {
+	for _, argument := range w.arguments {
+		given := argument.text
+		if strings.HasPrefix(given, "-") {
+			name, value, _ := strings.Cut(given, "=")
+			flags = append(flags, variable{name: name, value: last(flags, name), at: argument.start()})
+			given = value
+		}
+		if len(flags) > 0 {
+			flag := &flags[len(flags)-1]
+			flag.value = strings.Trim(flag.value+","+given, ",")
+			flag.unknown = strings.Contains(flag.value, "$")
+		}
+	}
+	return flags
+}
+
+// readFiles reads the file that the server is told to read, or else those that look like its configuration: a script may name them.
+func (w *workload) readFiles(s *Server, configured string) {
+	files := slices.DeleteFunc(slices.Clone(w.files), func(file field) bool { return file.name != path.Base(configured) })
+	if len(files) == 0 {
+		files = configurations(w.files)
+	}
+	for _, file := range files {
+		s.read([]byte(file.str()), func(offset int64) text.Position {
+			return s.Source.At(file.line(strings.Count(file.str()[:offset], "\n")), "")
+		})
+	}
+	if volume, inside, _ := w.volumeAt(configured); configured != "" && (strings.HasPrefix(volume, ".") || inside == "") {
+		w.mount(volume + inside)
+	}
+	w.Open = w.Open || s.unread || configured != "" && len(files)+len(w.mounts) == 0
+}
+
+// configurations are those files that are for a server of Restate.
+func configurations(files []field) []field {
+	return slices.DeleteFunc(slices.Clone(files), func(file field) bool {
+		table, _ := decode([]byte(file.str()))
+		return file.name != "" && file.name != usualName && !ofServer(table)
+	})
+}
+
+// volumeAt returns what a path of the container is kept on, and the rest of the path within that.
+func (w *workload) volumeAt(name string) (volume, inside string, kept bool) {
+	name = path.Join("/", text.Shorten(name, 4096))
+	for directory := name; directory != "/"; directory = path.Dir(directory) {
+		if volume, kept := w.volumes[directory]; kept {
+			return volume, name[len(directory):], true
+		}
+	}
+	return "", "", false
 }
 
 // mount notes a file beside the manifest that may hold settings.
@@ -178,10 +210,8 @@ func (w *workload) findData(s *Server) {
 	if !given && s.Has("base-dir") {
 		return
 	}
-	directory, kept := path.Join("/", base), false
-	for ; directory != "/" && !kept; directory = path.Dir(directory) {
-		w.Volume, kept = w.volumes[directory]
-	}
+	volume, _, kept := w.volumeAt(base)
+	w.Volume = volume
 	beside := ""
 	for _, other := range slices.Sorted(maps.Keys(w.volumes)) {
 		if volume := w.volumes[other]; volume != "" && !strings.ContainsAny(volume, "/.") && ofData().MatchString(other+volume) {
@@ -201,11 +231,7 @@ func (w *workload) findData(s *Server) {
 
 // findHost looks whether something has the host of the advertised address.
 func (w *workload) findHost() {
-	i := slices.IndexFunc(w.variables, func(v variable) bool { return v.name == "RESTATE_ADVERTISED_ADDRESS" })
-	if i < 0 {
-		return
-	}
-	address, err := url.Parse(w.variables[i].value)
+	address, err := url.Parse(cmp.Or(last(w.variables, variableOf("advertised-address")), "//"+last(w.variables, variableOf("advertised-host"))))
 	if err != nil || strings.ContainsAny(address.Hostname(), "<>{}") {
 		return
 	}

@@ -13,9 +13,11 @@ import (
 
 // What a document may have at most. The parser takes time that grows with the square of the number of keys.
 const (
+	mostBytes  = 1 << 20
 	mostKeys   = 2000
 	mostNested = 100 // lists and mappings that begin on one line, or lie in each other in brackets
 	mostMerged = 20_000
+	mostWeight = 4 * mostBytes // see value.weight
 )
 
 // A value is a part of a YAML document; nil for what is not there. Aliases and merged mappings are resolved.
@@ -23,8 +25,8 @@ type value struct {
 	// text is that of a scalar, as it is written.
 	text string
 	null bool
-	// filled is true once the defaults of variables stand in it.
-	filled bool
+	// inner is the weight of all that stands in it.
+	inner int
 	// starts are where the lines of the text begin.
 	starts []int64
 	fields []field
@@ -36,6 +38,19 @@ type field struct {
 	name string
 	at   int64
 	*value
+}
+
+// weight is the work that a value makes, with all that aliases stand for: its bytes, and 200 more for each part.
+func (v *value) weight() int {
+	if v == nil {
+		return 200
+	}
+	return min(200+len(v.text)+v.inner, mostWeight+1)
+}
+
+func (v *value) addField(f field) {
+	v.fields = append(v.fields, f)
+	v.inner = min(v.inner+len(f.name)+f.weight(), mostWeight)
 }
 
 // get returns what a path of names leads to.
@@ -113,7 +128,11 @@ func parseYAML(document []byte, offset int64) (root *value) {
 		b.indents = append(b.indents, int64(len(line)-len(bytes.TrimLeft(line, " "))))
 		offset += int64(len(line))
 	}
-	return b.value(file.Docs[0].Body)
+	root = b.value(file.Docs[0].Body)
+	if root.weight() > mostWeight {
+		return nil
+	}
+	return root
 }
 
 // nested is the largest number of lists and mappings that may begin on one line.
@@ -179,7 +198,8 @@ func (b *builder) value(node ast.Node) *value {
 	case *ast.SequenceNode:
 		v := &value{}
 		for _, item := range node.Values {
-			v.items = append(v.items, b.value(item))
+			inner := b.value(item)
+			v.items, v.inner = append(v.items, inner), min(v.inner+inner.weight(), mostWeight)
 		}
 		return v
 	case *ast.LiteralNode:
@@ -204,7 +224,7 @@ func (b *builder) mapping(entries []*ast.MappingValueNode) *value {
 		inner := b.value(entry.Value)
 		if _, merges := entry.Key.(*ast.MergeKeyNode); !merges {
 			key := entry.Key.GetToken()
-			v.fields = append(v.fields, field{strings.Clone(key.Value), b.at(key.Position.Line, key.Position.Column), inner})
+			v.addField(field{strings.Clone(key.Value), b.at(key.Position.Line, key.Position.Column), inner})
 		} else if inner != nil {
 			merged = append(append(merged, inner), inner.items...)
 		}
@@ -216,7 +236,7 @@ func (b *builder) mapping(entries []*ast.MappingValueNode) *value {
 				return v
 			}
 			if !slices.ContainsFunc(v.fields, func(nearer field) bool { return nearer.name == f.name }) {
-				v.fields = append(v.fields, f)
+				v.addField(f)
 			}
 		}
 	}
