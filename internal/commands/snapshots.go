@@ -146,14 +146,23 @@ func readCaptures[T any](env *Environment, captures []reading.Capture, do func(r
 	return func(yield func(reading.Capture, *outcome[T]) bool) {
 		// Go collects garbage each time the heap has doubled, and one capture keeps little: a fleet would spend a third of its time on that.
 		// This counts as heap, and takes no memory because nobody touches it.
-		ballast := make([]byte, min(len(captures), 24)<<20)
+		ballast := make([]byte, min(len(captures), 16)<<20)
 		defer runtime.KeepAlive(ballast)
+		work := make(chan func())
+		defer close(work)
+		for range runtime.GOMAXPROCS(0) {
+			go func() {
+				for do := range work {
+					do()
+				}
+			}()
+		}
 		var begun []chan *outcome[T]
 		for i, capture := range captures {
 			for len(begun) < min(i+runtime.GOMAXPROCS(0), len(captures)) {
 				next, done := captures[len(begun)], make(chan *outcome[T], 1)
 				begun = append(begun, done)
-				go func() { done <- read(next) }()
+				work <- func() { done <- read(next) }
 			}
 			o := <-begun[i]
 			begun[i] = nil

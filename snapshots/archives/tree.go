@@ -101,7 +101,7 @@ func (t *Tree) IsArchive(name string) bool {
 
 // enter returns the archive that a name leads into, and what the name is there; nil if it leads into none.
 func (t *Tree) enter(name string) (m *mount, rest string) {
-	dir := "."
+	dir, end := ".", -1
 	for step := range strings.SplitSeq(name, "/") {
 		t.mu.Lock()
 		listed := t.listed[dir]
@@ -111,7 +111,8 @@ func (t *Tree) enter(name string) (m *mount, rest string) {
 				break
 			}
 		}
-		dir = path.Join(dir, step)
+		end += 1 + len(step)
+		dir = name[:end]
 		t.mu.Lock()
 		m := t.mounts[dir]
 		t.mu.Unlock()

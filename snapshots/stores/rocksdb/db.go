@@ -49,8 +49,8 @@ type DB struct {
 // fileName matches what RocksDB calls the files of a database. Those with a number are tables and logs.
 var fileName = text.Pattern(`^(?:([0-9]{6}|[1-9][0-9]{6,18})\.(sst|log)|MANIFEST-[0-9]+|CURRENT|IDENTITY|LOCK|LOG|LOG\.old\.[0-9]+|OPTIONS-[0-9]+(?:\.dbtmp)?|[0-9]+\.dbtmp)$`)
 
-// IsFile reports whether RocksDB calls a file of a database like that.
-func IsFile(name string) bool { return fileName().MatchString(name) }
+// IsFile reports whether RocksDB calls a file of a database like that. No such name begins with a small letter.
+func IsFile(name string) bool { return name < "a" && fileName().MatchString(name) }
 
 func isManifest(name string) bool { return strings.HasPrefix(name, "MANIFEST-") && IsFile(name) }
 
