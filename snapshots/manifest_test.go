@@ -34,11 +34,11 @@ func TestManifestSaysWhyDocumentsAreMissing(t *testing.T) {
 	}{
 		"a silent store": {
 			asked(answer(bifrost, 1, "unavailable"), answer(registry, 1, "unavailable")),
-			snapshots.Gap{Key: "bifrost_config", Reason: "the metadata store did not answer"},
+			snapshots.Gap{Key: "bifrost_config", Reason: "the metadata store did not answer", Cause: "silent-store"},
 		},
 		"epochs, which nobody could count": {
 			asked(answer(bifrost, 1, "unavailable")),
-			snapshots.Gap{Key: "pp_epoch_N", Reason: "the metadata store did not answer"},
+			snapshots.Gap{Key: "pp_epoch_N", Reason: "the metadata store did not answer", Cause: "silent-store"},
 		},
 		"a key that does not exist": {
 			asked(answer(bifrost, 0, ""), answer(registry, 1, "Error: key 'schema_registry' does not exist")),
@@ -63,7 +63,7 @@ func TestManifestSaysWhyDocumentsAreMissing(t *testing.T) {
 		},
 		"a table that an older release lacks": {
 			asked(answer(bifrost, 1, "unavailable"), answer(loglets, 1, "Error: Failed to run query code: 'Internal error', message: \"Error during planning: table 'restate.public.loglet_workers' not found\"")),
-			snapshots.Gap{Key: "bifrost_config", Reason: "the metadata store did not answer"},
+			snapshots.Gap{Key: "bifrost_config", Reason: "the metadata store did not answer", Cause: "silent-store"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
