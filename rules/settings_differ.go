@@ -87,15 +87,16 @@ func compareSettings(pass *Pass, nodes []nodeSettings) {
 			if pass.Snapshot.OnlySettings() && len(pass.Snapshot.Manifests) > 0 {
 				f.Severity = Error
 			}
-			f.At = several[0].at[key]
+			f.At = several[0].at(key)
 		} else if len(said[key]) < 2 || len(minors) > 1 {
 			continue
 		} else {
 			var groups []string
-			for _, value := range slices.Sorted(maps.Keys(said[key])) {
+			values := slices.Sorted(maps.Keys(said[key]))
+			for _, value := range values {
 				groups = append(groups, nodeNames(said[key][value]))
-				f.At = said[key][value][0].at[key] // the last value is not empty
 			}
+			f.At = said[key][values[len(values)-1]][0].at(key) // the last value is not empty
 			f.Title = "The nodes have different values of " + key
 			f.Observed, f.Expected = "one value on "+strings.Join(groups, ", another one on "), "one value on all nodes"
 			f.Why = "Nodes that must work in the same way do not."
@@ -114,7 +115,7 @@ const autoProvision = "auto-provision"
 type nodeSettings struct {
 	name   string
 	values map[string]string
-	at     map[string]snapshots.Position
+	at     func(key string) snapshots.Position // few are ever asked for, and finding one takes time
 	// several is true for settings with which several nodes run.
 	several bool
 }
@@ -133,18 +134,21 @@ func settingsOfNodes(s *snapshots.Snapshot) (nodes []nodeSettings) {
 	if !s.Captured(snapshots.LiveConfig) {
 		return settingsOfFiles(slices.DeleteFunc(slices.Clone(s.Configs), func(c *settings.Server) bool { return c.NodeName == "" }))
 	}
-	places := make(map[string]int)
+	places := make(map[cluster.NodeID]int)
 	for i := range s.Live.Settings {
 		setting := &s.Live.Settings[i]
-		name := setting.Node.String()
-		place, known := places[name]
+		place, known := places[setting.Node]
 		if !known {
 			place = len(nodes)
-			places[name] = place
-			nodes = append(nodes, nodeSettings{name: name, values: make(map[string]string), at: make(map[string]snapshots.Position)})
+			places[setting.Node] = place
+			at := func(key string) snapshots.Position {
+				said := s.Live.SettingsOf(key)
+				return said[slices.IndexFunc(said, func(of *snapshots.Setting) bool { return of.Node == setting.Node })].At()
+			}
+			nodes = append(nodes, nodeSettings{name: setting.Node.String(), values: make(map[string]string), at: at})
 		}
 		if isCompared(setting.Key) {
-			nodes[place].values[setting.Key], nodes[place].at[setting.Key] = cmp.Or(setting.Value, strconv.FormatUint(setting.Hash, 16)), setting.At()
+			nodes[place].values[setting.Key] = cmp.Or(setting.Value, strconv.FormatUint(setting.Hash, 16))
 		}
 	}
 	return nodes
@@ -154,14 +158,14 @@ func settingsOfNodes(s *snapshots.Snapshot) (nodes []nodeSettings) {
 func settingsOfFiles(configs []*settings.Server) (nodes []nodeSettings) {
 	for _, config := range configs {
 		name, several := servers(config)
-		node := nodeSettings{name, make(map[string]string), make(map[string]snapshots.Position), several}
+		node := nodeSettings{name, make(map[string]string), config.At, several}
 		for key := range config.All() {
 			if isCompared(key) {
-				node.values[key], node.at[key] = config.Value(key), config.At(key)
+				node.values[key] = config.Value(key)
 			}
 		}
 		if config.Provisions() && (config.Container == nil || !config.Container.Provisioned) {
-			node.values[autoProvision], node.at[autoProvision] = "true", config.At(autoProvision)
+			node.values[autoProvision] = "true"
 		}
 		nodes = append(nodes, node)
 	}
