@@ -128,6 +128,7 @@ func (l *Live) addProcessor(c *cells) bool {
 		Archived:     c.lsn("archived_log_lsn"),
 		Idle:         l.idle(c.time("updated_at"), c.time("last_record_applied_at")),
 		Rules:        c.version("applied_rule_book_version"),
+		Services:     c.version("applied_schema_version"),
 	})
 	return true
 }

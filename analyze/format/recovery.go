@@ -26,10 +26,8 @@ func (t Text) Recovery(w io.Writer, r *recovery.Plan) error {
 			p.blank()
 			table(p, []string{"PARTITION", "KEEPS-UNTIL", "LOSES"}, r.Partitions, func(left *recovery.PartitionLeft) []string {
 				gone, until := "", "LSN "+fmt.Sprint(left.Until)
-				if left.Saved != nil {
-					until = wording.Minute(*left.Saved)
-				} else if left.Last != nil {
-					until = wording.Minute(*left.Last)
+				if !left.End().IsZero() {
+					until = wording.Minute(left.End())
 				}
 				switch {
 				case left.Empty():

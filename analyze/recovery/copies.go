@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 
@@ -14,10 +15,18 @@ import (
 	"restate-lint/snapshots/stores/rocksdb"
 )
 
+// The folders of a data directory, and that of the snapshots beside it.
+const (
+	partitionFolder  = "db"
+	logFolder        = "log-store"
+	metadataFolder   = "replicated-metadata-server"
+	repositoryFolder = "snapshots"
+)
+
 // A Copy is the data directory of a node, as somebody brought it.
 type Copy struct {
 	Folder string `json:"folder"`
-	// Node is whose it is; empty for one of another cluster.
+	// Node is whose it is, or in whose place it ran; empty if that is not known.
 	Node string `json:"node"`
 	// Records is how many its log server ever got. Term and Index are those of the last write to the metadata: the highest term, and then the highest
 	// index, is the newest.
@@ -27,10 +36,14 @@ type Copy struct {
 	// Use says what it is to the plan.
 	Use CopyUse `json:"use"`
 
-	node       *snapshots.Node
-	logServer  *stores.Store
-	partitions map[cluster.PartitionID]datadir.Partition
-	damage     error // why partitions may be missing, or too old
+	node        *snapshots.Node
+	fingerprint cluster.Fingerprint
+	logServer   *stores.Store
+	partitions  map[uint16]datadir.Partition
+	damage      error // why there are no partitions
+	blank       bool  // its log store is whole, and never had anything
+	services    bool  // somebody registered some in its cluster; known for other clusters only
+	backup      bool  // the disk itself is gone
 }
 
 // A CopyUse says what a copy is to a plan.
@@ -39,7 +52,7 @@ type CopyUse string
 // What copies are.
 const (
 	InUse CopyUse = "used"
-	// OldCopy is one of a node of which there is a newer one.
+	// OldCopy has nothing that the others lack.
 	OldCopy CopyUse = "older"
 	// EmptyCopy is of a server that somebody started with an empty disk, and that has nothing yet.
 	EmptyCopy CopyUse = "empty"
@@ -49,6 +62,47 @@ const (
 
 // copiesOf finds the data directories, and says whose they are. Folders may have any name: what is in them tells.
 func copiesOf(s *snapshots.Snapshot, fsys fs.FS) []Copy {
+	copies := []Copy{}
+	for _, c := range directories(s, fsys) {
+		if c.node == nil {
+			c.node = named(s, path.Base(c.Folder))
+		}
+		if c.node != nil {
+			c.Node = c.node.ID.String()
+		}
+		c.readPartitions(fsys)
+		switch {
+		case c.Use == OtherCluster || differ(c.fingerprint, s.Fingerprint()):
+			c.Use = OtherCluster
+			c.readAlone(fsys)
+		case c.node != nil && !holdsData(c.node):
+			continue
+		case c.Records+c.Index == 0 && len(c.partitions) == 0 && !c.torn():
+			c.Use = EmptyCopy
+		case c.node == nil:
+			c.Use = OldCopy
+		}
+		copies = append(copies, *c)
+	}
+	slices.SortFunc(copies, func(a, b Copy) int { return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Folder, b.Folder)) })
+	newest := make(map[*snapshots.Node]*Copy)
+	for i := range copies {
+		c := &copies[i]
+		switch other := newest[c.node]; {
+		case c.Use != InUse:
+		case other == nil:
+			newest[c.node] = c
+		case c.newer(other):
+			newest[c.node], other.Use = c, OldCopy
+		default:
+			c.Use = OldCopy
+		}
+	}
+	return copies
+}
+
+// directories are the folders that have a database of a node, with what the capture read of them.
+func directories(s *snapshots.Snapshot, fsys fs.FS) map[string]*Copy {
 	found := make(map[string]*Copy)
 	at := func(dir string) *Copy {
 		if found[dir] == nil {
@@ -56,21 +110,11 @@ func copiesOf(s *snapshots.Snapshot, fsys fs.FS) []Copy {
 		}
 		return found[dir]
 	}
-	named := func(name string) *snapshots.Node {
-		nodes := s.Nodes.Registered(func(n *snapshots.Node) bool { return string(n.Name) == name })
-		if name == "" || len(nodes) != 1 {
-			return nil
-		}
-		return nodes[0]
-	}
 	for _, store := range s.Stores {
 		if store.LogServer != nil {
 			c := at(path.Dir(store.Name))
-			c.logServer = store
-			c.node = s.Nodes.Get(cluster.NodeID(store.LogServer.NodeID))
-			for _, loglet := range store.LogServer.Loglets {
-				c.Records += loglet.LocalTail - 1
-			}
+			c.logServer, c.Records = store, store.LogServer.Records()
+			c.node = cmp.Or(s.Nodes.Get(cluster.NodeID(store.LogServer.NodeID)), c.node)
 		}
 		if store.Raft == nil {
 			continue
@@ -78,10 +122,7 @@ func copiesOf(s *snapshots.Snapshot, fsys fs.FS) []Copy {
 		for _, m := range store.Raft.Members {
 			c := at(path.Dir(m.Directory))
 			c.Term, c.Index = m.Last.Term, m.Last.Index
-			c.node = named(m.NodeName)
-			if c.node == nil {
-				c.node = s.Nodes.Get(cluster.NodeID(m.NodeID))
-			}
+			c.node = cmp.Or(named(s, m.NodeName), s.Nodes.Get(cluster.NodeID(m.NodeID)), c.node)
 		}
 		for _, conflict := range store.Raft.Conflicts {
 			if conflict.Foreign {
@@ -89,77 +130,90 @@ func copiesOf(s *snapshots.Snapshot, fsys fs.FS) []Copy {
 			}
 		}
 	}
-	if folders, err := fs.ReadDir(fsys, "."); err == nil {
-		for _, folder := range folders {
-			if _, err := fs.Stat(fsys, path.Join(folder.Name(), partitionFolder)); err == nil {
-				at(folder.Name())
-			}
-		}
+	partitions, _ := fs.Glob(fsys, "*/"+partitionFolder) // the pattern is valid
+	for _, folder := range partitions {
+		at(path.Dir(folder))
 	}
 	for _, marker := range s.Markers {
-		c := found[path.Dir(string(marker.Document.Source.Name))]
-		if c != nil && s.Fingerprint() != 0 && marker.Fingerprint != 0 && marker.Fingerprint != s.Fingerprint() {
-			c.Use = OtherCluster
+		dir := path.Dir(string(marker.Document.Source.Name))
+		if exists(fsys, dir, logFolder) || exists(fsys, dir, partitionFolder) || found[dir] != nil { // a capture of a running node has the marker alone
+			at(dir).fingerprint = marker.Fingerprint
 		}
 	}
-	copies := make([]Copy, 0, len(found))
 	for dir, c := range found {
-		if c.node == nil {
-			c.node = named(path.Base(dir))
-		}
-		c.readPartitions(fsys)
-		if c.Use == InUse && c.Records+c.Index == 0 && len(c.partitions) == 0 && (c.damage == nil || errors.Is(c.damage, fs.ErrNotExist)) {
-			c.Use = EmptyCopy
-		}
-		if c.node != nil {
-			c.Node = c.node.ID.String()
-		}
-		copies = append(copies, *c)
-	}
-	slices.SortFunc(copies, func(a, b Copy) int { // the newest of each node first
-		return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(b.Records, a.Records), cmp.Compare(b.Term, a.Term), cmp.Compare(b.Index, a.Index), cmp.Compare(a.Folder, b.Folder))
-	})
-	has := make(map[*snapshots.Node]bool)
-	for i := range copies {
-		c := &copies[i]
-		if c.Use == InUse && (c.node == nil || has[c.node]) {
-			c.Use = OldCopy
-		} else if c.Use == InUse {
-			has[c.node] = true
+		if c.logServer == nil {
+			db, err := rocksdb.Open(fsys, path.Join(dir, logFolder))
+			c.blank = err == nil && len(db.Problems()) == 0
 		}
 	}
-	return copies
+	return found
 }
 
-// partitionFolder is where a node keeps its partitions.
-const partitionFolder = "db"
+// newer compares two copies of one node. The metadata tells best: a node that was replaced has fewer records than its backup.
+func (c *Copy) newer(other *Copy) bool {
+	order := 0
+	if c.Index > 0 && other.Index > 0 {
+		order = cmp.Or(cmp.Compare(c.Term, other.Term), cmp.Compare(c.Index, other.Index))
+	}
+	return cmp.Or(order, cmp.Compare(c.Records, other.Records), cmp.Compare(c.Index, other.Index)) > 0
+}
 
+// readPartitions reads the folder db, or db-0, db-1 and so on where each partition has its own. Nothing counts of a damaged one: the plan moves it away.
 func (c *Copy) readPartitions(fsys fs.FS) {
-	found, err := datadir.Partitions(fsys, path.Join(c.Folder, partitionFolder))
-	if !errors.Is(err, rocksdb.ErrNone) { // it runs no partition
-		c.damage = err
+	folders := []string{partitionFolder}
+	entries, _ := fs.ReadDir(fsys, c.Folder) // if it cannot be read, neither can db
+	for _, entry := range entries {
+		if own, _ := path.Match(partitionFolder+"-[0-9]*", entry.Name()); own {
+			folders = append(folders, entry.Name())
+		}
 	}
-	several, _ := fs.Glob(fsys, path.Join(c.Folder, partitionFolder+"-[0-9]*"))
-	if len(several) > 0 {
-		c.damage = errSeveral
-	}
-	c.partitions = make(map[cluster.PartitionID]datadir.Partition)
-	for id, partition := range found {
-		c.partitions[cluster.PartitionID(id)] = partition
+	c.partitions = make(map[uint16]datadir.Partition)
+	for _, folder := range folders {
+		found, err := datadir.Partitions(fsys, path.Join(c.Folder, folder))
+		if errors.Is(err, rocksdb.ErrNone) || errors.Is(err, fs.ErrNotExist) && len(folders) > 1 { // no partition is there
+			continue
+		} else if err != nil {
+			c.partitions, c.damage = nil, err
+			return
+		}
+		maps.Copy(c.partitions, found)
 	}
 }
 
-// errSeveral says that each partition has a database of its own.
-var errSeveral = errors.New("folders such as db-0 cannot be read here")
+// torn reports whether its partitions are there, and damaged.
+func (c *Copy) torn() bool { return c.damage != nil && !errors.Is(c.damage, fs.ErrNotExist) }
 
-type nodeList []cluster.NodeID
-
-func (list nodeList) has(id cluster.NodeID) bool { return slices.Contains(list, id) }
-
-func nodeNames(ids []cluster.NodeID) []string {
-	names := make([]string, len(ids))
-	for i, id := range ids {
-		names[i] = id.String()
+// readAlone reads what a capture leaves out of another cluster.
+func (c *Copy) readAlone(fsys fs.FS) {
+	found, _ := datadir.Read(fsys, path.Join(c.Folder, metadataFolder), path.Join(c.Folder, logFolder)) // it need not have both
+	for _, store := range found {
+		if store.LogServer != nil {
+			c.Records = store.LogServer.Records()
+		}
+		c.services = c.services || slices.ContainsFunc(store.Values, func(v stores.Value) bool { return v.Key == string(snapshots.SchemaRegistry) })
 	}
-	return names
+	for _, partition := range c.partitions {
+		c.services = c.services || partition.Services != nil
+	}
+}
+
+// holdsData is false for a node that only passes requests on, or only administers.
+func holdsData(n *snapshots.Node) bool {
+	return n.Has(cluster.RoleLogServer) || n.Has(cluster.RoleWorker) || n.Has(cluster.RoleMetadataServer)
+}
+
+func named(s *snapshots.Snapshot, name string) *snapshots.Node {
+	nodes := s.Nodes.Registered(func(n *snapshots.Node) bool { return string(n.Name) == name })
+	if name == "" || len(nodes) != 1 {
+		return nil
+	}
+	return nodes[0]
+}
+
+// differ reports whether two fingerprints are those of different clusters. Old releases have none.
+func differ(a, b cluster.Fingerprint) bool { return a != 0 && b != 0 && a != b }
+
+func exists(fsys fs.FS, names ...string) bool {
+	_, err := fs.Stat(fsys, path.Join(names...))
+	return err == nil
 }

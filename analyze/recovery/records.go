@@ -39,9 +39,13 @@ type PartitionLeft struct {
 // Empty reports whether nothing is left of it.
 func (p *PartitionLeft) Empty() bool { return p.Cut && p.Until == 0 }
 
+// End is when the last thing happened that it keeps; the zero time if that is not known.
+func (p *PartitionLeft) End() time.Time { return *cmp.Or(p.Saved, p.Last, new(time.Time)) }
+
 // A leftover is what copies have of the logs.
 type leftover struct {
 	has     []cluster.NodeID            // nodes that have records
+	current []cluster.NodeID            // those of them that are no backups beside a disk
 	tails   map[uint64]uint64           // the offset behind the last known record, by the ids of loglets
 	trims   map[uint64]uint64           // the last trimmed one
 	records map[uint64][]datadir.Record // those that are left, ascending
@@ -59,18 +63,22 @@ func readLogs(fsys fs.FS, copies []*Copy, partitions []metadata.Partition, logs 
 			}
 		}
 	}
+	disks := slices.ContainsFunc(copies, func(c *Copy) bool { return !c.backup })
 	for _, c := range copies {
-		if c.logServer == nil {
+		if c.logServer == nil || !c.node.Has(cluster.RoleLogServer) || c.Records == 0 && c.node.Storage == cluster.StorageDataLoss {
 			continue
 		}
 		l.has = append(l.has, c.node.ID)
+		if !c.backup || !disks {
+			l.current = append(l.current, c.node.ID)
+		}
 		for _, loglet := range c.logServer.LogServer.Loglets {
 			l.tails[loglet.ID] = max(l.tails[loglet.ID], loglet.LocalTail, uint64(loglet.KnownGlobalTail))
 			l.trims[loglet.ID] = max(l.trims[loglet.ID], uint64(loglet.TrimPoint))
 		}
 		records, err := datadir.Records(fsys, c.logServer.Name, from)
 		if err != nil {
-			return nil, fmt.Errorf("the whole folder log-store of %v: %w", c.node, err)
+			return nil, fmt.Errorf("the whole folder %s of %v: %w", logFolder, c.node, err)
 		}
 		for id, more := range records {
 			l.records[id] = datadir.InOrder(append(l.records[id], more...))
@@ -90,12 +98,13 @@ func offset(segment *snapshots.Segment, behind cluster.LSN) uint64 {
 // follow goes on from the last record that a partition has, until one is missing. The log may be nil.
 func (l *leftover) follow(p metadata.Partition, log *snapshots.Log) PartitionLeft {
 	left := PartitionLeft{Partition: p.ID, Until: cluster.LSN(p.Known.Applied)}
-	for id := range l.tails {
-		if cluster.LogID(id>>32) == p.Log {
-			p.Index = max(p.Index, cluster.SegmentIndex(id)+1) // one that no log server knows
+	whole, ends := log != nil && len(log.Segments) > 0, true // ends: the copies show where
+	for id, tail := range l.tails {
+		if loglet := cluster.LogletID(id); loglet.Log() == p.Log {
+			p.Index = max(p.Index, loglet.Index()+1)                                 // one that no log server knows
+			ends = ends && !(whole && tail > 1 && loglet.Index() > log.Tail().Index) // else the metadata is older than the disk
 		}
 	}
-	whole := log != nil && len(log.Segments) > 0
 	for i := 0; log != nil && i < len(log.Segments); i++ {
 		segment := &log.Segments[i]
 		p.Index = max(p.Index, segment.Index+1)
@@ -109,8 +118,11 @@ func (l *leftover) follow(p metadata.Partition, log *snapshots.Log) PartitionLef
 		}
 		first := offset(segment, left.Until)
 		next := first
-		here := slices.ContainsFunc(segment.Placement.Nodeset, func(id cluster.NodeID) bool { return slices.Contains(l.has, id) })
-		whole = whole && left.Until+1 >= segment.BaseLSN && (!last || here) && (next > l.trims[id] || next >= end) // what was trimmed is nowhere else
+		on := func(nodes []cluster.NodeID) bool {
+			return slices.ContainsFunc(segment.Placement.Nodeset, func(id cluster.NodeID) bool { return slices.Contains(nodes, id) })
+		}
+		ends = ends && (!last || on(l.current))
+		whole = whole && left.Until+1 >= segment.BaseLSN && (next >= end || on(l.has) && next > l.trims[id]) // what was trimmed is nowhere else
 		records := l.records[id]
 		at, _ := slices.BinarySearchFunc(records, first, func(r datadir.Record, offset uint64) int { return cmp.Compare(r.Offset, offset) })
 		for ; whole && next < end && at < len(records) && records[at].Offset == next; at++ {
@@ -127,7 +139,7 @@ func (l *leftover) follow(p metadata.Partition, log *snapshots.Log) PartitionLef
 		whole = whole && next >= end && (!last || left.Until < segment.BaseLSN+cluster.LSN(end)-1) // a store may have more than the log
 		left.Gone += max(end, next) - next
 	}
-	left.Cut, p.Behind = !whole, left.Until
+	left.Cut, p.Behind = !whole || !ends, left.Until
 	left.begin = p
 	return left
 }

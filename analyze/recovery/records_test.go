@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"fmt"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -9,6 +10,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/metadata"
+	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/stores/datadir"
 	"restate-lint/snapshots/text"
 )
@@ -18,7 +20,7 @@ func TestLogsAreReadUpToAMissingRecord(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const log = cluster.LogID(2)
 		var chain []snapshots.Segment
-		l := &leftover{has: []cluster.NodeID{1}, tails: make(map[uint64]uint64), records: make(map[uint64][]datadir.Record)}
+		l := &leftover{has: []cluster.NodeID{1}, current: []cluster.NodeID{1}, tails: make(map[uint64]uint64), records: make(map[uint64][]datadir.Record)}
 		start := cluster.LSN(rapid.IntRange(0, 30).Draw(t, "start"))
 		next, until, broken, sizes := cluster.OldestLSN, start, false, rapid.SliceOfN(rapid.IntRange(0, 12), 1, 4).Draw(t, "sizes")
 		for i, size := range sizes {
@@ -73,7 +75,8 @@ func TestPartitionsGoOnWithWhatTheyHave(t *testing.T) {
 	} {
 		id := uint64(segment.Loglet)
 		l := &leftover{
-			has: segment.Placement.Nodeset[:1], tails: map[uint64]uint64{id: 101}, trims: map[uint64]uint64{id: uint64(test.trimmed)}, records: make(map[uint64][]datadir.Record),
+			has: segment.Placement.Nodeset[:1], current: segment.Placement.Nodeset[:1],
+			tails: map[uint64]uint64{id: 101}, trims: map[uint64]uint64{id: uint64(test.trimmed)}, records: make(map[uint64][]datadir.Record),
 		}
 		for offset := uint64(test.trimmed) + 1; offset <= 100; offset++ {
 			if offset != uint64(test.missing) {
@@ -83,6 +86,56 @@ func TestPartitionsGoOnWithWhatTheyHave(t *testing.T) {
 		begin := metadata.Partition{Partition: *s.Partitions.Get(0), Known: datadir.Partition{Applied: uint64(test.kept)}}
 		if p := l.follow(begin, s.Logs.Get(0)); p.Until != test.until || p.Gone != uint64(max(test.until, 100)-test.until) || p.Cut != test.anew {
 			t.Errorf("%+v: got %+v", test, p)
+		}
+	}
+}
+
+// All records may be there, and still nobody knows whether the log ends with them.
+func TestLogsThatMayGoOn(t *testing.T) {
+	id := uint64(cluster.NewLogletID(0, 0))
+	log := &snapshots.Log{Segments: []snapshots.Segment{{BaseLSN: 1, Loglet: cluster.LogletID(id), Placement: &snapshots.Placement{Nodeset: []cluster.NodeID{1}}}}}
+	one, records := []cluster.NodeID{1}, map[uint64][]datadir.Record{id: {{Offset: 1}}}
+	for name, l := range map[string]*leftover{
+		"only a backup has the open segment":  {has: one, tails: map[uint64]uint64{id: 2}, records: records},
+		"the metadata is older than the disk": {has: one, current: one, tails: map[uint64]uint64{id: 2, id + 1: 5}, records: records},
+	} {
+		if p := l.follow(metadata.Partition{}, log); p.Until != 1 || !p.Cut {
+			t.Errorf("%s: %+v", name, p)
+		}
+	}
+	stray := &leftover{has: []cluster.NodeID{2}, tails: map[uint64]uint64{id: 2}, records: records}
+	if p := stray.follow(metadata.Partition{}, log); p.Until != 0 || !p.Cut {
+		t.Errorf("a node outside of the nodeset counts: %+v", p)
+	}
+}
+
+// A log has the records from 50 on, and a snapshot those up to 120. Workers that would read towards a gap get a trimmed log.
+func TestWorkersThatAreBehind(t *testing.T) {
+	for _, test := range []struct {
+		stores  []uint64
+		begins  uint64
+		trimmed uint64
+		want    string
+	}{
+		{[]uint64{100}, 122, 0, "[] map[skip-gaps:[{0 120}]]"},
+		{[]uint64{100}, 122, 60, "[] map[]"},
+		{[]uint64{10}, 122, 0, "[] map[]"},
+		{[]uint64{0}, 122, 0, "[] map[]"},
+		{[]uint64{200, 200}, 200, 0, "[N1 N2] map[]"},
+		{[]uint64{200, 150}, 200, 0, "[N1] map[trim-logs:[{0 200}]]"},
+		{[]uint64{0, 200}, 200, 0, "[N2] map[trim-logs:[{0 200}]]"},
+	} {
+		r := &Plan{trims: make(map[Kind][]trim)}
+		for i, applied := range test.stores {
+			node := &snapshots.Node{ID: cluster.NodeID(i + 1), Roles: []cluster.Role{cluster.RoleWorker}}
+			r.left = append(r.left, &Copy{node: node, partitions: map[uint16]datadir.Partition{0: {Applied: applied}}})
+		}
+		p := &metadata.Partition{Known: datadir.Partition{Applied: test.begins}, Older: []snapshots.Segment{{BaseLSN: 50}}}
+		latest := new(repository.LatestSnapshot)
+		latest.MinAppliedLSN = 120
+		r.catchUp(p, latest, &leftover{trims: map[uint64]uint64{0: test.trimmed}})
+		if got := fmt.Sprint(p.Workers, r.trims); got != test.want {
+			t.Errorf("%+v: got %s", test, got)
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"restate-lint/analyze"
@@ -15,10 +14,10 @@ import (
 	"restate-lint/snapshots/worlds"
 )
 
-// A Outcome compares a cluster with the plan of its recovery.
+// An Outcome compares a cluster with the plan of its recovery.
 type Outcome struct {
 	analyze.Heading
-	// Complete is false if something is missing that the plan promised, or steps are left.
+	// Complete is false if something is missing that the plan promised, steps are left, or the capture does not tell.
 	Complete bool   `json:"complete"`
 	Headline string `json:"headline"`
 	// Stopped are the partitions that do not answer, Short those that have less than the plan promised, and Unknown those of which the capture does not
@@ -38,7 +37,7 @@ var ErrOtherPlan = errors.New("is no plan for this cluster")
 // Verify compares a cluster with a plan, which is the JSON of a Plan.
 func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error) {
 	var plan Plan
-	if err := json.Unmarshal(text, &plan); err != nil || len(plan.Partitions) == 0 {
+	if err := json.Unmarshal(text, &plan); err != nil || len(plan.Partitions) == 0 || len(plan.Actions) != len(plan.Steps) {
 		return nil, ErrOtherPlan
 	}
 	planned := make(map[cluster.PartitionID]bool)
@@ -54,10 +53,14 @@ func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error
 		return nil, ErrOtherPlan
 	}
 	none := []cluster.PartitionID{}
-	r := &Outcome{Heading: analyze.NewHeading(version, s), Stopped: none, Short: none, Unknown: none, Tell: []string{}, Gaps: analyze.GapsOf(s)}
+	r := &Outcome{Heading: analyze.NewHeading(version, s), Stopped: none, Short: none, Unknown: none, Gaps: analyze.GapsOf(s)}
 	now := condition.Of(s)
 	r.Steps = plan.unfinished(s)
+	var cut []cluster.PartitionID
 	for _, p := range plan.Partitions {
+		if p.Cut {
+			cut = append(cut, p.Partition)
+		}
 		applied := cluster.InvalidLSN
 		for _, processor := range s.Live.ProcessorsOf(p.Partition) {
 			applied = max(applied, processor.Applied)
@@ -88,7 +91,10 @@ func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error
 	default:
 		r.Headline = "The recovery is complete: " + wording.Counted(len(plan.Partitions), "partition", "answers", "answer") + ", with everything that the plan promised."
 	}
-	r.Tell, r.Complete = plan.tell(), len(r.Stopped)+len(r.Short)+len(r.Steps) == 0
+	r.Tell, r.Complete = plan.losses(), len(r.Stopped)+len(r.Short)+len(r.Unknown)+len(r.Steps) == 0
+	if len(cut) > 0 {
+		r.Tell = append(r.Tell, "Ask the users of "+wording.Numbered("partition", cut)+" to look at what they did last, and to do it again.")
+	}
 	if len(r.Steps) == 0 {
 		r.Steps = now.Steps
 	} else { // and ask again
@@ -97,54 +103,54 @@ func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error
 	return r, nil
 }
 
-// unfinished are the steps of a plan that a cluster still needs.
+// unfinished are the steps of a plan that a cluster still needs, or of which its capture does not show that they are done.
 func (r *Plan) unfinished(s *snapshots.Snapshot) (steps []condition.Step) {
-	evidence := worlds.Gather(s)
-	kept := func(p Promise) bool {
-		switch p.Of {
-		case PromisedNode:
-			return slices.ContainsFunc(evidence.Nodes, func(n worlds.Node) bool { return string(n.Name) == p.Node && n.Runs == worlds.Yes })
-		case PromisedServices:
-			return s.Schema == nil && !s.HasNoSchema() || s.Schema != nil && s.Schema.Version > p.Behind // or nobody asked
-		case PromisedRules:
-			return s.Live == nil || !slices.ContainsFunc(s.Live.Processors, func(now snapshots.Processor) bool { return now.Rules <= p.Behind })
-		case PromisedCopies:
-			return logReplication(s).Copies() >= p.Copies
-		}
-		return true
+	var processors []snapshots.Processor
+	if s.Live != nil {
+		processors = s.Live.Processors
 	}
-	for i, step := range r.Steps {
-		if slices.ContainsFunc(r.Promises, func(p Promise) bool { return p.Step == i && !kept(p) }) {
-			steps = append(steps, step)
+	nodes := worlds.Gather(s).Nodes
+	stopped := func(id cluster.NodeID) bool {
+		return !slices.ContainsFunc(nodes, func(n worlds.Node) bool { return n.ID == id && n.Runs == worlds.Yes })
+	}
+	for i, a := range r.Actions {
+		left := false
+		switch a.Kind {
+		case StartSurvivors, StartEmpty:
+			left = slices.ContainsFunc(a.Nodes, stopped)
+		case FillStore, Register:
+			left = (a.Behind > 0 || a.Kind == Register) && !hasServices(s, processors, a.Behind)
+		case MakeRules:
+			left = slices.ContainsFunc(processors, func(p snapshots.Processor) bool { return p.Rules <= a.Behind })
+		case Replicate:
+			left = !hasCopies(s, a)
+		default:
+		}
+		if left {
+			steps = append(steps, r.Steps[i])
 		}
 	}
 	return steps
 }
 
-// tell says to the users of which partitions what is lost.
-func (r *Plan) tell() (sentences []string) {
-	var complete []cluster.PartitionID
-	lost := make(map[string][]cluster.PartitionID)
-	for _, p := range r.Partitions {
-		what := "what they did last"
-		if p.Saved != nil {
-			what = "what they did after " + wording.Minute(*p.Saved)
-		} else if p.Gone > 0 {
-			what += " (" + wording.Count(int(min(p.Gone, math.MaxInt32)), "record") + ")"
+// hasServices reports whether a registry counts that is newer than a version. If a partition knows a newer one than the store, services answer 404.
+func hasServices(s *snapshots.Snapshot, processors []snapshots.Processor, behind cluster.Version) bool {
+	var known cluster.Version
+	for _, p := range processors {
+		known = max(known, p.Services)
+	}
+	if s.Schema == nil { // restatectl cannot print each one
+		return !s.HasNoSchema() && known > behind
+	}
+	return s.Schema.Version > behind && s.Schema.Version >= known
+}
+
+// hasCopies reports whether the settings and the open segments have as many copies as an action gives them.
+func hasCopies(s *snapshots.Snapshot, a Action) bool {
+	for log := range s.Logs.All() {
+		if tail := log.Tail(); tail != nil && tail.Placement != nil && tail.Placement.Replication.Copies() < a.Logs {
+			return false
 		}
-		if p.Cut {
-			lost[what] = append(lost[what], p.Partition)
-		} else {
-			complete = append(complete, p.Partition)
-		}
 	}
-	if len(complete) > 0 {
-		sentences = append(sentences, "Nothing is known to be lost of "+wording.Numbered("partition", complete)+".")
-	}
-	var losses []string
-	for what, partitions := range lost {
-		losses = append(losses, "The users of "+wording.Numbered("partition", partitions)+" lost "+what+". Ask them to look, and to do it again.")
-	}
-	slices.Sort(losses)
-	return append(sentences, losses...)
+	return logReplication(s).Copies() >= a.Logs && s.Partitions != nil && s.Partitions.Replication.Copies() >= a.Partitions
 }

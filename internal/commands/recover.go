@@ -20,7 +20,6 @@ import (
 	"restate-lint/internal/committed"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/reading"
 )
 
@@ -30,6 +29,7 @@ func recoverCommand(env *Environment) *cli.Command {
 		Usage:     "plan how to recover a cluster that lost most of its disks for good",
 		ArgsUsage: "SNAPSHOT",
 		Description: `Copy what is left into one directory: the data directories of the nodes, and the snapshot repository as its folder snapshots.
+If the metadata is in a bucket, add a copy of it; if it is in etcd, add what "etcdctl snapshot save" writes.
 Name that directory here, and say with --lost which nodes are gone for good. Folders may have any name. Copies of running nodes and
 backups count, too. If the other nodes are enough, the plan is to start them. If no disk is left at all, name the copy of the snapshot
 repository alone.
@@ -65,20 +65,21 @@ Afterwards, --verify compares a capture of the cluster with the plan, and says w
 					return env.verify(c, s, c.String("verify"))
 				}
 				dir := c.String("output")
-				plan, err := recovery.NewPlan(Version, s, capture.FS, lost, wording.ShellPath(cmp.Or(dir, "plan")))
+				request := recovery.Request{Lost: lost, Dir: wording.ShellPath(cmp.Or(dir, "plan"))}
+				if dir == "" {
+					request.Write = "restate-lint recover "
+					if len(lost) > 0 {
+						request.Write += "--lost=" + wording.ShellWord(strings.Join(lost, ",")) + " "
+					}
+					request.Write += "--output plan " + reading.Typed(arguments[0])
+				}
+				plan, err := recovery.NewPlan(Version, s, capture.FS, request)
 				if errors.Is(err, recovery.ErrNoRecovery) {
 					return clean, &exit{code: unreadable, message: s.Name.String() + ": " + format.Clean(err.Error())}
 				} else if err != nil {
 					return clean, missingEvidence(s, "--lost", err)
 				}
-				if dir == "" && len(plan.Files) > 0 {
-					command := "restate-lint recover "
-					if len(lost) > 0 {
-						command += "--lost=" + wording.ShellWord(strings.Join(lost, ",")) + " "
-					}
-					command += "--output plan " + reading.Typed(arguments[0])
-					plan.Steps = slices.Insert(plan.Steps, 0, condition.Step{Do: "Write the files that the steps need.", Command: command})
-				} else if len(plan.Files) > 0 {
+				if dir != "" && len(plan.Files) > 0 {
 					var text bytes.Buffer
 					if err := format.EncodeJSON(&text, plan); err != nil {
 						return clean, err

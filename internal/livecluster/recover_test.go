@@ -6,7 +6,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -15,112 +18,135 @@ import (
 	"time"
 
 	"restate-lint/analyze/recovery"
+	"restate-lint/snapshots/cluster"
 )
+
+// A worstDay is how a cluster loses its disks. By default it has three nodes, and is killed.
+type worstDay struct {
+	name     string
+	nodes    int
+	left     []int
+	settings []string // pairs: what the usual ones say, and what these say instead
+	apart    bool     // the first three nodes keep the metadata, and nothing else
+	idle     bool     // only partitions 0 and 1 have snapshots
+	etcd     bool     // the first plan puts the metadata there
+	stopped  bool     // in order
+	backup   bool     // N1 is copied while it runs, and lost later
+	// before is what happens before the disks are lost, after what happens before somebody asks, and then what has to hold in the end.
+	before, after, then func(*rescuer)
+}
+
+var worstDays = []worstDay{
+	{name: "one was stopped, and misses records", left: []int{1}, stopped: true, before: func(r *rescuer) { r.miss(1) }},
+	{name: "one was killed, and misses records", left: []int{1}, before: func(r *rescuer) { r.miss(1) }},
+	{name: "one misses records that snapshots have, and nothing was trimmed", left: []int{1}, settings: []string{`"1s"`, `"1h"`}, before: func(r *rescuer) {
+		r.miss(1)
+		r.save()
+		answers(r.t, r.Cluster, "behind the snapshots")
+	}},
+	{name: "one was away, and its partitions are on disk as they were before", left: []int{1}, settings: []string{`"1s"`, `"1h"`}, before: func(r *rescuer) {
+		r.Stop(1)
+		old := filepath.Join(r.t.TempDir(), "db")
+		r.shell("cp -r %s/n1/db %s", r.Dir(1), old)
+		r.requests.send(3)
+		r.Restart(1)
+		r.WaitHealthy()
+		r.save()
+		r.requests.send(3)
+		r.Kill(1)
+		r.shell("rm -r %s/n1/db; cp -r %s %[1]s/n1", r.Dir(1), old) // as if it had written nothing since
+	}},
+	{name: "one had ended before a service was registered", left: []int{1}, before: func(r *rescuer) {
+		r.Kill(1)
+		answers(r.t, r.Cluster, "without N1")
+		r.serveLater()
+		r.Eventually("see that all partitions know the service", func() error { return r.none("applied_schema_version < 2") })
+		r.save()
+	}, then: (*rescuer).callLater},
+	{name: "two of five, and one has old metadata", nodes: 5, left: []int{1, 2}, before: func(r *rescuer) {
+		r.miss(1)
+		r.Kill(2)
+		r.must("logs", "reconfigure", "--log-id", "0-3")
+	}},
+	{name: "one was stopped, and there are rules", left: []int{1}, stopped: true, before: func(r *rescuer) { r.limit(3); r.limit(4); r.limit(5) }, then: func(r *rescuer) {
+		r.Eventually("see that the rules count", func() error { return r.none("applied_rule_book_version = 3") })
+	}},
+	{name: "all data nodes, and the metadata servers are others", nodes: 5, left: []int{1, 2, 3}, apart: true, before: (*rescuer).save},
+	{name: "one of three, and the metadata is in a bucket", left: []int{1}, before: (*rescuer).recoverOnce},
+	{name: "one of three, and the metadata is in etcd", left: []int{1}, etcd: true, before: (*rescuer).recoverOnce},
+	{name: "one, and the others are a new cluster", left: []int{1}, before: (*rescuer).save, after: func(r *rescuer) {
+		r.Restart(2)
+		r.Restart(3)
+		r.provision("--num-partitions", "4")
+		for id := 2; id <= 3; id++ {
+			r.Kill(id)
+			r.copy(id)
+		}
+	}},
+	{name: "one, and another came back empty yesterday", left: []int{1}, before: func(r *rescuer) {
+		r.Kill(2)
+		r.Wipe(2)
+		r.Restart(2)
+		time.Sleep(5 * time.Second) // not all partitions answer then
+		r.Kill(2)
+		r.copy(2)
+	}, after: func(r *rescuer) { r.gone = []string{"N3"} }},
+	{name: "one, and its partitions are damaged", left: []int{1}, stopped: true, before: (*rescuer).save, after: func(r *rescuer) {
+		r.shell("rm %s/n1/db/*.sst %s/n1/db/*.sst", r.Dir(1), r.copies)
+		r.gone = append(r.gone, "N1") // so that there is no better copy
+		r.Wipe(1)
+	}},
+	{name: "one, and each partition has a database", left: []int{1}, stopped: true, settings: []string{"worker.trim", "worker.use-multi-db-layout = true\nworker.trim"},
+		after: func(r *rescuer) { r.shell("test -d %s/n1/db-0", r.copies) }},
+	{name: "all, and one was copied while it ran", backup: true, before: (*rescuer).save},
+	{name: "only snapshots", before: func(r *rescuer) { // made under load
+		loaded := make(chan bool)
+		go func() {
+			r.Load(200)
+			close(loaded)
+		}()
+		r.save()
+		<-loaded
+	}},
+	{name: "only snapshots of some partitions", idle: true},
+}
 
 // Most disks are gone for good. The cluster works again by nothing but the printed plan.
 func TestRecovery(t *testing.T) {
-	for _, test := range []struct {
-		name   string
-		nodes  int
-		left   []int
-		before func(*hands) // what happens before the others are lost
-	}{
-		{"one was stopped, and misses records", 3, []int{1}, func(h *hands) { h.miss(1) }},
-		{"one was killed, and misses records", 3, []int{1}, func(h *hands) { h.miss(1) }},
-		{"one misses records that snapshots have, and nothing was trimmed", 3, []int{1}, func(h *hands) {
-			h.miss(1)
-			h.save()
-			answers(t, h.Cluster, "behind the snapshots")
-		}},
-		{"one had ended long before", 3, []int{1}, func(h *hands) {
-			h.Kill(1)
-			answers(t, h.Cluster, "without N1")
-			h.save()
-		}},
-		{"two of five, and one has old metadata", 5, []int{1, 2}, func(h *hands) {
-			h.miss(1)
-			h.Kill(2)
-			h.must("logs", "reconfigure", "--log-id", "0-3")
-		}},
-		{"one was stopped, and there are rules", 3, []int{1}, func(h *hands) { h.limit(3); h.limit(4); h.limit(5) }},
-		{"all data nodes, and the metadata servers are others", 5, []int{1, 2, 3}, (*hands).save},
-		{"one of three, and the cluster was recovered before", 3, []int{1}, (*hands).save},
-		{"one, and the others are a new cluster", 3, []int{1}, (*hands).save},
-		{"one, and another came back empty yesterday", 3, []int{1}, func(h *hands) {
-			h.Kill(2)
-			h.Wipe(2)
-			h.Restart(2)
-			time.Sleep(5 * time.Second) // not all partitions answer then
-		}},
-		{"all, and one was copied while it ran", 3, []int{1}, (*hands).save},
-		{"only snapshots", 3, nil, func(h *hands) { // made under load
-			loaded := make(chan bool)
-			go func() {
-				h.Load(200)
-				close(loaded)
-			}()
-			h.save()
-			<-loaded
-		}},
-	} {
-		t.Run(test.name, func(t *testing.T) {
+	for _, day := range worstDays {
+		t.Run(day.name, func(t *testing.T) {
 			t.Parallel()
 			defer survive(t)
-			bucket := newBucket(t, "127.0.0.1")
-			settings := bucket.settings()
-			if strings.Contains(test.name, "nothing was trimmed") {
-				settings = strings.Replace(settings, `"1s"`, `"1h"`, 1)
-			}
-			h := &hands{lost: make(map[int]bool)}
-			if len(test.left) < 3 {
-				h.Cluster = Start(t, "1.8.1", test.nodes, settings)
-			} else {
-				metadata, data := "roles = [\"admin\", \"http-ingress\", \"metadata-server\"]\n"+settings, "roles = [\"worker\", \"log-server\", \"http-ingress\"]\n"+settings
-				h.Cluster = launch(t, "1.8.1", 3, []string{metadata, metadata, metadata, data, data}, "--num-partitions", fmt.Sprint(partitions), "--log-replication", "2", "--partition-replication", "2")
-			}
-			h.findRestateLint()
-			h.Serve()
-			answers(t, h.Cluster, "before")
-			requests := newLedger(t, h.Cluster)
-			requests.send(5)
-			h.save()
-			requests.send(5)
-			test.before(h)
-			r := &rescuer{hands: h, t: t, left: test.left, bucket: bucket}
-			late := 0 // requests that nothing has
-			if r.copies = t.TempDir(); strings.Contains(test.name, "while it ran") {
+			r := newRescuer(t, day)
+			r.requests.send(5)
+			r.save()
+			r.requests.send(5)
+			r.maybe(day.before)
+			if day.backup {
 				r.copy(1)
 			}
-			if len(test.left) == 0 || strings.Contains(test.name, "while it ran") {
+			late := 0 // requests that nothing has
+			if day.idle {
+				late = 5
+			} else if len(day.left) == 0 {
 				late = 3
-				requests.send(late)
+				r.requests.send(late)
 			}
-			if strings.Contains(test.name, "recovered before") {
-				r.lose("")
-				r.follow(" --lost N2,N3")
-				requests.send(5)
-				r.copies = t.TempDir()
-			}
-			plan := r.follow(r.lose(test.name))
-			if strings.Contains(test.name, "rules") {
-				h.Eventually("see that the rules count", func() error {
-					old, err := h.try("sql", "--json", "SELECT count(*) AS n FROM partition_state WHERE applied_rule_book_version = 3")
-					if err == nil && !strings.Contains(old, `"n":0`) {
-						err = errors.New(old)
-					}
-					return err
-				})
-			}
-			h.repair(h.check())
-			answers(t, h.Cluster, "after the last step")
-			compared, said, err := h.run(plan.Steps[len(plan.Steps)-1].Command)
-			if t.Logf("%s", compared); err != nil || !strings.Contains(string(compared), "The recovery is complete") {
-				t.Errorf("%v: %s", err, said)
+			r.lose()
+			r.maybe(day.after)
+			plan := r.follow()
+			r.maybe(day.then)
+			r.repair(r.check())
+			answers(t, r.Cluster, "after the last step")
+			if said, complete := r.compare(plan); !complete {
+				t.Error(said)
 			}
 			for _, p := range plan.Partitions {
-				lost := requests.lost(p.Partition)
-				t.Logf("partition %d lost %d of %d requests, and was said to lose %d records", p.Partition, lost, requests.sent, p.Gone)
-				if lost > late && (!p.Cut || p.Gone > 0 && lost > int(p.Gone)) || late > 0 && lost != late {
+				lost := r.requests.lost(p.Partition)
+				t.Logf("partition %d lost %d of %d requests, and was said to lose %d records", p.Partition, lost, r.requests.sent, p.Gone)
+				if empty := day.idle && p.Partition > 1; empty != p.Empty() {
+					t.Errorf("it is %v that it has no snapshot: %+v", empty, p)
+				} else if !empty && (lost > late && (!p.Cut || p.Gone > 0 && lost > int(p.Gone)) || late > 0 && lost != late) {
 					t.Errorf("that is more than the plan says: %+v", p)
 				}
 			}
@@ -131,13 +157,116 @@ func TestRecovery(t *testing.T) {
 // A rescuer is somebody who follows the plan.
 type rescuer struct {
 	*hands
-	t      *testing.T
-	left   []int
-	bucket *bucket
-	copies string
-	aside  string
-	plan   string // the folder with its files
-	rounds int
+	t        *testing.T
+	day      worstDay
+	bucket   *bucket
+	requests *ledger
+	etcd     string   // its address, while it has the metadata
+	gone     []string // what is said with --lost
+	copies   string
+	aside    string
+	plan     string // the folder with its files
+	rounds   int
+}
+
+func newRescuer(t *testing.T, day worstDay) *rescuer {
+	skipUnlessWanted(t)
+	r := &rescuer{hands: &hands{lost: make(map[int]bool)}, t: t, day: day, bucket: newBucket(t, "127.0.0.1"), copies: t.TempDir()}
+	if day.etcd {
+		r.etcd = startEtcd(t)
+	}
+	settings := strings.NewReplacer(day.settings...).Replace(r.bucket.settings())
+	if day.apart {
+		metadata, data := "roles = [\"admin\", \"http-ingress\", \"metadata-server\"]\n"+settings, "roles = [\"worker\", \"log-server\", \"http-ingress\"]\n"+settings
+		r.Cluster = launch(t, "1.8.1", 3, []string{metadata, metadata, metadata, data, data}, "--num-partitions", fmt.Sprint(partitions), "--log-replication", "2", "--partition-replication", "2")
+	} else {
+		r.Cluster = Start(t, "1.8.1", max(day.nodes, 3), settings)
+	}
+	t.Cleanup(func() {
+		if log, _ := os.ReadFile(r.Log(1)); t.Failed() {
+			t.Logf("N1 wrote last:\n%s", log[max(len(log)-3000, 0):])
+		}
+	})
+	r.findRestateLint()
+	r.Serve()
+	answers(t, r.Cluster, "before")
+	r.requests = newLedger(t, r.Cluster)
+	return r
+}
+
+// startEtcd returns the address of a new etcd. It skips the test where there is none.
+func startEtcd(t *testing.T) string {
+	for _, name := range []string{"etcd", "etcdctl"} {
+		if _, err := exec.LookPath(name); err != nil {
+			t.Skip("there is no " + name)
+		}
+	}
+	clients, peers := fmt.Sprint("http://127.0.0.1:", freePort(t)), fmt.Sprint("http://127.0.0.1:", freePort(t))
+	server := guard("etcd", "--data-dir", t.TempDir(), "--listen-client-urls", clients, "--advertise-client-urls", clients,
+		"--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers, "--initial-cluster", "default="+peers)
+	_, err := server.StdinPipe()
+	if err == nil {
+		err = server.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = server.Process.Kill()
+		_ = server.Wait()
+	})
+	return clients
+}
+
+func (r *rescuer) maybe(do func(*rescuer)) {
+	if do != nil {
+		do(r)
+	}
+}
+
+func (r *rescuer) shell(format string, arguments ...any) {
+	r.t.Helper()
+	if _, said, err := r.run(fmt.Sprintf(format, arguments...)); err != nil {
+		r.t.Fatalf("%s: %v: %s", format, err, said)
+	}
+}
+
+// none fails while some copy of a partition is as a condition says.
+func (r *rescuer) none(condition string) error {
+	found, err := r.try("sql", "--json", "SELECT count(*) AS n FROM partition_state WHERE "+condition)
+	if err == nil && !strings.Contains(found, `"n":0`) {
+		err = errors.New(found)
+	}
+	return err
+}
+
+// serveLater registers a second service.
+func (r *rescuer) serveLater() {
+	server := listen(r.t, "127.0.0.1", http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+		if request.URL.Path != "/discover" {
+			serve(w, request)
+			return
+		}
+		w.Header().Set("Content-Type", "application/vnd.restate.endpointmanifest.v1+json")
+		_, _ = io.WriteString(w, strings.Replace(manifest, "Greeter", "Later", 1))
+	}))
+	body, _ := json.Marshal(map[string]any{"uri": server.URL, "use_http_11": true})
+	r.Eventually("register a second service", func() error { return post(r.running()[0].host, r.running()[0].admin, "/deployments", body) })
+	r.callLater()
+}
+
+func (r *rescuer) callLater() {
+	r.Eventually("reach the second service", func() error {
+		return post(r.running()[0].host, r.running()[0].ingress, "/Later/key/greet", []byte(`"hello"`))
+	})
+}
+
+// recoverOnce gives a cluster that has its metadata elsewhere.
+func (r *rescuer) recoverOnce() {
+	r.lose()
+	r.follow()
+	r.requests.send(5)
+	r.copies = r.t.TempDir()
 }
 
 // copy copies the data directory of a node, which may run.
@@ -147,103 +276,148 @@ func (r *rescuer) copy(id int) {
 	}
 }
 
-// lose ends all nodes, and leaves only the copies. It returns what to say of them.
-func (r *rescuer) lose(how string) string {
-	var lost []string
-	for id := 1; id <= len(r.Cluster.nodes); id++ {
-		switch left := slices.Contains(r.left, id); {
-		case !r.runs(id):
-		case left && strings.Contains(how, "stopped"):
+// lose ends all nodes, and copies what is left.
+func (r *rescuer) lose() {
+	r.gone = nil
+	for id := 1; id <= len(r.nodes); id++ {
+		left := slices.Contains(r.day.left, id)
+		if left && r.day.stopped {
 			r.Stop(id)
-		default:
-			r.Kill(id)
 		}
-		if !slices.Contains(r.left, id) {
-			lost = append(lost, fmt.Sprintf("N%d", id))
-			if id == 2 && strings.Contains(how, "yesterday") {
-				r.copy(id)
-				lost = nil
-			}
-			r.Wipe(id)
-		} else if !strings.Contains(how, "while it ran") {
+		r.Kill(id)
+		if left {
 			r.copy(id)
 		} else {
-			r.Wipe(id)
-			lost = append(lost, fmt.Sprintf("N%d", id))
-		}
-	}
-	if strings.Contains(how, "new cluster") {
-		r.Restart(2)
-		r.Restart(3)
-		r.provision("--num-partitions", "4")
-		for id := 2; id <= 3; id++ {
-			r.Kill(id)
-			r.copy(id)
+			r.gone = append(r.gone, fmt.Sprint("N", id))
 			r.Wipe(id)
 		}
 	}
 	r.bucket.save("snapshots", filepath.Join(r.copies, "snapshots"))
-	if r.rounds > 0 {
-		r.bucket.save(fmt.Sprint("metadata", r.rounds), filepath.Join(r.copies, "metadata"))
+	r.bucket.save(fmt.Sprint("metadata", r.rounds), filepath.Join(r.copies, "metadata"))
+	if r.etcd != "" && r.rounds > 0 {
+		r.shell("etcdctl --endpoints %s snapshot save %s/etcd.db", r.etcd, r.copies)
+		r.etcd = ""
 	}
-	if len(r.left) == 0 {
-		return ""
-	}
-	return " --lost " + strings.Join(lost, ",")
 }
 
-// follow asks for a plan, and does its steps.
-func (r *rescuer) follow(lost string) (plan recovery.Plan) {
+// follow asks for a plan, and does its steps. Nobody answers a question of a command.
+func (r *rescuer) follow() (plan *recovery.Plan) {
 	r.rounds++
 	r.plan, r.aside = filepath.Join(r.t.TempDir(), "plan"), r.t.TempDir()
+	lost := ""
+	if len(r.day.left) > 0 || r.day.backup {
+		lost = " --lost " + strings.Join(r.gone, ",")
+	}
 	printed, said, err := r.run("restate-lint recover --format json" + lost + " --output " + r.plan + " " + r.copies)
 	if err == nil {
 		err = json.Unmarshal(printed, &plan)
 	}
-	if err != nil {
-		r.t.Fatalf("%v: %s", err, said)
+	if err != nil || len(plan.Actions) == 0 {
+		r.t.Fatalf("there is no plan: %v: %s%s", err, said, printed)
 	}
-	if newest := slices.Index(plan.Left, "N1"); len(r.left) > 0 && newest != 0 {
+	if len(r.day.left) > 0 && slices.Index(plan.Left, 1) != 0 {
 		r.t.Fatalf("N1 lived longest, and not %v", plan.Left)
 	}
 	r.t.Log(plan.Headline)
-	for i, step := range plan.Steps {
+	for i, a := range plan.Actions {
+		step := plan.Steps[i]
 		r.t.Logf("%d. %s  %s", i+1, step.Do, step.Command)
-		r.do(step.Do)
-		if strings.HasPrefix(step.Do, "If ") || strings.HasPrefix(step.Command, "restate-lint ") {
+		if a.Kind == recovery.Replicate {
+			if said, complete := r.compare(plan); complete {
+				r.t.Errorf("a step is left: %s", said)
+			}
+		}
+		if !r.do(a, plan) {
 			continue
 		}
 		shows := regexp.MustCompile(`^It prints "(.*?)"`).FindStringSubmatch(step.Proof)
-		r.Eventually("do this: "+step.Do, func() error {
-			if step.Command == "" {
-				return nil
-			}
-			answer, err := r.typed(step.Command)
-			if err == nil && shows != nil && !strings.Contains(answer, shows[1]) {
-				err = fmt.Errorf("it does not print %q:\n%s", shows[1], answer)
-			}
-			return err
-		})
+		if step.Command != "" {
+			r.Eventually("do this: "+step.Do, func() error {
+				answer, err := r.typed("unset CI; " + step.Command)
+				if err == nil && shows != nil && !strings.Contains(answer, shows[1]) {
+					err = fmt.Errorf("it does not print %q:\n%s", shows[1], answer)
+				}
+				if err == nil && a.Kind == recovery.SkipGaps { // it says to repeat it
+					time.Sleep(5 * time.Second)
+					err = r.proven(step.Proof, nil)
+				}
+				return err
+			})
+		}
+		if a.Kind == recovery.FillStore {
+			r.shell("%s | grep 'filled before'", step.Command)
+		}
 		if shows == nil {
-			r.Eventually("see this: "+step.Proof, func() error { return r.proven(step.Proof, r.nodes(step.Do)) })
+			r.Eventually("see this: "+step.Proof, func() error { return r.proven(step.Proof, nil) })
 		}
 	}
 	return plan
 }
 
-func (r *rescuer) nodes(text string) (ids []int) {
-	for _, match := range nodeID.FindAllStringSubmatch(text, -1) {
-		var id int
-		_, _ = fmt.Sscan(match[1], &id)
-		ids = append(ids, id)
+// compare types the last step of a plan.
+func (r *rescuer) compare(plan *recovery.Plan) (said string, complete bool) {
+	printed, failure, err := r.run(plan.Steps[len(plan.Steps)-1].Command)
+	r.t.Logf("%s", printed)
+	return string(printed) + string(failure), err == nil && strings.Contains(string(printed), "The recovery is complete")
+}
+
+// do does what an action needs besides its command, and reports whether that is to be typed.
+func (r *rescuer) do(a recovery.Action, plan *recovery.Plan) bool {
+	first := 1
+	if len(plan.Left) > 0 {
+		first = int(plan.Left[0])
 	}
-	return ids
+	data := func(id int) string { return filepath.Join(r.Dir(id), fmt.Sprint("n", id)) }
+	switch a.Kind {
+	case recovery.StopSurvivors, recovery.Compare: // none runs; that comes later
+		return false
+	case recovery.StopStrangers:
+		for _, c := range plan.Copies {
+			if c.Use == recovery.OtherCluster || c.Use == recovery.EmptyCopy {
+				r.shell("rm -rf %s/%s", r.dir, c.Folder)
+			}
+		}
+	case recovery.RestoreBackups:
+		r.shell("mkdir %s; cp -r %s/n1 %[1]s", r.Dir(1), r.copies)
+	case recovery.MovePartitions:
+		r.shell("mv %s/db %s", data(int(a.Nodes[0])), r.aside)
+	case recovery.ChangeSettings:
+		r.settings()
+	case recovery.StartFirst:
+		if len(plan.Left) > 0 {
+			r.shell("cd %s; mv .cluster-marker %s; [ ! -e replicated-metadata-server ] || mv replicated-metadata-server %[2]s", data(first), r.aside)
+		}
+		r.Restart(first, "--metadata-migration-mode")
+		time.Sleep(3 * time.Second) // with auto-provision it would make a cluster now
+	case recovery.StartSurvivors:
+		r.Stop(first)
+		if len(plan.Left) > 0 {
+			r.shell("mv %s/.cluster-marker %s", r.aside, data(first))
+		}
+		r.Restart(first)
+		fallthrough
+	case recovery.StartEmpty:
+		for id := 1; id <= len(r.nodes); id++ {
+			all := a.Kind == recovery.StartEmpty && len(a.Nodes) == 0
+			if !r.runs(id) && (all || slices.Contains(a.Nodes, cluster.NodeID(id))) {
+				r.Restart(id)
+			}
+		}
+	case recovery.LookForDisks, recovery.KeepCopies, recovery.FillStore, recovery.SkipGaps, recovery.SavePartitions, recovery.TrimLogs, recovery.MakeRules, recovery.Replicate:
+	default:
+		r.t.Fatalf("nobody knows how to do this: %s", a.Kind)
+	}
+	return true
 }
 
 // save makes a snapshot of each partition.
-func (h *hands) save() {
-	h.Eventually("save all partitions", func() error {
-		_, err := h.typed("restatectl snapshots create")
+func (r *rescuer) save() {
+	command := "restatectl snapshots create"
+	if r.day.idle {
+		command += " 0 1"
+	}
+	r.Eventually("save the partitions", func() error {
+		_, err := r.typed(command)
 		return err
 	})
 }
@@ -269,15 +443,19 @@ func (h *hands) miss(id int) {
 	<-loaded
 }
 
-// settings lets all nodes keep the metadata in the bucket.
+// settings changes those of all nodes as the plan says. They have no auto-provision but that of the plan.
 func (r *rescuer) settings() {
 	more, err := os.ReadFile(filepath.Join(r.plan, "restate.toml"))
 	if err != nil {
 		r.t.Fatal(err)
 	}
 	top, client, _ := strings.Cut(string(more), "\n[metadata-client]")
-	client, _, _ = strings.Cut(strings.Replace(client, "BUCKET/metadata", fmt.Sprint("bucket/metadata", r.rounds), 1), "# Or")
-	for i := range r.Cluster.nodes {
+	client, etcd, _ := strings.Cut(client, "# [metadata-client]")
+	client = strings.Replace(client, "BUCKET/metadata", fmt.Sprint("bucket/metadata", r.rounds), 1) + strings.ReplaceAll(r.bucket.access(), "worker.snapshots.", "")
+	if r.etcd != "" {
+		client = strings.NewReplacer("\n# ", "\n", "http://ETCD:2379", r.etcd).Replace(etcd)
+	}
+	for i := range r.nodes {
 		r.configure(i + 1)
 		settings, err := os.ReadFile(r.Config(i + 1))
 		if err != nil {
@@ -285,74 +463,12 @@ func (r *rescuer) settings() {
 		}
 		before, _, _ := strings.Cut(strings.Replace(string(settings), "auto-provision = false\n", "", 1), "[metadata-client]")
 		top := top
-		if strings.Contains(before, "roles = [") { // it has others
+		if r.day.apart { // it has other roles
 			before = strings.Replace(before, `, "metadata-server"`, "", 1)
 			top = regexp.MustCompile(`(?m)^roles = .*$`).ReplaceAllString(top, "")
 		}
-		text := top + "\n" + before + "[metadata-client]" + client + strings.ReplaceAll(r.bucket.access(), "worker.snapshots.", "")
-		if err := os.WriteFile(r.Config(i+1), []byte(text), 0o600); err != nil {
+		if err := os.WriteFile(r.Config(i+1), []byte(top+"\n"+before+"[metadata-client]"+client), 0o600); err != nil {
 			r.t.Fatal(err)
 		}
 	}
-}
-
-// do is what a step says besides its command.
-func (r *rescuer) do(text string) {
-	move := func(from, to string, names ...string) {
-		for _, name := range names {
-			if err := os.Rename(filepath.Join(from, name), filepath.Join(to, name)); err != nil {
-				r.t.Fatal(err)
-			}
-		}
-	}
-	data := func() string { id := r.nodes(text)[0]; return filepath.Join(r.Dir(id), fmt.Sprintf("n%d", id)) }
-	for _, phrase := range []struct {
-		begins string
-		do     func()
-	}{
-		{"Change the restate.toml", r.settings},
-		{"Move ", func() {
-			if strings.Contains(text, "replicated-metadata-server") {
-				move(data(), r.aside, "replicated-metadata-server")
-			}
-			move(data(), r.aside, ".cluster-marker")
-			r.Restart(r.nodes(text)[0], "--metadata-migration-mode")
-			time.Sleep(3 * time.Second)
-		}},
-		{"Start the first server alone", func() { r.Restart(1, "--metadata-migration-mode"); time.Sleep(3 * time.Second) }},
-		{"Stop the first server, and start it", func() { r.Stop(1); r.Restart(1) }},
-		{"Start the other servers", func() {
-			for i := range r.Cluster.nodes[1:] {
-				r.Restart(i + 2)
-			}
-		}},
-		{"Stop N", func() {
-			r.Stop(r.nodes(text)[0])
-			move(r.aside, data(), ".cluster-marker")
-			for _, id := range r.left {
-				r.Restart(id)
-			}
-		}},
-		{"Start an empty server", func() {
-			for id := range r.Cluster.nodes {
-				if !r.runs(id + 1) {
-					r.Restart(id + 1)
-				}
-			}
-		}},
-		{"If ", func() {}}, {"Put the copies", func() {}}, {"Copy the folder", func() {}}, {"Make the new metadata store", func() {}},
-		{"Stop the server", func() {}}, // their data directories are gone
-		{"Put the copy of", func() {
-			if _, said, err := r.run(fmt.Sprintf("mkdir %s; cp -r %s/n1 %[1]s", r.Dir(1), r.copies)); err != nil {
-				r.t.Fatalf("%v: %s", err, said)
-			}
-		}},
-		{"Save all partitions", func() {}}, {"Make the rules", func() {}}, {"Keep as many copies", func() {}}, {"See whether all", func() {}},
-	} {
-		if strings.HasPrefix(text, phrase.begins) {
-			phrase.do()
-			return
-		}
-	}
-	r.t.Fatalf("nobody knows how to do this: %s", text)
 }

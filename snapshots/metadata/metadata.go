@@ -40,6 +40,8 @@ type Partition struct {
 	Older []snapshots.Segment
 	// Known is what its store or snapshot has. It takes over nothing older.
 	Known datadir.Partition
+	// Workers are those that have that store; empty if all begin alike.
+	Workers []cluster.NodeID
 }
 
 // Begin returns the documents of partitions and their logs. Only the given nodes have something of them: an empty one has no say about older records.
@@ -60,10 +62,13 @@ func Begin(partitions []Partition, servers, workers Group) []Document {
 		}
 		segment(p.Behind+1, p.Index, servers)
 		logs = append(logs, []any{p.Log, map[string]any{"chain": chain}})
+		if len(p.Workers) == 0 {
+			p.Workers = workers.Nodes
+		}
 		documents = append(documents, document(fmt.Sprint("pp_epoch_", p.ID), cluster.Version(p.Known.Version), map[string]any{
 			"epoch": p.Known.Epoch, "leader_metadata": nil, "next": nil,
 			"current": map[string]any{
-				"version": p.Known.Replicas + 1, "replica_set": numbers(workers.Nodes), "replication": workers.Replication.String(), "context": struct{}{}, "modified_at": 1,
+				"version": p.Known.Replicas + 1, "replica_set": numbers(p.Workers), "replication": workers.Replication.String(), "context": struct{}{}, "modified_at": 1,
 			},
 		}))
 	}
@@ -125,8 +130,8 @@ func Rules(book []byte) (rules, changed []byte) {
 	return text(all), text(others)
 }
 
-// StartAnew changes nodes_config: the lost nodes may start with empty disks, and no node keeps the metadata any more.
-func StartAnew(text []byte, lost []cluster.NodeID) ([]byte, error) {
+// StartAnew changes nodes_config: log servers get other states, and no node keeps the metadata any more.
+func StartAnew(text []byte, states map[cluster.NodeID]cluster.StorageState) ([]byte, error) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
 	var document map[string]any
@@ -145,8 +150,8 @@ func StartAnew(text []byte, lost []cluster.NodeID) ([]byte, error) {
 			continue
 		}
 		node["metadata_server_config"] = map[string]any{"metadata_server_state": cluster.MetadataStandby}
-		if id, err := strconv.ParseUint(fmt.Sprint(pair[0]), 10, 32); err == nil && slices.Contains(lost, cluster.NodeID(id)) {
-			node["log_server_config"] = map[string]any{"storage_state": cluster.StorageProvisioning}
+		if id, err := strconv.ParseUint(fmt.Sprint(pair[0]), 10, 32); err == nil && states[cluster.NodeID(id)] != "" {
+			node["log_server_config"] = map[string]any{"storage_state": states[cluster.NodeID(id)]}
 		}
 	}
 	return json.MarshalIndent(document, "", "  ")

@@ -146,6 +146,14 @@ type LogServerState struct {
 	Loglets []Loglet
 }
 
+// Records is how many the log server ever got.
+func (s *LogServerState) Records() (records uint64) {
+	for _, loglet := range s.Loglets {
+		records += loglet.LocalTail - 1
+	}
+	return records
+}
+
 // A Loglet is what a log server stores of one loglet.
 type Loglet struct {
 	// ID is the loglet's id: the log in the upper 32 bits, the segment in the lower.

@@ -35,6 +35,11 @@ if [ -z "$new" ]; then
   [ -n "$new" ] || { echo "There is no metadata store. Does the server run?" >&2; exit 1; }
 fi
 if [ "$fingerprint" = "$new" ]; then
+  [ -e store ] || {
+    echo "NOTHING WAS PUT: restatectl finds the old metadata. Does a server still run with its old restate.toml?" >&2
+    echo "If this script printed \"done\" in another folder, go on with the next step." >&2
+    exit 1
+  }
   echo "The store was filled before: go on with the next step."
   echo done
   exit 0

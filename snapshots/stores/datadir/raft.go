@@ -44,7 +44,7 @@ func metadataServers(dirs []directory, written map[string]uint64) *stores.Store 
 	return store
 }
 
-// choose returns the most advanced one of the cluster that has most. An empty one that took its name has neither records nor services, however many
+// choose returns the most advanced one of the cluster that has most. An empty one that took its name has no services and few records, however many
 // servers it has. If that tells nothing, most servers count.
 func choose(replicas []*replica, written map[string]uint64) (used int) {
 	type wealth struct{ records, services, servers uint64 }
@@ -60,7 +60,7 @@ func choose(replicas []*replica, written map[string]uint64) (used int) {
 	}
 	for i, m := range replicas {
 		one, most := of(m), of(replicas[used])
-		if cmp.Or(cmp.Compare(one.records, most.records), cmp.Compare(min(one.services, 1), min(most.services, 1)), cmp.Compare(one.servers, most.servers), m.Last.Compare(replicas[used].Last)) > 0 {
+		if cmp.Or(cmp.Compare(min(one.services, 1), min(most.services, 1)), cmp.Compare(one.records, most.records), cmp.Compare(one.servers, most.servers), m.Last.Compare(replicas[used].Last)) > 0 {
 			used = i
 		}
 	}

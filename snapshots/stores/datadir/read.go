@@ -31,9 +31,7 @@ func Read(fsys fs.FS, dirs ...string) (found []*stores.Store, unread []stores.Pr
 	for _, dir := range byKind[stores.LogServer] {
 		server := logServer(dir)
 		servers = append(servers, server)
-		for _, loglet := range server.LogServer.Loglets {
-			written[path.Dir(dir.name)] += loglet.LocalTail - 1
-		}
+		written[path.Dir(dir.name)] += server.LogServer.Records()
 	}
 	if members := byKind[stores.MetadataServer]; len(members) > 0 {
 		found = append(found, metadataServers(members, written))

@@ -1,0 +1,124 @@
+package recovery
+
+import (
+	"bytes"
+	_ "embed"
+	"fmt"
+	"slices"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/metadata"
+	"restate-lint/snapshots/reading"
+)
+
+// place decides who begins with the partitions and their logs: the nodes that have some, or else those that begin anew. Without any copy, N1 begins alone.
+func (r *Plan) place() error {
+	s, one := r.captured, cluster.Replication{Node: 1}
+	if len(r.left) == 0 {
+		r.servers = metadata.Group{Nodes: []cluster.NodeID{1}, Replication: one}
+		r.workers, r.reduced = r.servers, true
+		return nil
+	}
+	group := func(role cluster.Role, wanted cluster.Replication, lower func(cluster.Replication, []cluster.Member) (cluster.Replication, bool)) metadata.Group {
+		anew := func(n *snapshots.Node) bool { return r.replaced(n) || role == cluster.RoleLogServer && r.emptied(n) }
+		ids := r.survivors(func(c *Copy) bool { return c.node.Has(role) && !anew(c.node) })
+		if len(ids) == 0 {
+			ids = r.nodes(func(n *snapshots.Node) bool { return n.Has(role) && anew(n) })
+		}
+		members := s.Nodes.Members(ids)
+		for i := range members {
+			members[i].State = cluster.StorageReadWrite
+		}
+		if wanted.Copies() == 0 {
+			wanted = one
+		}
+		possible, _ := lower(wanted, members)
+		r.reduced = r.reduced || possible != wanted
+		return metadata.Group{Nodes: ids, Replication: possible}
+	}
+	r.servers = group(cluster.RoleLogServer, logReplication(s), cluster.LowerForLogs)
+	r.workers = group(cluster.RoleWorker, s.Partitions.Replication, cluster.LowerForPartitions)
+	if len(r.servers.Nodes) == 0 || len(r.workers.Nodes) == 0 {
+		return fmt.Errorf("%w without a log server and a worker", ErrNoRecovery)
+	}
+	return nil
+}
+
+// PlanFile is the plan itself, for Verify.
+const PlanFile = "plan.json"
+
+// What does not depend on the cluster: how the settings change, and scripts that make the metadata store and the rules.
+var (
+	//go:embed files/restate.toml
+	settings []byte
+	//go:embed files/put.sh
+	putScript []byte
+	//go:embed files/rules.sh
+	rulesScript []byte
+)
+
+// mostVersions bounds how often a document is put, at some 20 versions a second.
+const mostVersions = 100_000
+
+// files are what the steps need, by their names: the documents, and the script that puts them.
+func (r *Plan) files() (map[string][]byte, error) {
+	s := r.captured
+	begin := make([]metadata.Partition, len(r.Partitions))
+	for i := range r.Partitions {
+		begin[i] = r.Partitions[i].begin
+	}
+	documents := metadata.Begin(begin, r.servers, r.workers)
+	for i, d := range []*snapshots.Document{s.Document(snapshots.BifrostConfig), s.Document(snapshots.PartitionTable)} {
+		if d != nil {
+			documents[len(documents)-2+i].Version = d.Version
+		}
+	}
+	if r.services != nil {
+		documents = append(documents, *r.services)
+	}
+	if len(r.left) > 0 {
+		var text bytes.Buffer
+		err := reading.Print(&text, s.Nodes.Document)
+		if err != nil {
+			return nil, err
+		}
+		states := make(map[cluster.NodeID]cluster.StorageState)
+		for _, n := range s.Nodes.Registered(every) {
+			if r.replaced(n) || r.emptied(n) {
+				states[n.ID] = cluster.StorageProvisioning
+			} else if slices.Contains(r.servers.Nodes, n.ID) && n.Storage != cluster.StorageProvisioning { // it may have been on its way out
+				states[n.ID] = cluster.StorageReadWrite
+			}
+		}
+		nodes, err := metadata.StartAnew(text.Bytes(), states)
+		if err != nil {
+			return nil, err
+		}
+		documents = append(documents, metadata.Document{Key: string(snapshots.NodesConfig), Text: nodes, Version: s.Nodes.Document.Version})
+	}
+	fingerprint := s.Fingerprint()
+	if s.Nodes == nil {
+		fingerprint = s.Repository.Latest[0].Fingerprint
+	}
+	files := map[string][]byte{"fingerprint": fmt.Appendln(nil, uint64(fingerprint)), "put.sh": putScript, "restate.toml": settings}
+	for _, d := range documents {
+		if d.Version > mostVersions {
+			return nil, fmt.Errorf("%w with version %d of %s: each one takes a command. Ask Restate's developers", ErrNoRecovery, d.Version, d.Key)
+		}
+		files[d.Key+".json"] = d.Text
+		files["versions"] = fmt.Appendln(files["versions"], d.Key, uint32(d.Version))
+	}
+	for kind, trims := range r.trims {
+		script := []byte("#!/bin/sh\n# Trims records that snapshots have. A partition that is behind them loads its snapshot then.\nset -eu\n")
+		for _, t := range trims {
+			script = fmt.Appendf(script, "restatectl --yes logs trim --trim-point %d %d\n", uint64(t.until), uint64(t.log))
+		}
+		files[kind.script()] = script
+	}
+	if r.rules != nil {
+		files["rules.json"], files["rules.changed.json"] = metadata.Rules(r.rules.Text)
+		files["rules.version"], files["rules.sh"] = fmt.Appendln(nil, uint32(r.rules.Version)), rulesScript
+	}
+	return files, nil
+}

@@ -1,0 +1,136 @@
+package recovery
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+
+	"restate-lint/analyze"
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/repository"
+	"restate-lint/snapshots/worlds"
+)
+
+// identify makes sure that the copies are of the cluster that made the snapshots. If they are all of a new one that took its name, only the snapshots
+// count: nobody registered a service there.
+func (r *Plan) identify() error {
+	s := r.captured
+	if s.Repository == nil || len(s.Repository.Latest) == 0 {
+		return nil
+	}
+	saved := s.Repository.Latest[0].Fingerprint
+	switch {
+	case s.Nodes == nil && saved == 0:
+		return fmt.Errorf("%w from snapshots that do not say which cluster they are of", ErrNoRecovery)
+	case s.Nodes == nil:
+	case slices.ContainsFunc(s.Repository.Latest, func(l *repository.LatestSnapshot) bool { return !differ(l.Fingerprint, s.Fingerprint()) }):
+		return nil
+	case slices.ContainsFunc(r.Copies, func(c Copy) bool { return c.fingerprint == saved }):
+		return fmt.Errorf("%w two clusters at once. The snapshots are not of that of %s: take that out, and ask again", ErrNoRecovery, wording.And(r.folders(InUse, OldCopy, EmptyCopy)))
+	case !s.HasNoSchema():
+		return nil
+	}
+	for i := range r.Copies {
+		r.Copies[i].Use = OtherCluster
+	}
+	r.captured = &snapshots.Snapshot{Name: s.Name, Repository: s.Repository}
+	r.Gaps = []analyze.Gap{} // what was not captured is what is new
+	r.Fingerprint = saved.String()
+	r.Headline = r.strangers() + "Only snapshots are left."
+	return nil
+}
+
+// strangers says in sentences which servers somebody started in the place of lost ones.
+func (r *Plan) strangers() (text string) {
+	if others := r.folders(OtherCluster); slices.ContainsFunc(r.Copies, func(c Copy) bool { return c.services }) {
+		text = wording.Say(others, "is", "are") + " another cluster, with services of its own. If you mean that one, ask without the other copies. "
+	} else if len(others) > 0 {
+		text = wording.Say(others, "is", "are") + " a new, empty cluster. "
+	}
+	if empty := r.folders(EmptyCopy); len(empty) > 0 {
+		text += wording.Say(empty, "is a new server, and has", "are new servers, and have") + " nothing of this cluster. "
+	}
+	return text
+}
+
+// muster finds out who is left. Gone are the nodes of which somebody said that their disks are.
+func (r *Plan) muster(gone []cluster.NodeID) {
+	for i := range r.Copies {
+		if c := &r.Copies[i]; c.Use == InUse {
+			c.backup = slices.Contains(gone, c.node.ID)
+			r.left = append(r.left, c)
+		}
+	}
+	slices.SortStableFunc(r.left, func(a, b *Copy) int { return cmp.Or(cmp.Compare(b.Term, a.Term), cmp.Compare(b.Index, a.Index)) })
+	r.Lost = r.nodes(func(n *snapshots.Node) bool { // a disk may be there, and an empty one besides
+		return slices.Contains(gone, n.ID) || r.copyOf(n.ID) == nil && slices.ContainsFunc(r.Copies, func(c Copy) bool { return c.node == n })
+	})
+	r.Left = r.survivors(every)
+	r.Headline = r.strangers()
+	r.Gaps = slices.DeleteFunc(r.Gaps, func(g analyze.Gap) bool { // nobody misses what a log store never had
+		return slices.ContainsFunc(r.Copies, func(c Copy) bool { return c.blank && string(g.Source) == path.Join(c.Folder, logFolder) })
+	})
+}
+
+// unseen are the nodes that had data, of which there is no copy, and of which nobody said that they are lost.
+func (r *Plan) unseen() []cluster.NodeID {
+	return r.nodes(func(n *snapshots.Node) bool { return holdsData(n) && !r.isLost(n) && r.copyOf(n.ID) == nil })
+}
+
+// stops says what does not work without the lost nodes, though all others run; empty if everything does. Restate replaces lost copies by itself as long as
+// it can change its metadata, and enough log servers of each log are left.
+func (r *Plan) stops() string {
+	s := r.captured
+	repair := worlds.Repair{Nodes: r.nodes(every), Majority: len(r.nodes((*snapshots.Node).IsMetadataMember)) == 0, LogReplication: true, PartitionReplication: true}
+	for log := range s.Logs.All() {
+		repair.Logs = append(repair.Logs, log.ID)
+	}
+	evidence := worlds.Gather(s).Worlds()
+	whole := evidence.After(&repair)
+	if whole.Agree((*worlds.World).Metadata) != worlds.No && whole.Without(r.Lost...).Agree((*worlds.World).Metadata) == worlds.No {
+		members := s.Nodes.Registered(func(n *snapshots.Node) bool { return n.IsMetadataMember() && r.isLost(n) })
+		return wording.Say(members, "is", "are") + " gone for good, and with " + wording.Agree(len(members), "it", "them") +
+			" the majority of the metadata servers. The cluster cannot work without a recovery."
+	}
+	// An emptied node has lost its records, and may still vote.
+	gone := r.nodes(func(n *snapshots.Node) bool { return r.isLost(n) || r.emptied(n) })
+	voting := repair
+	voting.Majority = true
+	rest := evidence.After(&voting).Without(gone...)
+	var partitions []cluster.PartitionID
+	for p := range s.Partitions.All() {
+		answers := func(w *worlds.World) worlds.Answer { return w.Partition(p.ID) }
+		if whole.Agree(answers) != worlds.No && rest.Agree(answers) == worlds.No {
+			partitions = append(partitions, p.ID)
+		}
+	}
+	if len(partitions) == 0 {
+		return ""
+	}
+	return wording.Sentence(wording.Numbered("partition", partitions)) + " cannot go on: too much of " + wording.Agree(len(partitions), "its log", "their logs") +
+		" was on " + wording.And(s.Nodes.Names(gone)) + "."
+}
+
+// onlyStart is the answer for a cluster that needs no recovery.
+func (r *Plan) onlyStart() {
+	s := r.captured
+	r.Left = r.nodes(func(n *snapshots.Node) bool { return !r.isLost(n) })
+	works := "the cluster works again once " + wording.Say(s.Nodes.Names(r.Left), "runs", "run") + "."
+	r.Steps = condition.Needs{condition.Start: condition.Nodes(r.Left...), condition.SeeBack: {}}.Steps(s)
+	unseen := r.unseen()
+	if len(unseen) == 0 || len(r.left) == 0 {
+		r.Headline += "No recovery is needed: " + works
+		r.Steps = append(r.Steps, condition.Step{Do: "If more disks are gone for good, ask again, and name all their nodes with --lost."})
+		return
+	}
+	r.Headline += "There is no copy of " + wording.And(s.Nodes.Names(unseen)) + " here. No recovery is needed if the " + wording.Agree(len(unseen), "disk is", "disks are") +
+		" intact: " + works
+	r.Steps = slices.Insert(r.Steps, 0, condition.Step{
+		Do: wording.Agree(len(unseen), "Is that disk", "Are these disks") + " gone for good? Then ask again with --lost " + wording.Joined(slices.Concat(r.Lost, unseen), ",") +
+			", and leave out the other steps.",
+	})
+}

@@ -1,0 +1,76 @@
+package recovery
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/reading"
+)
+
+// A healthy cluster of four nodes is compared with plans. It has two copies of everything.
+func TestVerify(t *testing.T) {
+	each := func(change func(*snapshots.Processor)) func(*snapshots.Snapshot) {
+		return func(s *snapshots.Snapshot) {
+			for i := range s.Live.Processors {
+				change(&s.Live.Processors[i])
+			}
+		}
+	}
+	services := func(stored, known cluster.Version) func(*snapshots.Snapshot) {
+		return func(s *snapshots.Snapshot) {
+			each(func(p *snapshots.Processor) { p.Services = known })(s)
+			if stored > 0 {
+				s.Schema = &snapshots.Document{Version: stored}
+			}
+		}
+	}
+	const complete, left = "The recovery is complete", "1 step is left"
+	for _, test := range []struct {
+		name   string
+		action Action
+		change func(*snapshots.Snapshot)
+		says   string
+	}{
+		{"the replacements run", Action{Kind: StartEmpty, Nodes: []cluster.NodeID{2, 3}}, nil, complete},
+		{"one of them runs", Action{Kind: StartEmpty, Nodes: []cluster.NodeID{2, 9}}, nil, left},
+		{"a survivor was forgotten", Action{Kind: StartSurvivors, Nodes: []cluster.NodeID{1, 9}}, nil, left},
+		{"the services are new", Action{Kind: FillStore, Behind: 2}, services(3, 3), complete},
+		{"only the partitions show it", Action{Kind: FillStore, Behind: 2}, services(0, 3), complete},
+		{"nothing shows it", Action{Kind: FillStore, Behind: 2}, services(0, 2), left},
+		{"the services are old", Action{Kind: FillStore, Behind: 2}, services(2, 2), left},
+		{"partitions know newer ones", Action{Kind: FillStore, Behind: 2}, services(3, 5), left},
+		{"none was registered", Action{Kind: Register}, services(0, 0), left},
+		{"the rules count", Action{Kind: MakeRules, Behind: 2}, each(func(p *snapshots.Processor) { p.Rules = 3 }), complete},
+		{"old rules count", Action{Kind: MakeRules, Behind: 2}, each(func(p *snapshots.Processor) { p.Rules = 2 }), left},
+		{"there are enough copies", Action{Kind: Replicate, Logs: 2, Partitions: 2}, nil, complete},
+		{"too few of partitions", Action{Kind: Replicate, Logs: 2, Partitions: 3}, nil, left},
+		{"a log still has one", Action{Kind: Replicate, Logs: 2}, func(s *snapshots.Snapshot) { s.Logs.Get(0).Tail().Placement.Replication.Node = 1 }, left},
+		{"the partitions say nothing", Action{Kind: Compare}, each(func(p *snapshots.Processor) { p.Applied = cluster.InvalidLSN }), "The capture does not show"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			d := day{T: t}
+			captures, err := reading.Find("../../snapshots/condition/testdata/trials/A-1.txtar")
+			d.must(err)
+			s, err := captures[0].Read()
+			d.must(err)
+			if test.change != nil {
+				test.change(s)
+			}
+			plan := Plan{Fingerprint: s.Fingerprint().String(), Actions: []Action{test.action}, Steps: make([]condition.Step, 1)}
+			for p := range s.Partitions.All() {
+				plan.Partitions = append(plan.Partitions, PartitionLeft{Partition: p.ID})
+			}
+			text, err := json.Marshal(plan)
+			d.must(err)
+			outcome, err := Verify("", s, text)
+			d.must(err)
+			if !strings.Contains(outcome.Headline, test.says) || outcome.Complete != (test.says == complete) {
+				t.Errorf("complete is %v, and it does not say %q: %s", outcome.Complete, test.says, outcome.Headline)
+			}
+		})
+	}
+}
