@@ -36,8 +36,3 @@ func (t Text) Print(w io.Writer, a Answer) error {
 	_, err := w.Write(asText(a.page(t)))
 	return err
 }
-
-// write prints a value for a terminal.
-func write[T any](t Text, w io.Writer, value *T, show func(*page, *T)) error {
-	return t.Print(w, answer(value, show))
-}

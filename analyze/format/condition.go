@@ -79,16 +79,14 @@ func (p *page) verdict(when string, c *condition.Condition) *block {
 // condition prints the verdict. Unless the cluster is healthy, or nothing is known of it, the facts follow. What to do is never left out.
 func (p *page) condition(c *condition.Condition) {
 	p.say(coloured(c), after(c))
-	if badness(c) == 0 || c.Logs.Total+c.Partitions.Total == 0 {
-		p.steps("What to do", c.Steps)
-		if unknown := c.Snapshots.Unknown; badness(c) == 0 && len(unknown) > 0 {
-			p.say("Not known: whether there are usable snapshots of "+wording.Numbered("partition", unknown)+". To be sure: ",
-				code.of("restatectl snapshots create"+condition.Arguments(" ", unknown)))
-		}
-		return
+	if badness(c) > 0 && c.Logs.Total+c.Partitions.Total != 0 {
+		p.facts(factsNow(c))
 	}
-	p.facts(factsNow(c))
 	p.steps("What to do", c.Steps)
+	if unknown := c.Snapshots.Unknown; badness(c) == 0 && len(unknown) > 0 {
+		p.say("Not known: whether there are usable snapshots of "+wording.Numbered("partition", unknown)+". To be sure: ",
+			code.of("restatectl snapshots create"+condition.Arguments(" ", unknown)))
+	}
 }
 
 func (p *page) facts(list []fact) {

@@ -3,7 +3,6 @@ package format
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,10 +13,8 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// Describe prints a description for people. Big clusters are cut unless All is set.
-func (t Text) Describe(w io.Writer, d *analyze.Description) error {
-	return write(t, w, d, (*page).description)
-}
+// Describe shows what was captured. Big clusters are cut unless Text.All is set.
+func Describe(d *analyze.Description) Answer { return answer(d, (*page).description) }
 
 func (p *page) description(d *analyze.Description) {
 	p.inventory(d.ClusterName, &d.Inventory)
@@ -34,8 +31,7 @@ func (p *page) description(d *analyze.Description) {
 		p.partitions(d)
 	}
 	if len(d.Services) > 0 {
-		p.part("services", snapshots.SchemaRegistry, d.Documents)
-		p.services(d.Services)
+		p.services(d)
 	}
 	if d.Log != nil {
 		p.chain(d.Log)
@@ -53,14 +49,6 @@ func (p *page) description(d *analyze.Description) {
 }
 
 const allShows = "--all shows them"
-
-// positive is a number, and nothing for 0.
-func positive[T ~int | ~uint32 | ~uint64](n T) string {
-	if n == 0 {
-		return ""
-	}
-	return fmt.Sprint(n)
-}
 
 func (p *page) sources(d *analyze.Description) {
 	p.title("documents")
@@ -154,8 +142,9 @@ func (p *page) logs(d *analyze.Description) {
 	}, "--all shows them, --log N one with its chain")
 }
 
-func (p *page) services(list []analyze.ServiceDescription) {
-	table(p, []string{"SERVICE", "SINCE-REVISION", "DEPLOYMENT", "ENDPOINT", "OLDER-DEPLOYMENTS"}, list, func(s *analyze.ServiceDescription) []string {
+func (p *page) services(d *analyze.Description) {
+	p.part("services", snapshots.SchemaRegistry, d.Documents)
+	table(p, []string{"SERVICE", "SINCE-REVISION", "DEPLOYMENT", "ENDPOINT", "OLDER-DEPLOYMENTS"}, d.Services, func(s *analyze.ServiceDescription) []string {
 		var older []string
 		for _, by := range s.Older[:min(len(s.Older), membersShown)] {
 			older = append(older, fmt.Sprintf("%s (revision %d)", by.Deployment, by.Revision))
@@ -223,7 +212,7 @@ func (p *page) memberList(members []analyze.MemberDescription) string {
 	for _, m := range members {
 		label := ""
 		if m.Label != usual {
-			label = " (" + m.Label + ")"
+			label = bracketed(m.Label)
 		}
 		if p.All || len(list) < membersShown && (label != "" || len(members) <= membersShown) {
 			list = append(list, m.Node.String()+label)

@@ -2,7 +2,6 @@ package format
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -73,12 +72,12 @@ func (p *page) stillServed(services []analyze.ServiceDescription) {
 	}
 }
 
-// Difference prints for people what happened to a cluster, and which problems differ.
-func (t Text) Difference(w io.Writer, d *analyze.Difference) error {
-	return write(t, w, d, func(p *page, d *analyze.Difference) {
-		p.anotherCluster(d)
-		p.difference(d)
-	})
+// Difference says what happened to a cluster, and which problems differ.
+func Difference(d *analyze.Difference) Answer { return answer(d, (*page).differenceAlone) }
+
+func (p *page) differenceAlone(d *analyze.Difference) {
+	p.anotherCluster(d)
+	p.difference(d)
 }
 
 func (p *page) anotherCluster(d *analyze.Difference) {

@@ -2,7 +2,6 @@ package format
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -14,9 +13,9 @@ import (
 	"restate-lint/snapshots/condition"
 )
 
-// Finding prints one finding in full, behind an empty line. One without a location has no excerpt.
-func (t Text) Finding(w io.Writer, f *rules.Finding) error {
-	return write(t, w, f, func(p *page, f *rules.Finding) { p.inFull([]*rules.Finding{f}) })
+// Finding is one finding in full, behind an empty line. One without a location has no excerpt.
+func Finding(f *rules.Finding) Answer {
+	return answer(f, func(p *page, f *rules.Finding) { p.inFull([]*rules.Finding{f}) })
 }
 
 // inFull prints each finding once, with all that it says.

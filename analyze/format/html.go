@@ -211,12 +211,11 @@ func (p *htmlPrinter) End(total *Tally) error {
 	if err := p.json.End(total); err != nil {
 		return err
 	}
-	var packed strings.Builder
-	encoder := base64.NewEncoder(base64.URLEncoding, &packed)
-	packer := gzip.NewWriter(encoder)
-	_, _ = packer.Write(p.report.Bytes()) // a builder takes everything
-	_, _ = packer.Close(), encoder.Close()
-	p.Report = packed.String()
+	var packed bytes.Buffer
+	packer := gzip.NewWriter(&packed)
+	_, _ = packer.Write(p.report.Bytes()) // a buffer takes everything
+	_ = packer.Close()
+	p.Report = base64.URLEncoding.EncodeToString(packed.Bytes())
 	total = cleaned(total)
 	notices := &page{}
 	for _, f := range total.Failures {

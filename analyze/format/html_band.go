@@ -22,8 +22,6 @@ type band struct {
 	Ticks  []tick
 	// Told are the numbered events, and More the others.
 	Told, More []bandEvent
-
-	drawn map[string]bool // the classes of all marks
 }
 
 type bandEvent struct {
@@ -42,7 +40,8 @@ func (b *band) Key() (key []mark) {
 		{Class: "ok", Title: "works"}, {Class: "no", Title: "does not answer"}, {Class: "off", Title: "down"}, {Class: "up", Title: "starting"},
 		{Class: "ice", Title: "frozen or cut off"}, {Class: "un", Title: "not known"},
 	} {
-		if b.drawn[m.Class] {
+		same := func(drawn mark) bool { return drawn.Class == m.Class }
+		if slices.ContainsFunc(b.Lanes, func(l lane) bool { return slices.ContainsFunc(l.Marks, same) }) {
 			key = append(key, m)
 		}
 	}
@@ -55,7 +54,7 @@ type lane struct {
 	// Kind is "head" for a heading, "gap" for a gap, and empty for a lane.
 	Kind           string
 	Height, Middle int
-	unknown        bool
+	otherwise      string // the class of the time between the marks, unless it is "ok"
 	Marks          []mark
 }
 
@@ -96,7 +95,7 @@ func bandOf(t *timeline.Timeline, events []timeline.Event) *band {
 	if t.To <= t.From {
 		return nil
 	}
-	b := &band{Timeline: t, drawn: make(map[string]bool)}
+	b := &band{Timeline: t}
 	b.Span = t.From.UTC().Format("2 January 2006, 15:04:05") + " to " + t.To.UTC().Format(time.TimeOnly) + " UTC"
 	b.heading("Partitions")
 	b.partitions()
@@ -157,10 +156,6 @@ func (b *band) marks(class, what string, intervals []timeline.Interval) (marks [
 
 // add adds a lane, and fills the time between its marks.
 func (b *band) add(l lane, since timeline.Time, marks []mark) {
-	otherwise := "ok"
-	if l.unknown {
-		otherwise = "un"
-	}
 	l.Height = laneHeight
 	slices.SortStableFunc(marks, func(x, y mark) int { return cmp.Compare(x.From, y.From) })
 	at := b.at(since)
@@ -173,13 +168,11 @@ func (b *band) add(l lane, since timeline.Time, marks []mark) {
 			m.place(at, next)
 		}
 		if m.From > at {
-			l.Marks = append(l.Marks, mark{Class: otherwise, From: at, Width: m.From - at})
-			b.drawn[otherwise] = true
+			l.Marks = append(l.Marks, mark{Class: cmp.Or(l.otherwise, "ok"), From: at, Width: m.From - at})
 		}
 		at = max(at, m.End())
 		if m.Class != "" {
 			l.Marks = append(l.Marks, m)
-			b.drawn[m.Class] = true
 		}
 	}
 	b.Lanes = append(b.Lanes, l)
@@ -243,23 +236,20 @@ func (b *band) partitions() {
 
 // nodes draws a lane for each of a few nodes. Of many, those that always ran share one.
 func (b *band) nodes() {
-	var always, silent []timeline.Node
+	var always []string
+	var silent []timeline.Node
 	for _, n := range b.Nodes {
 		switch {
 		case !n.Log:
 			silent = append(silent, n)
 		case len(n.Away) == 0 && len(b.Nodes) > nodesWithLane:
-			always = append(always, n)
+			always = append(always, n.ID)
 		default:
 			b.node(n)
 		}
 	}
 	if len(always) > 0 {
-		var names []string
-		for _, n := range always {
-			names = append(names, n.ID)
-		}
-		b.add(lane{Label: wording.And(names[:min(len(names), 3)]), Title: wording.And(names), Detail: "and others"}, b.From, nil)
+		b.add(lane{Label: wording.And(always[:min(len(always), 3)]), Title: wording.And(always), Detail: "and others"}, b.From, nil)
 	}
 	for _, n := range silent {
 		b.node(n)
@@ -279,9 +269,8 @@ func (b *band) node(n timeline.Node) {
 			marks = append(marks, mark{Class: "up", From: b.at(away.To), Width: b.at(away.Up) - b.at(away.To), Title: n.ID + " was starting"})
 		}
 	}
-	l.unknown = !n.Log
-	if l.unknown {
-		l.Detail = "no log here"
+	if !n.Log {
+		l.otherwise, l.Detail = "un", "no log here"
 	}
 	b.add(l, n.Since, marks)
 }

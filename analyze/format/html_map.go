@@ -84,11 +84,9 @@ func mapOf(r *analyze.Result) *htmlMap {
 		m.Question += " too"
 	}
 	forecasts := make(map[string]*analyze.Forecast)
-	for _, list := range [][]analyze.Forecast{r.Layout.Returns, r.Layout.Failures} {
-		for i := range list {
-			if len(list[i].Nodes) == 1 || list[i].Domain != "" {
-				forecasts[cmp.Or(list[i].Domain, list[i].Nodes[0].String())] = &list[i]
-			}
+	for _, f := range slices.Concat(r.Layout.Returns, r.Layout.Failures) {
+		if len(f.Nodes) == 1 || f.Domain != "" {
+			forecasts[cmp.Or(f.Domain, f.Nodes[0].String())] = &f
 		}
 	}
 	var critical []cluster.NodeID
@@ -98,10 +96,11 @@ func mapOf(r *analyze.Result) *htmlMap {
 		if described.Class != cluster.Active.String() && (described.Use == nil || described.Use.Open+described.Use.Sealed == 0) {
 			continue // it left, and nothing needs it
 		}
-		node.Stops, node.Hurts = m.stops(&node, forecasts[described.Node.String()])
+		forecast := forecasts[described.Node.String()]
+		node.Stops, node.Hurts = m.stops(&node, forecast)
 		node.Count = node.State
-		if node.Count == "" && forecasts[described.Node.String()] != nil {
-			node.Count = wording.Thousands(len(forecasts[described.Node.String()].Partitions))
+		if node.Count == "" && forecast != nil {
+			node.Count = wording.Thousands(len(forecast.Partitions))
 		}
 		if node.Hurts {
 			critical = append(critical, described.Node)
@@ -129,11 +128,10 @@ func mapOf(r *analyze.Result) *htmlMap {
 		}
 	case len(critical) == len(r.Layout.Nodes)-len(r.Condition.Silent):
 		m.Say = "If any other node fails, something stops."
+	case len(critical) > partitionsInTable/4:
+		m.Say = fmt.Sprintf("%d nodes must keep running. If one of them fails, something stops.", len(critical))
 	default:
 		m.Say = "If " + wording.Or(critical) + " fails, something stops."
-		if len(critical) > partitionsInTable/4 {
-			m.Say = fmt.Sprintf("%d nodes must keep running. If one of them fails, something stops.", len(critical))
-		}
 	}
 	return m
 }

@@ -2,7 +2,7 @@ package format
 
 import (
 	"bytes"
-	"fmt"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -48,11 +48,7 @@ func markdownBlock(b *block) (lines []string) {
 		return markdownTable([]string{"", "", ""}, rows)
 	case stepsBlock:
 		for i, step := range b.Steps {
-			mark := "- "
-			if b.Numbered {
-				mark = fmt.Sprintf("%d. ", i+1)
-			}
-			lines = append(lines, markdownStep(mark, step)...)
+			lines = append(lines, markdownStep(cmp.Or(b.number(i), "- "), step)...)
 		}
 		return lines
 	case eventsBlock:

@@ -75,6 +75,14 @@ type block struct {
 	whole, cut bool
 }
 
+// number is "1. " for the first step, if steps are numbered.
+func (b *block) number(i int) string {
+	if !b.Numbered {
+		return ""
+	}
+	return fmt.Sprintf("%d. ", i+1)
+}
+
 // A fact is what one part of a cluster can do.
 type fact struct {
 	Name, State, Detail string

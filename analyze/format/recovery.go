@@ -2,7 +2,6 @@ package format
 
 import (
 	"fmt"
-	"io"
 	"math"
 	"slices"
 
@@ -10,9 +9,9 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// Recovery prints for people how a cluster can be recovered.
-func (t Text) Recovery(w io.Writer, r *recovery.Plan) error {
-	return write(t, w, r, func(p *page, r *recovery.Plan) {
+// Recovery says how a cluster can be recovered.
+func Recovery(r *recovery.Plan) Answer {
+	return answer(r, func(p *page, r *recovery.Plan) {
 		p.inventory(r.ClusterName, &r.Inventory)
 		p.blank()
 		p.say(r.Headline)
@@ -45,9 +44,9 @@ func (t Text) Recovery(w io.Writer, r *recovery.Plan) error {
 	})
 }
 
-// Recovered prints for people what became of a recovery.
-func (t Text) Recovered(w io.Writer, r *recovery.Outcome) error {
-	return write(t, w, r, func(p *page, r *recovery.Outcome) {
+// Recovered says what became of a recovery.
+func Recovered(r *recovery.Outcome) Answer {
+	return answer(r, func(p *page, r *recovery.Outcome) {
 		p.inventory(r.ClusterName, &r.Inventory)
 		p.blank()
 		p.say(r.Headline)

@@ -2,7 +2,6 @@ package format
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 
 	"restate-lint/analyze"
@@ -64,11 +63,7 @@ func restatectlWord(a *analyze.RestatectlAnswer) string {
 func inTheWay(n *analyze.NodeRemoval) string {
 	var list []string
 	for _, b := range n.Blockers {
-		word := string(b.Kind)
-		if b.Count > 0 {
-			word += " (" + strconv.Itoa(b.Count) + ")"
-		}
-		list = append(list, word)
+		list = append(list, string(b.Kind)+bracketed(positive(b.Count)))
 	}
 	if len(list) == 0 && n.Class != cluster.Active.String() {
 		return "nothing: " + n.Class

@@ -39,11 +39,7 @@ func (s *screen) block(b *block) {
 		s.facts(b.Facts)
 	case b.Kind == stepsBlock:
 		for i, step := range b.Steps {
-			if b.Numbered {
-				s.step(fmt.Sprintf("%s%d. ", prefix, i+1), step)
-			} else {
-				s.step(prefix, step)
-			}
+			s.step(prefix+b.number(i), step)
 		}
 	case b.Kind == eventsBlock:
 		s.events(b.Timeline, b.Events)

@@ -29,8 +29,7 @@ func verdictsMarkdown(t Text, w io.Writer, verdicts []Verdict) error {
 		}
 		p.heading(2, v.Snapshot, ": ", v.Problem)
 		if v.Difference != nil {
-			p.anotherCluster(v.Difference)
-			p.difference(v.Difference)
+			p.differenceAlone(v.Difference)
 		}
 	}
 	_, err := w.Write(asMarkdown(p))
@@ -69,9 +68,8 @@ func verdictsJUnit(t Text, w io.Writer, verdicts []Verdict) error {
 
 // said is what a difference is in plain text.
 func (t Text) said(v Verdict) string {
-	var text strings.Builder
-	if v.Difference != nil {
-		_ = Text{Width: t.Width}.Difference(&text, v.Difference) // a builder takes everything
+	if v.Difference == nil {
+		return ""
 	}
-	return strings.TrimSpace(text.String())
+	return strings.TrimSpace(string(asText(Difference(v.Difference).page(Text{Width: t.Width}))))
 }

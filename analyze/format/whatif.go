@@ -3,7 +3,6 @@ package format
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/internal/wording"
@@ -222,19 +221,18 @@ func chosenWords(a *analyze.SelectionAnswer) string {
 
 // fragility says what the loss of one node can do to a chosen set, if it is the wrong one; empty where it can do nothing.
 func fragility(a *analyze.SelectionAnswer) string {
-	var effects []string
 	switch s := a.Survives; {
 	case s == nil && a.Size == 1:
-		effects = append(effects, "leave partitions without a leader")
-	case s != nil:
-		if s.Nodes.Writes == 0 {
-			effects = append(effects, "stop writes")
-		}
-		if s.Nodes.Sealing == 0 {
-			effects = append(effects, "make segments unsealable")
-		}
+		return "leave partitions without a leader"
+	case s == nil:
+	case s.Nodes.Writes == 0 && s.Nodes.Sealing == 0:
+		return "stop writes and make segments unsealable"
+	case s.Nodes.Writes == 0:
+		return "stop writes"
+	case s.Nodes.Sealing == 0:
+		return "make segments unsealable"
 	}
-	return strings.Join(effects, " and ")
+	return ""
 }
 
 func survival(fact func(name, text string), a *analyze.SelectionAnswer) {

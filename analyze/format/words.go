@@ -75,6 +75,14 @@ func bracketed(remark string) string {
 	return " (" + remark + ")"
 }
 
+// positive is a number, and nothing for 0.
+func positive[T ~int | ~uint32 | ~uint64](n T) string {
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprint(n)
+}
+
 // dotted puts the parts of a line together that are not empty.
 func dotted(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), " · ")

@@ -62,7 +62,7 @@ func Run(t *testing.T, captures ...string) {
 				goldie.WithDiffFn(func(_, accepted string) string {
 					d := since([]byte(accepted))
 					var text bytes.Buffer
-					_ = format.Text{}.Difference(&text, d.Difference) // a buffer takes everything
+					_ = format.Text{}.Print(&text, format.Difference(d.Difference)) // a buffer takes everything
 					for _, fact := range d.Added {
 						text.WriteString("not in the golden: " + fact + "\n")
 					}

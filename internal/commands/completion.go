@@ -8,7 +8,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/format"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/internal/spelling"
 	"restate-lint/rules"
@@ -114,13 +113,13 @@ func valuesOf(flag cli.DocGenerationFlag) (lines []string) {
 	}
 	words := strings.Fields(flagHelp(flag)[0]) // "--format, -o text|json"
 	name, value := words[0], words[len(words)-1]
-	switch {
+	switch formats, isFormat := flag.(formatFlag); {
 	case strings.Contains(value, "|"):
 		return choices(value)
 	case value == "RULE":
 		return ruleCandidates(rules.All())
-	case value == formatValue:
-		for _, f := range format.Formats() {
+	case isFormat:
+		for _, f := range formats.formats {
 			lines = append(lines, f.Name+"\t"+f.Usage+"\n")
 		}
 	case name == "--profile":

@@ -91,6 +91,9 @@ func TestEveryChoiceThatIsOfferedIsTaken(t *testing.T) {
 	if checked < 10 {
 		t.Errorf("%d flags were looked at", checked)
 	}
+	if offered := wordsToComplete("whatif", "--format", ""); len(offered) != len(format.AnswerFormats()) {
+		t.Errorf("whatif --format offers %q", offered)
+	}
 	if offered := wordsToComplete("check", "--format", ""); len(offered) != len(format.Formats()) {
 		t.Errorf("--format offers %q", offered)
 	}

@@ -3,7 +3,6 @@ package commands
 import (
 	"cmp"
 	"errors"
-	"io"
 	"io/fs"
 	"math"
 	"os"
@@ -96,16 +95,16 @@ the configuration.`,
 			if err != nil {
 				return err
 			}
-			text := func(_ format.Text, w io.Writer) error {
-				for i, e := range shown {
-					if i > 0 {
-						_, _ = io.WriteString(w, "\n")
-					}
-					_, _ = io.WriteString(w, e.Text())
-				}
-				return nil
+			var texts []string
+			for _, e := range shown {
+				texts = append(texts, e.Text())
 			}
-			if err := env.print(c, map[string]any{"configurations": shown}, text); err != nil {
+			if c.String("format") == "json" {
+				err = format.EncodeJSON(env.Stdout, map[string]any{"configurations": shown})
+			} else {
+				err = write(env.Stdout, []byte(strings.Join(texts, "\n")))
+			}
+			if err != nil {
 				return err
 			}
 			return exitWith(code)

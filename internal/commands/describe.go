@@ -1,7 +1,6 @@
 package commands
 
 import (
-	"io"
 	"strconv"
 
 	"github.com/urfave/cli/v2"
@@ -49,7 +48,7 @@ The exit code is 2 if the snapshot does not have the log or loglet.`,
 						return clean, err
 					}
 				}
-				return clean, env.print(c, description, func(t format.Text, w io.Writer) error { return t.Describe(w, description) })
+				return clean, env.print(c, format.Describe(description))
 			})
 		},
 	}

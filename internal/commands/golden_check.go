@@ -34,31 +34,30 @@ Name the snapshots as you did when you accepted them: the names of the goldens d
 "x/y/a" as "y/a". A snapshot with a date in its name needs no golden: it is compared with the newest one of the same cluster.
 
 ` + configHelp,
-		Flags: append([]cli.Flag{
-			&cli.StringSliceFlag{Name: "format", Usage: "print the differences as `" + formatValue + "`: " + strings.Join(goldenFormats, ", ") + " (default: text); may be repeated"},
-			&cli.StringSliceFlag{Name: "output", Aliases: []string{"o"}, Usage: "write them to `FILE`; without --format, its name says the format; may be repeated"},
+		Flags: slices.Concat(formatFlags(goldenFormats()), []cli.Flag{
 			goldenDirFlag(),
 			onlyFlag("compare only"),
 			pendingFlag("write the reports that differ to `DIR`"),
 			&cli.BoolFlag{Name: "all", Usage: "print long lists as a whole"},
-		}, configFlags()...),
+		}, configFlags()),
 		Action: goldenAction(env, func(run *goldenRun) error { return run.take(run.pending) }, (*goldenRun).check),
 	}
 }
 
-// goldenFormats are those of goldenCheckCommand, the first of which is the default.
-var goldenFormats = []string{"text", "json", "markdown", "github", "junit"}
+// goldenFormats are those of goldenCheckCommand.
+func goldenFormats() []format.Format {
+	return slices.DeleteFunc(format.Formats(), func(f format.Format) bool {
+		return f.Name != "text" && f.Name != "json" && format.VerdictFormats[f.Name] == nil
+	})
+}
 
 // check prints how the reports stand to their goldens, and leaves those that are not as accepted among the pending ones.
 func (run *goldenRun) check() error {
-	outputs, err := outputsOf(run.c, format.Formats())
+	outputs, err := outputsOf(run.c, goldenFormats())
 	if err != nil {
 		return err
 	}
 	for _, o := range outputs {
-		if !slices.Contains(goldenFormats, o.format.Name) {
-			return notOneOf("format", o.format.Name, goldenFormats)
-		}
 		if o.file != "" {
 			if err := apart(run.captures, o.file); err != nil {
 				return err
@@ -182,7 +181,7 @@ func (run *goldenRun) verdictsAs(name, text string, verdicts []*golden.Verdict, 
 func (run *goldenRun) changes(verdict *golden.Verdict) string {
 	text := bytes.NewBufferString(shown(verdict.Snapshot) + ": " + verdict.Summary() + "\n")
 	if verdict.Accepted != nil {
-		_ = run.env.textOf(run.c, 0, false).Difference(text, verdict.Difference.Difference) // a buffer takes everything
+		_ = run.env.textOf(run.c, 0, false).Print(text, format.Difference(verdict.Difference.Difference)) // a buffer takes everything
 	}
 	return text.String()
 }

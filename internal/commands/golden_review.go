@@ -91,7 +91,7 @@ func (run *goldenRun) review() error {
 // questionsOf are the differences of a report: the cluster, then each finding. Without a golden, the whole report is one.
 func questionsOf(verdict *golden.Verdict) (questions []*question) {
 	show := func(d *analyze.Difference) func(format.Text, *bytes.Buffer) error {
-		return func(t format.Text, text *bytes.Buffer) error { return t.Difference(text, d) }
+		return func(t format.Text, text *bytes.Buffer) error { return t.Print(text, format.Difference(d)) }
 	}
 	switch {
 	case verdict.Accepted == nil:
@@ -101,7 +101,7 @@ func questionsOf(verdict *golden.Verdict) (questions []*question) {
 	}
 	for _, c := range verdict.Findings {
 		q := &question{key: c.Fingerprint, what: string(c.Kind), rule: c.Finding.Rule, isError: verdict.IsNewError(c)}
-		q.show = func(t format.Text, text *bytes.Buffer) error { return t.Finding(text, c.Finding) }
+		q.show = func(t format.Text, text *bytes.Buffer) error { return t.Print(text, format.Finding(c.Finding)) }
 		questions = append(questions, q)
 	}
 	return questions

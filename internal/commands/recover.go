@@ -86,7 +86,7 @@ Afterwards, --verify compares a capture of the cluster with the plan, and says w
 					}
 					plan.Files[recovery.PlanFile] = bytes.Clone(text.Bytes())
 					text.Reset()
-					if err := (format.Text{}).Recovery(&text, plan); err != nil {
+					if err := (format.Text{}).Print(&text, format.Recovery(plan)); err != nil {
 						return clean, err
 					}
 					plan.Files["plan.txt"] = text.Bytes()
@@ -94,7 +94,7 @@ Afterwards, --verify compares a capture of the cluster with the plan, and says w
 						return clean, err
 					}
 				}
-				return clean, env.print(c, plan, func(t format.Text, w io.Writer) error { return t.Recovery(w, plan) })
+				return clean, env.print(c, format.Recovery(plan))
 			})
 		},
 	}
@@ -124,7 +124,7 @@ func (env *Environment) verify(c *cli.Context, s *snapshots.Snapshot, dir string
 	if !result.Complete {
 		verdict = found
 	}
-	return verdict, env.print(c, result, func(t format.Text, w io.Writer) error { return t.Recovered(w, result) })
+	return verdict, env.print(c, format.Recovered(result))
 }
 
 // writePlan writes the files that the steps of a plan need.

@@ -19,16 +19,19 @@ import (
 	"restate-lint/snapshots/reading"
 )
 
-// formatValue is what the value of a formatFlag is called.
-const formatValue = "FORMAT[=FILE]"
+// A formatFlag knows the formats of its command, for completion.
+type formatFlag struct {
+	*cli.StringSliceFlag
+	formats []format.Format
+}
 
 // formatFlags choose the formats of a report, and where it goes; see outputsOf.
 func formatFlags(formats []format.Format) []cli.Flag {
 	return []cli.Flag{
-		&cli.StringSliceFlag{
+		formatFlag{formats: formats, StringSliceFlag: &cli.StringSliceFlag{
 			Name:  "format",
-			Usage: "print the report as `" + formatValue + "`: " + strings.Join(formatNames(formats), ", ") + " (default: text); may be repeated",
-		},
+			Usage: "print the report as `FORMAT[=FILE]`: " + strings.Join(formatNames(formats), ", ") + " (default: text); may be repeated",
+		}},
 		&cli.StringSliceFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the report to `FILE`; without --format, its name says the format, as in report.html; may be repeated. -o json is --format json"},
 	}
 }
@@ -165,7 +168,10 @@ func (env *Environment) answer(c *cli.Context, outputs []output, a format.Answer
 		}
 	}
 	options := format.Options{Tool: analyze.Tool{Name: Name, Version: Version}, Text: env.textOf(c, 0, false)}
-	printed := []byte(a.Gist() + "\n")
+	var printed []byte
+	if !slices.ContainsFunc(outputs, func(o output) bool { return o.file == "" }) {
+		printed = []byte(a.Gist() + "\n")
+	}
 	for _, o := range outputs {
 		var out bytes.Buffer
 		if err := o.format.Answer(&out, env.optionsFor(o, options), a); err != nil {
@@ -178,6 +184,13 @@ func (env *Environment) answer(c *cli.Context, outputs []output, a format.Answer
 		}
 	}
 	return write(env.Stdout, printed)
+}
+
+// print writes an answer to standard output, as text or as JSON.
+func (env *Environment) print(c *cli.Context, a format.Answer) error {
+	formats := format.AnswerFormats()
+	i := slices.Index(formatNames(formats), c.String("format"))
+	return env.answer(c, []output{{format: formats[i]}}, a)
 }
 
 // reports are what a command writes while it goes through snapshots: one report in each format that was asked for.

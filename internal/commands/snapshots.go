@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"iter"
 	"os"
@@ -108,20 +107,6 @@ func missingEvidence(s *snapshots.Snapshot, what string, err error) error {
 		message = what + ": " + message
 	}
 	return usagef("%s", message)
-}
-
-func (env *Environment) print(c *cli.Context, answer any, text func(format.Text, io.Writer) error) error {
-	var out bytes.Buffer
-	var err error
-	if c.String("format") == "json" {
-		err = format.EncodeJSON(&out, answer)
-	} else {
-		err = text(env.textOf(c, 0, false), &out)
-	}
-	if err != nil {
-		return err
-	}
-	return write(env.Stdout, out.Bytes())
 }
 
 type outcome[T any] struct {

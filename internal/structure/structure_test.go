@@ -182,6 +182,8 @@ var sentences = []string{"Headline", "Do", "Danger", "Proof", "Title", "Says", "
 // What the program knows, it keeps as data: it never reads its own sentences.
 func TestNoSentenceIsSearchedForAFact(t *testing.T) {
 	searches := regexp.MustCompile(`^(strings\.(Has|Contains|Cut|Index|LastIndex|Equal|Fields|Split|Count)|regexp\.Regexp\.(Match|Find)|unicode\.Is)`)
+	// What builds pages searches no text at all, whatever its variable is called.
+	pages := regexp.MustCompile(`analyze.format.(answer|condition|describe|diff|inventory|page|recovery|removable|result|tally|text|timeline|upgrade|whatif|words)\.go$`)
 	found := 0
 	for _, p := range loaded(t) {
 		for _, file := range p.Syntax {
@@ -199,6 +201,9 @@ func TestNoSentenceIsSearchedForAFact(t *testing.T) {
 					return true
 				}
 				found++
+				if at := p.Fset.Position(call.Pos()); pages.MatchString(at.Filename) {
+					t.Errorf("%v: %s searches a text while a page is built", at, function.FullName())
+				}
 				ast.Inspect(call.Args[0], func(node ast.Node) bool {
 					if text, ok := node.(*ast.SelectorExpr); ok && slices.Contains(sentences, text.Sel.Name) {
 						t.Errorf("%v: %s reads a sentence of the program", p.Fset.Position(call.Pos()), function.FullName())
