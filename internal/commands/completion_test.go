@@ -143,7 +143,7 @@ func TestCompletionInShells(t *testing.T) {
 		for line, want := range map[string]string{
 			"restate-lint des":                  "describe",
 			"restate-lint golden r":             "review",
-			"restate-lint check --format ":      "github gitlab html json junit markdown sarif text",
+			"restate-lint check --format ":      "github gitlab html json junit markdown ndjson sarif text",
 			"restate-lint check --format=s":     "--format=sarif",
 			"restate-lint check ./completion_t": "./completion_test.go", // a file
 		} {

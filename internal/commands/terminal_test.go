@@ -189,6 +189,21 @@ func TestAReportFitsTheTerminal(t *testing.T) {
 	}
 }
 
+func TestFilesHaveNoColoursOfTheTerminal(t *testing.T) {
+	capture, err := filepath.Abs("../../snapshots/testdata/outage.tar.gz")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, command := range []string{"check", "whatif"} {
+		run := runOnTerminal(t, t.TempDir(), nil, command, capture, "--format=text", "--format=text=copy.txt")
+		run.end()
+		copied, err := os.ReadFile(filepath.Join(run.dir, "copy.txt"))
+		if !strings.Contains(run.all(), "\x1b[") || !strings.Contains(string(copied), "OUTAGE") || strings.Contains(string(copied), "\x1b") {
+			t.Errorf("%s: the terminal has %q, the file %q, %v", command, run.all(), copied, err)
+		}
+	}
+}
+
 func TestAReviewOnATerminal(t *testing.T) {
 	term := runOnTerminal(t, differing(t), []string{"TERM=dumb"}, "golden", "review", "dumps/...")
 	term.waitFor("== a ==")
