@@ -188,8 +188,8 @@ func TestLinksLeadNowhereOutOfTheStore(t *testing.T) {
 	if err := store.Write(named("link/dump")); err == nil {
 		t.Error("wrote through a link")
 	}
-	if err := store.Write(named("dump")); err != nil {
-		t.Error(err)
+	if err := store.Write(named("dump")); err == nil {
+		t.Error("replaced a link")
 	}
 	if text, err := os.ReadFile(secret); err != nil || !bytes.Equal(text, named("link/dump").Encode()) {
 		t.Error("a file outside of the store was changed")

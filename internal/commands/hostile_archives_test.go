@@ -153,6 +153,12 @@ func TestHostileMembersStayInTheirArchive(t *testing.T) {
 		if after := everything(t, root); !maps.Equal(after, before) {
 			t.Errorf("%s: it was written all the same: %v", form, slices.Sorted(maps.Keys(after)))
 		}
+		if _, text := check("export", "--overwrite", "--to", out, archive); !strings.Contains(text, "is not a regular file") {
+			t.Errorf("%s: the link was written to, or replaced: %s", form, text)
+		}
+		if err := os.Remove(document); err != nil {
+			t.Fatal(err)
+		}
 		check("export", "--overwrite", "--to", out, archive)
 		after := everything(t, root)
 		if !strings.HasPrefix(after["out/nodes_config.json"], "-rw------- {\n") {

@@ -198,6 +198,11 @@ func apart(captures []reading.Capture, paths ...string) error {
 func resolved(path string) string {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
+	} else if target, _ := os.Readlink(path); target != "" && errors.Is(err, fs.ErrNotExist) { // it leads to what is not there yet
+		if !filepath.IsAbs(target) {
+			target = filepath.Join(resolved(filepath.Dir(path)), target)
+		}
+		return resolved(target)
 	} else if dir := filepath.Dir(path); dir != path {
 		return filepath.Join(resolved(dir), filepath.Base(path))
 	}

@@ -26,7 +26,7 @@ func TestOnlyRegularFilesAreReplaced(t *testing.T) {
 			if !named { // the program chooses
 				files = []string{"healthy-3node-1.7.12.golden.json", "healthy-3node-1.7.12.golden.new", "nodes_config.json"}
 			}
-			for _, target := range []string{"target", os.DevNull} {
+			for _, target := range []string{"target", "nothing yet", os.DevNull} {
 				for _, file := range files {
 					_ = os.Remove(file)
 					if err := os.Symlink(target, file); err != nil {
@@ -40,7 +40,7 @@ func TestOnlyRegularFilesAreReplaced(t *testing.T) {
 				if code == 2 {
 					t.Fatal(complaints)
 				}
-				if info, err := os.Lstat(files[0]); named && (err != nil || info.Mode().Type() != fs.ModeSymlink) {
+				if info, err := os.Lstat(files[0]); err != nil || info.Mode().Type() != fs.ModeSymlink {
 					t.Errorf("the link to %s was replaced: %v", target, err)
 				}
 				if text, err := os.ReadFile("target"); err != nil || (len(text) > 0) != (named && target == "target") {

@@ -46,14 +46,11 @@ func Read(root *os.Root, file string, most int64) ([]byte, error) {
 	return root.ReadFile(file)
 }
 
-// WriteTo is Write for a path that people chose. It follows links, and writes to a device or a pipe.
+// WriteTo is Write for a path that people chose. A link, a device or a pipe stays what it is, and is written to.
 func WriteTo(name string, text []byte, permissions fs.FileMode) error {
-	info, err := os.Stat(name)
+	info, err := os.Lstat(name)
 	if err == nil && !info.Mode().IsRegular() && !info.IsDir() {
 		return os.WriteFile(name, text, permissions)
-	}
-	if target, err := filepath.EvalSymlinks(name); err == nil {
-		name = target
 	}
 	root, err := os.OpenRoot(filepath.Dir(name))
 	if err != nil {
@@ -63,15 +60,15 @@ func WriteTo(name string, text []byte, permissions fs.FileMode) error {
 }
 
 // Write writes a file below a directory as a whole. If that fails, the file before stays as it is. A file keeps its
-// permissions, and is not replaced if its owner may not write it; a new one gets the given ones. A link is replaced by the
-// file: nobody chose to write where it leads. A device or a pipe stays, and that is an error.
+// permissions, and is not replaced if its owner may not write it; a new one gets the given ones. A link, a device or
+// a pipe stays, and that is an error: nobody chose to write where it leads.
 func Write(root *os.Root, file string, text []byte, permissions fs.FileMode) error {
 	before, err := root.Lstat(file)
 	exists := err == nil && before.Mode().IsRegular()
 	switch {
 	case err == nil && before.IsDir():
 		return errors.New("is a directory")
-	case err == nil && !exists && before.Mode().Type() != fs.ModeSymlink:
+	case err == nil && !exists:
 		return errors.New("is not a regular file")
 	case exists && before.Mode()&0o200 == 0:
 		return errors.New("is read-only")
