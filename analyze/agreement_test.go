@@ -2,6 +2,7 @@ package analyze_test
 
 import (
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -9,10 +10,12 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
+	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/worlds"
 )
 
 // Every command asks the same function what a cluster can do. None of them may say something else than the condition.
@@ -28,6 +31,7 @@ func TestCommandsAgreeWithTheCondition(t *testing.T) {
 			nodesAgree(t, s, now)
 			logsAgree(t, s, now)
 			mapAgrees(t, s, now)
+			stepsAgree(t, s, now)
 		})
 	}
 }
@@ -65,6 +69,72 @@ func nodesAgree(t *testing.T, s *snapshots.Snapshot, now *condition.Condition) {
 		stops := len(without.Logs.Stopped) > len(now.Logs.Stopped) || len(without.Partitions.Stopped) > len(now.Partitions.Stopped) || without.Metadata.State == condition.Stopped
 		if node.Verdict == analyze.Safe && stops {
 			t.Errorf("%s may be removed, and without it: %s", node.Node, without.Headline)
+		}
+	}
+}
+
+// N4 does not answer. Whoever takes two others out of the metadata store leaves it without a majority.
+func TestSeveralRemovalsKeepTheMajority(t *testing.T) {
+	answer, err := analyze.NewRemovable("", readArchive(t, "../snapshots/condition/testdata/network/restarted-behind-cut.txtar"), []string{"N1", "N2"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	leave := 0
+	for _, step := range slices.Concat(answer.Nodes[0].Steps, answer.Nodes[1].Steps) {
+		if step.Need == condition.LeaveMetadata {
+			leave++
+		}
+	}
+	if leave > 1 || len(answer.Together.Blockers) == 0 {
+		t.Errorf("%d nodes leave the store, and in the way of both is %v", leave, answer.Together.Blockers)
+	}
+}
+
+// Packets get lost everywhere: nobody knows whether two of the three metadata servers would go on.
+func TestNoMemberLeavesAStoreThatMayStop(t *testing.T) {
+	steps := removalOf(t, readArchive(t, "../snapshots/condition/testdata/network/loss-everywhere.txtar"), 3).Steps
+	if steps[0].Need != condition.Steady || slices.ContainsFunc(steps, func(step condition.Step) bool { return step.Need == condition.LeaveMetadata }) {
+		t.Errorf("the steps are %+v", steps)
+	}
+}
+
+var calledDead = regexp.MustCompile(`((?:N\d+(?:, | and )?)+) (?:is|are) dead`)
+
+// stepsAgree fails if a finding or a removal calls a node dead that may run, starts or ends one, or restarts nodes while the network may be cut.
+func stepsAgree(t *testing.T, s *snapshots.Snapshot, now *condition.Condition) {
+	t.Helper()
+	var plans [][]condition.Step
+	for _, f := range analyze.Check(s, rules.All(), analyze.Options{}).Findings {
+		plans = append(plans, f.Steps)
+		if f.Rule == "metadata-quorum" && len(now.Silent) == 0 && len(now.Weak) > 0 && strings.Contains(f.Steps[0].Do, "restart") {
+			t.Errorf("the network may be cut, and somebody is told: %s", f.Steps[0].Do)
+		}
+		for _, called := range calledDead.FindAllStringSubmatch(f.Title, -1) {
+			if slices.ContainsFunc(now.Unanswered, func(id cluster.NodeID) bool { return strings.Contains(called[1], id.String()) }) {
+				t.Errorf("%s says %q, and the condition %q", f.Rule, f.Title, now.Headline)
+			}
+		}
+	}
+	looks := func(step condition.Step) bool {
+		return step.Need == condition.AskThem || step.Need == condition.MendNetwork
+	}
+	if answer, err := analyze.NewRemovable("", s, nil); err == nil {
+		for _, node := range answer.Nodes {
+			plans = append(plans, node.Steps)
+			if node.Verdict != analyze.Safe && slices.ContainsFunc(node.Steps, func(step condition.Step) bool { return step.Need == condition.Remove }) {
+				t.Errorf("%v is %s, and is to be removed", node.Node, node.Verdict)
+			}
+			if node.Class == cluster.Active.String() && slices.ContainsFunc(now.Steps, looks) && !looks(node.Steps[0]) {
+				t.Errorf("the network may be cut, and to remove %v somebody is told first: %s", node.Node, node.Steps[0].Do)
+			}
+		}
+	}
+	for _, step := range slices.Concat(append(plans, now.Steps)...) {
+		for _, id := range step.About.Nodes {
+			touches := step.Need == condition.Start || step.Need == condition.StartOne || step.Need == condition.EndHanging
+			if touches && now.Evidence().Node(id).Runs != worlds.No {
+				t.Errorf("%v may run, and somebody is told: %s", id, step.Do)
+			}
 		}
 	}
 }
@@ -109,5 +179,16 @@ func mapAgrees(t *testing.T, s *snapshots.Snapshot, now *condition.Condition) {
 		if failure.Domain == "" && len(failure.Nodes) == 1 && now.HasReserve() && (failure.Metadata || len(failure.Partitions) > 0) {
 			t.Errorf("without %s partitions %v stop, and the condition says: %s", failure.Nodes[0], failure.Partitions, now.Headline)
 		}
+	}
+}
+
+// N1 cannot open connections to N3. Nobody can tell what goes on without N1, and check says that it must keep running.
+func TestWhatIfPromisesNoMoreThanCheck(t *testing.T) {
+	w, err := analyze.NewWhatIf("", readArchive(t, "../snapshots/condition/testdata/network/one-way-1-asked-n1.txtar"), []string{"N1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !w.Stops() {
+		t.Errorf("N1 may stop: %s", w.After.Headline)
 	}
 }

@@ -78,6 +78,7 @@ func NewRemovable(version string, s *snapshots.Snapshot, words []string) (*Remov
 		}
 	}
 	r := &remover{snapshot: s, now: condition.Of(s), undecided: undecidedParts{}, references: rules.NewReferences(s, ids)}
+	r.worlds = r.now.Evidence().Worlds()
 	r.lacks()
 	if all && len(ids) > nodesOfMany {
 		r.undecided.add("capacity", fmt.Sprintf("there are more than %d nodes. Name some to see whether enough nodes would remain", nodesOfMany))
@@ -87,6 +88,9 @@ func NewRemovable(version string, s *snapshots.Snapshot, words []string) (*Remov
 	for _, id := range ids {
 		removal := r.removal(id)
 		if !all {
+			if slices.ContainsFunc(removal.Steps, func(step condition.Step) bool { return step.Need == condition.LeaveMetadata }) {
+				r.gone = append(r.gone, id)
+			}
 			removal.Afterwards = r.afterwards(nodeList{id})
 		}
 		for i := range removal.Blockers {
@@ -166,6 +170,8 @@ func (r *remover) removal(id cluster.NodeID) NodeRemoval {
 		if len(blockers) > 0 && blockers[0].Kind == BlockedByOutage { // it can go once others are back
 			steps = slices.Clone(r.now.Steps)
 			delete(needs, condition.SnapshotGap) // these have it
+		} else {
+			steps = r.now.Before(id)
 		}
 		steps = append(steps, needs.Steps(r.snapshot)...)
 	case node != nil && node.Unreadable:

@@ -11,6 +11,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/worlds"
 )
 
 // A BlockerKind says what is in the way of a removal.
@@ -52,9 +53,11 @@ type Blocker struct {
 type remover struct {
 	snapshot   *snapshots.Snapshot
 	now        *condition.Condition
+	worlds     worlds.Worlds
 	undecided  undecidedParts
 	references *rules.References
-	restKnown  bool // it can be told what would be left
+	gone       nodeList // the nodes that the steps so far take out of the metadata store
+	restKnown  bool     // it can be told what would be left
 }
 
 type blockers []Blocker
@@ -228,7 +231,7 @@ func (r *remover) needs(node *snapshots.Node, named *rules.NodeReferences, block
 	if missing := r.now.Snapshots.Missing; len(missing) > 0 {
 		needs[condition.SnapshotGap] = condition.Partitions(missing...)
 	}
-	if len(blockers) > 0 {
+	if len(blockers)+len(r.undecided) > 0 {
 		needs[condition.AskAgain] = it
 		return needs
 	}
@@ -248,7 +251,9 @@ func (r *remover) setRepository(needs condition.Needs, leaving cluster.NodeID) {
 	when := condition.RepositoryFirst
 	if r.now.IsSilent(leaving) {
 		when = condition.SetRepository
-		if after := r.afterwards(nodeList{leaving}); after != nil && len(r.now.Silent) == 1 {
+	}
+	if slices.Equal(r.now.Silent, nodeList{leaving}) {
+		if after := r.afterwards(nodeList{leaving}); after != nil {
 			critical = slices.Compact(slices.Sorted(slices.Values(slices.Concat(after.Writes, after.Metadata))))
 		}
 	}
@@ -256,11 +261,15 @@ func (r *remover) setRepository(needs condition.Needs, leaving cluster.NodeID) {
 	needs[when] = condition.Nodes(critical...)
 }
 
+// keepsMajority reports whether the metadata store goes on for sure once some nodes have left it. Its last members hand over to another node first.
+func (r *remover) keepsMajority(leaving nodeList) bool {
+	return len(r.membersBut(leaving)) == 0 || r.worlds.Removing(leaving...).Worst((*worlds.World).Metadata) == worlds.Yes
+}
+
 // leaveMetadata lets another node become a member of the metadata store first, if the store would be left without reserve.
 func (r *remover) leaveMetadata(needs condition.Needs, id cluster.NodeID) {
 	left := r.membersBut(nodeList{id})
-	votes := slices.DeleteFunc(slices.Clone(left), func(id cluster.NodeID) bool { return !r.now.Votes(id) })
-	if len(left) > 0 && len(votes) <= len(left)/2 {
+	if !r.keepsMajority(nodeList{id}) || !r.keepsMajority(slices.Concat(r.gone, nodeList{id})) {
 		return // it would take the majority from the others: they have to come back first
 	}
 	for node := range r.snapshot.Nodes.All() {
@@ -303,29 +312,27 @@ func (r *remover) afterwards(leaving nodeList) *Afterwards {
 	}) {
 		return nil
 	}
+	rest := r.worlds.Removing(leaving...)
+	// needed are the nodes without each of which a question is not answered with yes any more.
+	needed := func(asks func(*worlds.World) worlds.Answer) []cluster.NodeID {
+		if rest.Worst(asks) != worlds.Yes {
+			return nil
+		}
+		return slices.DeleteFunc(orEmpty(livingNodes(r.snapshot, r.now)), func(id cluster.NodeID) bool { return rest.Without(id).Worst(asks) == worlds.Yes })
+	}
 	a := &Afterwards{}
-	candidates, provider := candidates(r.snapshot.Nodes, (*snapshots.Node).MayTakeSegments, leaving), replicatedProvider(r.snapshot)
-	possible := func(candidates []cluster.Member) bool {
-		return cluster.SelectNodeset(candidates, provider.Replication, int(provider.TargetNodesetSize)).Possible()
+	if replicatedProvider(r.snapshot).Kind == snapshots.Replicated {
+		a.Writes = needed((*worlds.World).Places)
+	}
+	if r.now.Metadata.Members > 0 {
+		a.Metadata = needed((*worlds.World).Metadata)
 	}
 	var warnings []string
-	if provider.Kind == snapshots.Replicated && possible(candidates) {
-		a.Writes = []cluster.NodeID{}
-		for i, candidate := range candidates {
-			if !possible(slices.Delete(slices.Clone(candidates), i, i+1)) {
-				a.Writes = append(a.Writes, candidate.Node)
-			}
-		}
-		if len(a.Writes) > 0 {
-			warnings = append(warnings, "no log can get a new segment if "+wording.Or(a.Writes)+" stops")
-		}
+	if len(a.Writes) > 0 {
+		warnings = append(warnings, "no log can get a new segment if "+wording.Or(a.Writes)+" stops")
 	}
-	if left := r.membersBut(leaving); len(left) > 0 {
-		a.Metadata = []cluster.NodeID{}
-		if len(left) < 3 {
-			a.Metadata = left
-			warnings = append(warnings, "the metadata store has no majority if "+wording.Or(a.Metadata)+" stops")
-		}
+	if len(a.Metadata) > 0 {
+		warnings = append(warnings, "the metadata store has no majority if "+wording.Or(a.Metadata)+" stops")
 	}
 	if len(warnings) > 0 {
 		a.Warning = "after this, " + strings.Join(warnings, ", and ") + ": consider adding a node first"
@@ -339,5 +346,7 @@ func (r *remover) together(ids nodeList) *Together {
 	if len(leaving) < 2 {
 		return nil
 	}
-	return &Together{Nodes: leaving, Blockers: orEmpty(r.shortages(leaving)), Afterwards: r.afterwards(leaving)}
+	b := r.shortages(leaving)
+	b.when(r.restKnown && !r.keepsMajority(leaving), BlockedByOutage, "without them, too few of the other metadata servers vote")
+	return &Together{Nodes: leaving, Blockers: orEmpty(b), Afterwards: r.afterwards(leaving)}
 }

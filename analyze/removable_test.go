@@ -448,13 +448,17 @@ func TestRemovalsAgreeWithWhatCouldBeChosen(t *testing.T) {
 					t.Errorf("without %s and %s: %+v, but possible %v", name, word, together.Together, both.Possible)
 				}
 			}
-			members := 0
+			members, votes := 0, 0
 			for k, other := range m.nodes {
-				if k != i && !other.removed && other.metadata == "member" && slices.Contains(other.roles, "metadata-server") {
-					members++
+				if k == i || other.removed || other.metadata != "member" {
+					continue
+				}
+				members++
+				if slices.Contains(other.roles, "metadata-server") && other.storage != "gone" && other.storage != "data-loss" {
+					votes++
 				}
 			}
-			if fragile := members == 1 || members == 2; (len(got.Metadata) > 0) != fragile {
+			if fragile := votes == members/2+1; (len(got.Metadata) > 0) != fragile {
 				t.Errorf("without %s: %+v of %d members", name, got, members)
 			}
 			if got.Warning == "" {

@@ -41,7 +41,7 @@ var _ = register(Rule{
 			Expected: "enough log servers to confirm a trim",
 			Why:      "The logs grow. A trim fails without an error.",
 			At:       first.At(),
-			Steps:    condition.Needs{condition.Start: condition.Nodes(down[0].ID), condition.ComeBackEmpty: condition.Nodes(down[0].ID)}.Steps(pass.Snapshot),
+			Steps:    append(startAgain(pass, []cluster.NodeID{down[0].ID}), pass.steps(condition.ComeBackEmpty, condition.Nodes(down[0].ID))...),
 		})
 	},
 })

@@ -64,7 +64,7 @@ var _ = register(Rule{
 		}
 		if len(back) > 0 {
 			f.Steps = startAgain(pass, mapped(back, func(n *snapshots.Node) cluster.NodeID { return n.ID }))
-		} else if now.Members > 0 {
+		} else if slices.ContainsFunc(members, func(n *snapshots.Node) bool { return !n.Has(cluster.RoleMetadataServer) }) {
 			f.Steps = []Step{{Do: "Add metadata-server to the roles of the members and restart them."}}
 		}
 		pass.Report(f)

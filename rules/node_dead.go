@@ -7,7 +7,6 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/worlds"
 )
 
 var _ = register(Rule{
@@ -51,10 +50,7 @@ var _ = register(Rule{
 			severity = Error
 		}
 		for _, node := range dead {
-			says, together := "is dead", "are dead"
-			if severity == Error || pass.Condition.Evidence().Node(node.ID).Runs != worlds.No {
-				says, together = "does not answer", "do not answer"
-			}
+			says, together := pass.Condition.Down(node.ID)
 			f := Finding{
 				Subject:  subjectNode(node),
 				Severity: severity,
@@ -76,8 +72,8 @@ var _ = register(Rule{
 			case node.Storage == cluster.StorageDisabled:
 				f.Steps = pass.steps(condition.TakeOut, condition.Nodes(node.ID))
 			default:
-				needs := condition.BringBack(pass.Condition.Evidence(), node.ID)
-				needs[condition.SeeBack] = condition.About{}
+				needs := condition.Needs{condition.SeeBack: {}}
+				needs.AddStart(pass.Condition, node.ID)
 				if pass.Condition.Service != condition.Outage { // during one nothing can be moved off the node
 					needs[condition.Replace] = condition.Nodes(node.ID)
 				}

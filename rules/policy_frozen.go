@@ -52,7 +52,8 @@ var _ = register(Rule{
 				} else if epoch.Current != nil && !slices.ContainsFunc(epoch.Current.ReplicaSet, func(id cluster.NodeID) bool { return !pass.Condition.IsSilent(id) }) {
 					on := epoch.Current.ReplicaSet
 					f.Severity = Warning
-					f.Says, f.Together = fmt.Sprintf("is down: it is frozen on %s, and %s dead", idList(on), wording.Agree(len(on), idList(on)+" is", "they are")), ""
+					one, several := pass.Condition.Down(on...)
+					f.Says, f.Together = fmt.Sprintf("is down: it is frozen on %s, and %s", idList(on), wording.Agree(len(on), idList(on)+" "+one, "they "+several)), ""
 					f.Why = "No other node may take over."
 					move := pass.steps(condition.UnfreezePlacement, condition.Partitions(id))
 					move[0].Do = "If that is not possible, let other nodes run the partition."
@@ -73,7 +74,7 @@ var _ = register(Rule{
 				}
 				if why := leaderGone(pass, epoch); why != "" {
 					f.Severity = Warning
-					f.Says, f.Together = "is down: leader election is frozen, and "+why, ""
+					f.Says, f.Together = "is down: leader election is frozen, and "+why, "are down: leader election is frozen, and "+why
 					f.Why = "No other node may take over."
 				}
 				pass.Report(f)
@@ -126,7 +127,8 @@ func leaderGone(pass *Pass, epoch *snapshots.Epoch) string {
 	case node.Generation.Generation > leader.Generation:
 		return leader.ID.String() + " was restarted"
 	case pass.Condition.IsSilent(leader.ID):
-		return leader.ID.String() + " is dead"
+		down, _ := pass.Condition.Down(leader.ID)
+		return leader.ID.String() + " " + down
 	case len(said) > 0 && !slices.ContainsFunc(said, func(p snapshots.Processor) bool { return p.Effective == "leader" }):
 		return "nobody leads it"
 	}

@@ -185,7 +185,8 @@ func (r *References) Needs(n *NodeReferences, now *condition.Condition, lost boo
 		}
 		needs.AddTrim(trim, r.snapshot, named...)
 		if down := trimsWaitFor(r.snapshot, now, named); len(down) > 0 {
-			needs[condition.Start], needs[condition.ComeBackEmpty] = condition.Nodes(down[0].ID), condition.Nodes(down[0].ID)
+			needs.AddStart(now, down[0].ID)
+			needs[condition.ComeBackEmpty] = condition.Nodes(down[0].ID)
 		}
 	}
 	return needs

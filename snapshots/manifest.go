@@ -33,6 +33,7 @@ type Manifest struct {
 	slow     bool                      // a request to the metadata store took long
 	empty    bool                      // some answer had no content, and so has its file
 	answered bool                      // some request was
+	relayed  []cluster.NodeID
 	failures map[Reason]bool
 }
 
@@ -123,6 +124,7 @@ func parseManifest(source *Source, manifest []byte) (m *Manifest, sights []Sight
 					missing = append(missing, sight)
 				} else if !request.Failed && node[2] != seenBy {
 					all := len(problem) < cutLength || answer.Get("seconds").Exists() // else it may name more nodes than were kept
+					all = all && (problem == "" || len(missing) > 0)                  // or name them in another way
 					missing = append(missing, Sight{row: at, By: id, Of: cluster.GenerationalNodeID{ID: id}, State: Alive, Asked: all})
 				}
 			}
@@ -131,6 +133,9 @@ func parseManifest(source *Source, manifest []byte) (m *Manifest, sights []Sight
 		if key := storedKey().FindStringSubmatch(command); key != nil {
 			if by, err := cluster.ParseNodeID(answer.Get("through").String()); err == nil && len(m.Store) < text.MaxElements {
 				got := StoreAnswer{Node: by, Answered: !request.Failed, Took: time.Duration(min(answer.Get("seconds").Uint(), 3600)) * time.Second}
+				if got.Answered && strings.Contains(command, " --single-address ") {
+					m.relayed = append(m.relayed, by)
+				}
 				if request.Failed {
 					_, got.Reason = complained(problem)
 				}
@@ -216,6 +221,14 @@ func (m *Manifest) WithoutStore() (nodes []cluster.NodeID) {
 		}
 	}
 	return nodes
+}
+
+// Relayed are the nodes that passed on an answer of the metadata store themselves. It may be called on nil.
+func (m *Manifest) Relayed() []cluster.NodeID {
+	if m == nil {
+		return nil
+	}
+	return m.relayed
 }
 
 // AskedStore reports whether a node was asked to get something from the metadata store. It may be called on nil.

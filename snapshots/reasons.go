@@ -36,6 +36,8 @@ const (
 	Unconnected Reason = "no connection"
 	// TimedOut means that the node took the connection and did not answer in time: it hangs, or the network loses some packets.
 	TimedOut Reason = "timeout"
+	// GivenUp means that the capture did not wait any longer. Nothing tells whether a connection came about.
+	GivenUp Reason = "waited in vain"
 	// Closed means that the connection ended before the answer.
 	Closed Reason = "connection closed"
 	// NotReady is an answer: the process runs, and does not serve yet.
@@ -70,7 +72,7 @@ var answers = []struct {
 	{"kind: timedout", Offline, Unreachable}, {"unreachable", Offline, Unreachable},
 	{"tcp connect error", Offline, Unconnected}, {"dns error", Offline, UnknownHost},
 	{"http2 error", Offline, TimedOut}, {"timed out", Offline, TimedOut}, {"timeout expired", Offline, TimedOut}, {"handshake timeout", Offline, TimedOut},
-	{"exceeded deadline", Offline, TimedOut}, {"no answer within", Offline, TimedOut},
+	{"exceeded deadline", Offline, TimedOut}, {"no answer within", Offline, GivenUp},
 	{"connection closed", Offline, Closed}, {"connection lost", Offline, Closed}, {"connection reset", Offline, Closed},
 	{"svc is not ready yet", Alive, NotReady}, {"has not started serving requests", Alive, NotReady},
 	{"cluster been provisioned yet", Alive, NotReady}, {"appears to not be provisioned", Alive, NotReady},

@@ -122,7 +122,7 @@ func TestNodesThatWereAskedAreWitnesses(t *testing.T) {
 		"nodes.json": `[{"plain_node_id":"N1","gen_node_id":"N1:2","state":"alive"},{"plain_node_id":"N2","gen_node_id":"N2:2","state":"alive"}]`,
 	})
 	want := []string{
-		"N0: N1:0 offline no connection", "N0: N1:2 alive", "N0: N1:2 alive", "N0: N2:1 dead", "N0: N2:2 alive", "N0: N3:1 alive", "N0: N4:0 offline timeout", "N0: N5:0 alive",
+		"N0: N1:0 offline no connection", "N0: N1:2 alive", "N0: N1:2 alive", "N0: N2:1 dead", "N0: N2:2 alive", "N0: N3:1 alive", "N0: N4:0 offline waited in vain", "N0: N5:0 alive",
 		"N3: N1:2 dead", "N3: N2:1 alive", "N3: N3:1 alive",
 	}
 	if slices.Sort(got); !slices.Equal(got, want) {

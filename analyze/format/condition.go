@@ -98,7 +98,8 @@ func (p *page) facts(list []fact) {
 func factsNow(c *condition.Condition) []fact {
 	facts := factsOf(&condition.Condition{}, c)
 	for i, configured := range []int{c.Metadata.Members, c.Logs.Total, c.Partitions.Total} {
-		if c.Basis != condition.Configuration || configured == 0 {
+		unseen := i == 2 && c.Unseen && len(c.Partitions.Stopped) == 0
+		if c.Basis != condition.Configuration && !unseen || configured == 0 {
 			continue
 		}
 		facts[i].State = fmt.Sprint(configured, " configured")
@@ -183,7 +184,7 @@ func groupDetail[ID ~uint32](before, g *condition.Group[ID]) string {
 		word string
 		ids  []ID
 	}{{"stopped", stopped}, {"stopped before", before.Stopped}, {"no reserve", g.NoReserve}, {"not known", g.Undecided}} {
-		if len(part.ids) > 0 {
+		if len(part.ids) > 0 && len(g.Undecided) < g.Total {
 			parts = append(parts, part.word+": "+wording.Numbers(part.ids))
 		}
 	}

@@ -158,7 +158,7 @@ func (n *htmlNode) tellState(c *condition.Condition) {
 		n.State = n.Class
 	case storage == cluster.StorageDataLoss:
 		n.State = "lost its data"
-	case n.Off && c.Basis == condition.OneWitness:
+	case slices.Contains(c.Unanswered, n.Node):
 		n.State, n.Amber = "no answer", true
 	case n.Off:
 		n.State = "dead"

@@ -114,7 +114,7 @@ func (r *Plan) step(a Action, request Request) (step condition.Step) {
 	case ChangeSettings:
 		step.Do = "Change the restate.toml of all servers as " + request.Dir + "/restate.toml says: the metadata gets a new place."
 		if len(r.left) == 0 {
-			step.Do += " Keep cluster-name = " + s.ClusterName().Quoted() + " and worker.snapshots.destination."
+			step.Do += " Keep cluster-name = " + s.ClusterName().Literal() + " and worker.snapshots.destination."
 		} else if s.Repository == nil {
 			step.Do += " Also set worker.snapshots.destination: new nodes begin with snapshots."
 		}
@@ -155,7 +155,7 @@ func (r *Plan) step(a Action, request Request) (step condition.Step) {
 		step = condition.Step{Do: "Start the other servers, with empty data directories and the same settings.", Proof: "restatectl nodes list --extra shows all of them as Alive and read-write."}
 		var names []string
 		for _, id := range a.Nodes {
-			names = append(names, s.Nodes.Get(id).Name.Quoted())
+			names = append(names, s.Nodes.Get(id).Name.Literal())
 		}
 		if len(names) > 0 {
 			step.Do = "Start an empty server in the place of each lost node, with the same node-name: " + wording.And(names) + "."

@@ -88,6 +88,7 @@ type hurdle struct {
 	seen     question
 	steps    []condition.Step // in a rollback, none means to stay
 	evidence string
+	oldest   cluster.Release // if the only remedy is to go back no further than this
 }
 
 // toRelease are the hurdles of upgrades.
@@ -165,7 +166,7 @@ var unfinished = endFirst(" AND pinned_service_protocol_version < 4")
 // endFirst lists the unfinished invocations that are in the way.
 func endFirst(which string) []condition.Step {
 	return []condition.Step{{
-		Do:      "Wait until these invocations have ended, or cancel them.",
+		Do:      "List the invocations that are in the way. Wait until they have ended, or cancel them.",
 		Command: `restate sql "SELECT id, target, status, pinned_deployment_id FROM sys_invocation WHERE status != 'completed'` + which + `"`,
 	}}
 }

@@ -80,6 +80,8 @@ type Item struct {
 	Locations []snapshots.Position `json:"locations"`
 	Steps     []condition.Step     `json:"steps"`
 	Evidence  string               `json:"evidence,omitempty"`
+
+	oldest cluster.Release // if the only remedy is to go back no further than this
 }
 
 // Locate fills in the lines of all locations.

@@ -40,7 +40,7 @@ stores of the workers (the directory db) were lost.
 
 ` + answerHelp + `
 
-exit codes: 0 the cluster would serve (with --survey: it serves now), 1 an outage, or an impossible replication,
+exit codes: 0 nothing is known to stop (with --survey: now), 1 an outage, a node that must keep running, or an impossible replication,
 2 wrong usage, 3 an input could not be read or lacks nodes_config`,
 		Flags: append(formatFlags(format.AnswerFormats()),
 			&cli.StringSliceFlag{Name: "without", Usage: "these `NODES` fail: N3, a name, zone:eu.a, region:eu, @FILE with one on a line, or a list with commas; may be repeated"},
@@ -104,7 +104,7 @@ exit codes: 0 the cluster would serve (with --survey: it serves now), 1 an outag
 				if err != nil {
 					return clean, missingEvidence(s, "--without", err)
 				}
-				return code(a.After.Service == condition.Outage, analyze.LeavesOpen(a.After)), env.answer(c, outputs, format.WhatIf(a), capture)
+				return code(a.Stops(), analyze.LeavesOpen(a.After)), env.answer(c, outputs, format.WhatIf(a), capture)
 			})
 		},
 	}

@@ -20,11 +20,15 @@ type Condition struct {
 	Topic Topic `json:"topic,omitempty"`
 	// Silent are the registered nodes that do not answer: those that the capture shows as down, and those that the caller named.
 	Silent []cluster.NodeID `json:"silent_nodes"`
+	// Unanswered are those of them that may run: nothing shows that they ended.
+	Unanswered []cluster.NodeID `json:"unanswered_nodes,omitempty"`
 	// Weak are the nodes that run, and that the cluster cannot count on.
 	Weak       []WeakNode                 `json:"weak_nodes"`
 	Metadata   Metadata                   `json:"metadata"`
 	Logs       Group[cluster.LogID]       `json:"logs"`
 	Partitions Group[cluster.PartitionID] `json:"partitions"`
+	// Unseen is true if nodes answered, and none said how its partitions are. Their states follow from the metadata alone.
+	Unseen bool `json:"partitions_unseen,omitempty"`
 	// Snapshots are the partitions that could not start anew on another node: their log was trimmed, and no snapshot has what it lost.
 	Snapshots Snapshots `json:"snapshots"`
 	Steps     []Step    `json:"steps"`
@@ -94,12 +98,12 @@ const (
 // IsSilent reports whether a node belongs to the cluster and does not answer.
 func (c *Condition) IsSilent(id cluster.NodeID) bool { return slices.Contains(c.Silent, id) }
 
-// Votes is false for a node that the metadata store cannot count on.
-func (c *Condition) Votes(id cluster.NodeID) bool {
-	apart := func(w WeakNode) bool {
-		return w.Node == id && slices.Contains([]Fault{Restarts, CutOff, Unreached, NoVote}, w.Fault)
+// Down says of silent nodes what is known of all: that they are dead, or only that they do not answer. It has the words for one node, and for several.
+func (c *Condition) Down(ids ...cluster.NodeID) (one, several string) {
+	if slices.ContainsFunc(ids, func(id cluster.NodeID) bool { return slices.Contains(c.Unanswered, id) }) {
+		return "does not answer", "do not answer"
 	}
-	return !c.IsSilent(id) && !slices.ContainsFunc(c.Weak, apart)
+	return "is dead", "are dead"
 }
 
 // IsWeak reports whether the cluster cannot count on a node that runs, or that starts again and again.

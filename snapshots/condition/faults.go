@@ -31,6 +31,8 @@ const (
 	Flickers Fault = "flickers"
 	// Hidden means that other nodes reach it, and the machine does not that made the capture. Nothing may be wrong with the cluster.
 	Hidden Fault = "hidden"
+	// Doubted means that a request to it failed for a reason that the program does not know.
+	Doubted Fault = "doubted"
 )
 
 // faults has them in their order, with what is wrong with one node and with several, and in two or three words.
@@ -49,6 +51,7 @@ var faults = []struct {
 	{Hangs, "hangs: it takes connections, and does not answer in time", "hang: they take connections, and do not answer in time", "hangs"},
 	{Flickers, "answers only now and then", "answer only now and then", "answers at times"},
 	{Hidden, "answers other nodes, and did not answer restatectl", "answer other nodes, and did not answer restatectl", "hidden"},
+	{Doubted, "failed to answer a request, for an unknown reason", "failed to answer requests, for an unknown reason", "failed a request"},
 }
 
 // Says is what is wrong with so many nodes, behind their names.

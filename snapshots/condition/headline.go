@@ -86,7 +86,7 @@ func (j *judge) aboutSilent() (sentences []string) {
 			silent[id] = true
 		case node.Runs == worlds.Unknown:
 			away[id] = true
-		case j.Live.Node(id) == nil, node.Silent == snapshots.Throttled && j.renamed(node.Node) == nil: // nobody called it dead, or tried to connect
+		case j.unanswered(node):
 			quiet[id] = true
 		default:
 			dead[id] = true
@@ -116,7 +116,11 @@ func (j *judge) aboutWeak() (sentences []string) {
 			continue
 		}
 		if known.fault == CutOff {
-			sentences = append(sentences, j.cut())
+			sentences = append(sentences, j.cut(), "All of them run.")
+			continue
+		}
+		if node := j.Node(first(nodes)); known.fault == Clock && len(nodes) == 1 && node.Ahead > 0 {
+			sentences = append(sentences, fmt.Sprintf("The clock of %v is about %.0f s ahead: the others take it for dead.", node.Node, node.Ahead.Seconds()))
 			continue
 		}
 		says := wording.Agree(len(nodes), known.one, known.many)
@@ -140,26 +144,14 @@ func (j *judge) aboutWeak() (sentences []string) {
 
 // cut says where the network is cut, if some nodes run on each side.
 func (j *judge) cut() string {
-	if groups := j.groupNames(); len(groups) == 2 {
-		return groups[1] + wording.Agree(len(j.groups()[1]), " is", " are") + " cut off from " + groups[0] + ". All of them run."
-	}
-	return "The network is cut between " + j.sides() + ". All of them run."
-}
-
-func (j *judge) groupNames() (groups []string) {
+	var groups []string
 	for _, group := range j.groups() {
 		groups = append(groups, wording.And(j.Cluster.Names(group)))
 	}
-	return groups
-}
-
-// sides names the groups of nodes that do not reach each other, behind "between".
-func (j *judge) sides() string {
-	groups := j.groupNames()
 	if len(groups) == 2 {
-		return groups[0] + " on one side, and " + groups[1] + " on the other"
+		return groups[1] + wording.Agree(len(j.groups()[1]), " is", " are") + " cut off from " + groups[0] + "."
 	}
-	return "these groups: " + strings.Join(groups, "; ")
+	return "These groups are cut off from each other: " + strings.Join(groups, "; ") + "."
 }
 
 // aboutReserve says what the next failure would do.
@@ -249,7 +241,7 @@ func (j *judge) trouble() string {
 	case len(partitions.Stopped) > 0 && j.no((*worlds.World).Serves) && len(j.living(every)) > 0:
 		return "No request comes in: no node that accepts them is up."
 	case len(partitions.Stopped) > 0:
-		return fmt.Sprintf("%d of %d partitions cannot answer.", len(partitions.Stopped), partitions.Total)
+		return fmt.Sprintf("%d of %d partitions cannot answer%s.", len(partitions.Stopped), partitions.Total, j.because(partitions.Stopped))
 	case j.now.Metadata.State == Stopped && j.Manifest.StoreSilent() && j.now.Metadata.Members == 0:
 		if store := j.store(); store != "" {
 			return "All partitions answer. But the metadata store (" + store + ") does not: no node can restart, and nothing can be changed."
@@ -261,7 +253,7 @@ func (j *judge) trouble() string {
 		return "The capture does not show whether the metadata store has a majority."
 	case len(j.absent()) > 0:
 		return "The log data of " + wording.And(j.names(j.absent())) + " is missing here. Nobody can tell whether it is intact."
-	case j.now.Service == UndecidedService && j.unseen() && len(j.now.Logs.Undecided)+len(j.now.Partitions.Undecided) == 0:
+	case j.now.Service == UndecidedService && j.now.Unseen && len(j.now.Logs.Undecided)+len(j.now.Partitions.Undecided) == 0:
 		return "The capture does not show how the partitions are."
 	case j.now.Service == UndecidedService:
 		return "The capture does not show whether every log and partition works."
@@ -274,6 +266,17 @@ func (j *judge) trouble() string {
 		return "These are data directories. If the cluster is down, start all its nodes."
 	case j.now.Basis == Configuration:
 		return "This capture cannot tell which nodes are up."
+	}
+	return ""
+}
+
+// because is what keeps all these partitions from answering, behind a colon; empty where that is no single thing but their nodes.
+func (j *judge) because(stopped []cluster.PartitionID) string {
+	switch {
+	case !slices.ContainsFunc(stopped, func(id cluster.PartitionID) bool { return !j.frozen(id) }):
+		return ": leader election is frozen"
+	case j.foreignSnapshots() && !slices.ContainsFunc(stopped, func(id cluster.PartitionID) bool { return !j.Place(id).Stuck }):
+		return ": the snapshots belong to another cluster"
 	}
 	return ""
 }

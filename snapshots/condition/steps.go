@@ -40,6 +40,7 @@ const (
 	Steady                  // nodes that answer now and then
 	ReachStore              // nodes that do not reach the metadata store outside the cluster
 	FromANode               // nodes that only the machine with restatectl does not reach
+	ReadComplaint           // nodes to which a request failed for an unknown reason
 	SendElsewhere           // which requests hang, and where they do not
 	UnfreezeLeadership      // the command for partitions whose leader election is frozen: it depends on the release
 	EndInvocation           // partitions that invocations end again and again, and these invocations
@@ -188,7 +189,7 @@ var steps = [...]Step{
 		Danger: untilThen, Proof: "restatectl nodes list shows it as Alive.",
 	},
 	MendNetwork: {
-		Do:     "Mend the network between {}. All of these nodes run.",
+		Do:     "Mend the network. {}",
 		Danger: "Restart nothing before. Behind a cut, a restart stops more partitions.", Proof: backAgain,
 	},
 	Unhang: {
@@ -204,13 +205,14 @@ var steps = [...]Step{
 	FromANode: {
 		Do: "See whether only this machine does not reach {nodes}: capture on a node of the cluster, too.", Command: "restate-lint capture | ssh NODE sh > capture.tar",
 	},
+	ReadComplaint: {Do: "Read what restatectl said of {nodes}: it stands in capture.json. Then capture again.", Danger: untilThen},
 	SendElsewhere: {Do: "{}"},
 	ReadNodeLog: {
 		Do:     "Read the log of {nodes}. It ends soon after each start, and says why there. If its log is fine, look for a second server with the same node id.",
 		Danger: untilThen, Proof: "Its UPTIME in restatectl status keeps growing.",
 	},
 	EndWait: {
-		Do:      "Give the waiting logs a new segment. Or wait: once all log servers are back, they go on by themselves within 75 seconds.",
+		Do:      "Give the waiting logs a new segment. Or wait: they try again by themselves within 75 seconds.",
 		Command: "restatectl logs reconfigure{logs}", Proof: reconfigured,
 	},
 	AskOthers: {
@@ -249,8 +251,8 @@ var steps = [...]Step{
 	},
 	Leftover: {Do: "{nodes} was that server under its new name. Ask how to take it out.", Command: "restate-lint capture | sh | restate-lint removable {ids} -"},
 	OwnSnapshots: {
-		Do:     "See whether the snapshots at worker.snapshots.destination belong to another cluster. If so, give this one an empty destination of its own, and restart its nodes.",
-		Danger: "Delete no snapshot: the other cluster needs them.", Proof: allLed,
+		Do:     "See whether worker.snapshots.destination answers. If it does, and has snapshots of another cluster, give this one an empty destination of its own. Then restart its nodes.",
+		Danger: "Delete no snapshot: another cluster may need them.", Proof: allLed,
 	},
 	TheirSnapshots: {
 		Do:     "Give this cluster an empty worker.snapshots.destination of its own, and restart its nodes.",
@@ -279,7 +281,7 @@ var steps = [...]Step{
 			"If that does not help, send the log to Restate's developers.",
 		Command: killInvocation + "{}", Danger: "Do not delete any data directory: it may have the only copy.", Proof: allLed,
 	},
-	EndHanging: {Do: "See whether the process of {any} still runs. If it does, it hangs: end it."},
+	EndHanging: {Do: "See whether the process of {any} still runs. If it does, and another node gets no answer either, it hangs: end it."},
 	StartOne:   {Do: "Start {any} with the existing data directory. One node is enough to end the outage.", Danger: neverEmpty},
 	Start:      {Do: "Start {nodes} with the existing data directory.", Danger: neverEmpty},
 	SeeNodes: {
@@ -317,7 +319,7 @@ var steps = [...]Step{
 	SeePartitions:    {Do: "Check that all partitions are active.", Command: "restatectl partitions list"},
 	OlderRelease:     {Do: "If the servers were downgraded, start the newer release on all nodes again."},
 	ReadServerLog: {
-		Do:     "No node can start {partition}. Read what the servers log about it.",
+		Do:     "No node can start {partition}. Read the logs of the servers: they say why.",
 		Danger: "Do not delete any data directory: it may have the only copy.",
 	},
 	SeeLeaders: {Do: "Check again after a minute: a new leader may have taken over.", Command: "restatectl partitions list"},
@@ -330,7 +332,7 @@ var steps = [...]Step{
 		Danger: untilThen, Proof: "restatectl partitions list shows these copies as Active.",
 	},
 	SnapshotGap: {
-		Do:      "Create new snapshots of {partition}. Records were trimmed that the newest ones lack.",
+		Do:      "Create new snapshots of {partition}. Some records were trimmed, and no usable snapshot has them.",
 		Command: "restatectl snapshots create{partitions}", Danger: "Do not stop the nodes that run {partition} before the snapshots exist. They have the only copies.",
 		Proof: snapshotted,
 	},
@@ -338,11 +340,14 @@ var steps = [...]Step{
 		Do:      "Let {nodes} run partitions again: they need it. If it has to go, start another worker first, and capture again.",
 		Command: "restatectl nodes set-worker-state --nodes {ids} --worker-state active",
 	},
-	MoreNodes:          {Do: "Start another node that takes over: {}."},
-	ReplicateLogs:      {Do: "Replicate the logs. Use more copies if you have the log servers.", Command: "restatectl config set --log-provider replicated --log-replication 1"},
-	ReplaceMember:      {Do: "Let another node keep the metadata.", Command: "restatectl metadata-server add-node {ids}"},
-	LastMember:         {Do: "Start another node with the role metadata-server. The last one cannot leave."},
-	LeaveMetadata:      {Do: "Take {nodes} out of the metadata store.", Command: "restatectl metadata-server remove-node {ids}"},
+	MoreNodes:     {Do: "Start another node that takes over: {}."},
+	ReplicateLogs: {Do: "Replicate the logs. Use more copies if you have the log servers.", Command: "restatectl config set --log-provider replicated --log-replication 1"},
+	ReplaceMember: {Do: "Let another node keep the metadata.", Command: "restatectl metadata-server add-node {ids}"},
+	LastMember:    {Do: "Start another node with the role metadata-server. The last one cannot leave."},
+	LeaveMetadata: {
+		Do: "Take {nodes} out of the metadata store.", Command: "restatectl metadata-server remove-node {ids}",
+		Danger: "Look at restatectl status first: most of the other metadata servers must be Member. Otherwise the store stops for good.",
+	},
 	NoNewRecords:       {Do: "Put no new log segments on {nodes}.", Command: "restatectl nodes set-storage-state --nodes {ids} --storage-state read-only"},
 	NoNewPartitions:    {Do: "Move the partitions of {nodes} to other nodes.", Command: "restatectl nodes set-worker-state --nodes {ids} --worker-state draining"},
 	Unpin:              {Do: "Let other nodes lead {partition}.", Command: "restatectl partitions {leadership} unpin{exactly}"},

@@ -23,7 +23,7 @@ var (
 	}
 	startAll  = Step{Do: "If the servers are down, start all of them with their existing data directories.", Danger: neverEmpty}
 	provision = Step{
-		Do: "If there never was a cluster, make one of the servers that run.", Command: "restatectl provision{}",
+		Do: "If there never was a cluster, create it now.", Command: "restatectl provision{}",
 		Danger: "It makes a new, empty cluster. Never type it while there is another one, or what is left of one.", Proof: "restatectl status shows all nodes.",
 	}
 	down    = &obstacle{Outage, "No server answers at {}.", []Step{startAll, askThere, steps[CopyDisks]}}
@@ -54,7 +54,8 @@ var obstacles = map[snapshots.Reason]*obstacle{
 	snapshots.OtherPort:   {UndecidedService, "What listens at {} is no node. It may be the ingress or the admin API of one.", []Step{askThere}},
 	snapshots.UnknownHost: {UndecidedService, "Nobody here knows the host in {}. So nothing is known of the cluster.", []Step{askThere}},
 	snapshots.TimedOut:    hanging,
-	snapshots.Closed:      hanging,
+	snapshots.Closed:      {UndecidedService, "The connection to {} ended before an answer came. So nothing is known of the cluster.", []Step{askThere}},
+	snapshots.OtherReason: {UndecidedService, "restatectl got no answer at {}. What it said stands in capture.json.", []Step{askThere, startAll}},
 }
 
 // unanswered says why no node told anything.

@@ -62,6 +62,22 @@ func (u Untrusted) Quoted() string {
 	}
 }
 
+// Literal is the whole text as a string of TOML, for people to type. All that has no place in a plain word is written as its number.
+func (u Untrusted) Literal() string {
+	var literal strings.Builder
+	for _, r := range Shorten(string(u), longest) {
+		switch {
+		case !unusual(r) && r != '#':
+			literal.WriteRune(r)
+		case r <= 0xffff:
+			fmt.Fprintf(&literal, `\u%04x`, r)
+		default:
+			fmt.Fprintf(&literal, `\U%08x`, r)
+		}
+	}
+	return `"` + literal.String() + `"`
+}
+
 // Format prints the text for all verbs of fmt: %q always in quotes, the others as String does.
 func (u Untrusted) Format(f fmt.State, verb rune) {
 	if verb == 'q' {

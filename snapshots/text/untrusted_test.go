@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pelletier/go-toml/v2"
 	"pgregory.net/rapid"
 )
 
@@ -46,6 +47,18 @@ func TestNoTextLeavesItsQuotes(t *testing.T) {
 		}
 		if inner, quoted := strings.CutPrefix(got, `"`); quoted && strings.Contains(strings.ReplaceAll(strings.ReplaceAll(strings.TrimSuffix(inner, `"`), `\\`, ""), `\"`, ""), `"`) {
 			t.Fatalf("%s ends early", got)
+		}
+	})
+}
+
+// Whatever a node is called, a server reads that name from what people are told to type, and a shell finds nothing to run in it.
+func TestLiteralsAreTheirTexts(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		name := rapid.OneOf(rapid.StringN(0, 200, -1), rapid.StringMatching("[nN3 $`#\\[\"\\\\]{1,8}")).Draw(t, "name")
+		literal := Untrusted(name).Literal()
+		var read struct{ Name string }
+		if err := toml.Unmarshal([]byte("name = "+literal), &read); err != nil || read.Name != name || strings.ContainsAny(literal, " $`#\n\x1b"+HardSpace) {
+			t.Fatalf("%s is read as %q: %v", literal, read.Name, err)
 		}
 	})
 }

@@ -38,6 +38,11 @@ func (e *Evidence) look() {
 		}
 	}
 	replaced := e.replaced()
+	for _, id := range e.Manifest.Relayed() {
+		if i := e.at(id); i >= 0 && !replaced[id] {
+			accounts[i].spoke = true
+		}
+	}
 	recent := make(map[[2]int]bool) // ways that failed while the capture was made
 	for i := range e.Sights {
 		sight := &e.Sights[i]
@@ -51,6 +56,9 @@ func (e *Evidence) look() {
 		by := e.at(sight.By)
 		if by >= 0 && by != of && e.links != nil && !old {
 			e.links[by][of].learn(sight)
+			if sight.Reason == snapshots.OtherReason {
+				e.doubted[[2]int{by, of}] = true
+			}
 			if sight.State == snapshots.Offline && sight.Asked && sight.Reason != snapshots.Throttled && sight.Reason != snapshots.TimedOut {
 				recent[[2]int{by, of}] = true
 			}
@@ -113,6 +121,7 @@ func (e *Evidence) account(a *account, of int, sight *snapshots.Sight, old bool)
 	named := e.at(sight.By) >= 0
 	self := named && sight.By == sight.Of.ID
 	node.unready = node.unready || sight.Reason == snapshots.NotReady
+	node.Doubted = node.Doubted || sight.Reason == snapshots.OtherReason
 	node.young = node.young || node.unready || sight.Uptime > 0 && sight.Uptime < settles
 	switch {
 	case sight.Outside && sight.State == snapshots.Offline:
@@ -178,6 +187,7 @@ func (e *Evidence) conclude(node *Node, a *account, local bool) {
 	ended := node.Silent == snapshots.Refused || node.Silent == snapshots.ShutDown || node.Silent == snapshots.TimedOut
 	switch {
 	case node.young:
+		node.Doubted = false
 	case a.spoke:
 		node.Shaky, node.Hidden = a.vain && a.met || a.outside && e.Manifest.SlowStore(), a.outside
 		e.flaky = e.flaky || a.vain && a.met
@@ -200,6 +210,8 @@ func (e *Evidence) complete(accounts []account, recent map[[2]int]bool) {
 				*way = link{Yes, Yes}
 			case (e.Nodes[i].young || e.Nodes[j].young) && !recent[[2]int{i, j}] && !recent[[2]int{j, i}]:
 				*way = link{Yes, Yes} // what was seen was before the start
+			case e.doubted[[2]int{i, j}]:
+				way.tried = min(way.tried, Unknown)
 			case accounts[i].asked && way.tried != No: // it was asked for those that it does not reach
 				way.tried = Yes
 			case way.tried == Unknown && accounts[j].vain && !accounts[j].met && e.Nodes[j].Runs == Yes && accounts[i].met && !e.Nodes[i].Shaky && way.seen != Yes:
@@ -248,6 +260,9 @@ func (e *Evidence) compareClocks() {
 			continue
 		}
 		ahead, known := e.ahead(e.Nodes[i].ID)
+		if known && ahead >= time.Second {
+			e.Nodes[i].Ahead = ahead
+		}
 		if !known || ahead > mostAhead {
 			continue
 		}
@@ -323,7 +338,7 @@ func (e *Evidence) connects(from, to int) Answer {
 		return No
 	case (e.Nodes[from].Runs == Unknown) != (e.Nodes[to].Runs == Unknown): // if a silent node runs, it is behind a cut: others would have reached it
 		return No
-	case e.Nodes[from].Shaky, e.Nodes[to].Shaky, way.tried == Unknown && e.heardOnly[to]:
+	case e.Nodes[from].Shaky, e.Nodes[to].Shaky, way.tried == Unknown && (e.heardOnly[to] || e.doubted[[2]int{from, to}]):
 		return Unknown
 	}
 	return Yes

@@ -1,0 +1,54 @@
+package commands_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+)
+
+// Captures of half-broken clusters begin with what was true. These lines of them are about the whole report; package condition holds the others.
+func TestReportsOfBrokenClustersSayWhatWasTrue(t *testing.T) {
+	samples, err := filepath.Glob("../../snapshots/condition/testdata/gray/*.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	statement, held := regexp.MustCompile(`(?m)^(report says|report never|rule|no rule|exit): (.*)$`), 0
+	for _, sample := range samples {
+		archive, err := txtar.ParseFile(sample)
+		if err != nil {
+			t.Fatal(err)
+		}
+		statements := statement.FindAllStringSubmatch(string(archive.Comment), -1)
+		if statements == nil {
+			continue
+		}
+		files, err := txtar.FS(archive)
+		capture := t.TempDir()
+		if err == nil {
+			err = os.CopyFS(capture, files)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		code, report, _ := run(t, nil, "check", capture)
+		_, all, _ := run(t, nil, "check", "--all", capture)
+		for _, found := range statements {
+			want := found[2]
+			says := regexp.MustCompile("(?i)" + want).MatchString(strings.Join(strings.Fields(report), " "))
+			finds := strings.Contains(all, "["+want+"]")
+			holds := map[string]bool{"report says": says, "report never": !says, "rule": finds, "no rule": !finds, "exit": fmt.Sprint(code) == want}
+			if !holds[found[1]] {
+				t.Errorf("%s: %s\n%s", filepath.Base(sample), found[0], report)
+			}
+			held++
+		}
+	}
+	if held < 15 {
+		t.Errorf("there are only %d statements", held)
+	}
+}

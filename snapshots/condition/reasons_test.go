@@ -1,0 +1,88 @@
+package condition_test
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/condition"
+)
+
+var (
+	complaint = regexp.MustCompile(`"error": ?"(?:[^"\\]|\\.)*"`)
+	missed    = regexp.MustCompile(`WARNING \(partial results\): N\d+:`)
+)
+
+// Another release may say in other words why a node did not answer. The cluster looks no better then, and no node is started or ended on that ground.
+func TestAnUnknownReasonIsNoSignOfHealth(t *testing.T) {
+	for _, s := range samples(t, "network") {
+		known := condition.Of(s.read(t, false))
+		changed := false
+		c := condition.Of(networkSample(t, s.name, func(files fstest.MapFS) {
+			files["capture.json"].Data = complaint.ReplaceAllFunc(files["capture.json"].Data, func(said []byte) []byte {
+				changed = true
+				return []byte(`"error":"` + strings.Join(append(missed.FindAllString(string(said), -1), ""), " it is late ") + `it is late"`)
+			})
+		}))
+		if changed && known.Service != condition.Working && c.Service == condition.Working {
+			t.Errorf("%s: %s\nand with unknown reasons: %s", s.name, known.Headline, c.Headline)
+		}
+		for _, step := range c.Steps {
+			touches := step.Need == condition.Start || step.Need == condition.StartOne || step.Need == condition.EndHanging
+			if touches && slices.ContainsFunc(step.About.Nodes, func(id cluster.NodeID) bool { return !known.IsSilent(id) }) {
+				t.Errorf("%s: with unknown reasons somebody is told: %s", s.name, step.Do)
+			}
+		}
+	}
+}
+
+// N3 and N4 run behind a cut. That the capture gave up on them does not show that they took a connection.
+func TestNodesThatWereWaitedForInVainMayRun(t *testing.T) {
+	c := condition.Of(networkSample(t, "two-against-two-1-asked-n1", func(files fstest.MapFS) {
+		files["capture.json"].Data = complaint.ReplaceAllFunc(files["capture.json"].Data, func(said []byte) []byte {
+			if missed.Match(said) {
+				return said
+			}
+			return []byte(`"error":"no answer within 5 seconds"`)
+		})
+	}))
+	if !slices.Equal(c.Unanswered, []cluster.NodeID{3, 4}) || c.Steps[0].Need != condition.AskThem {
+		t.Errorf("%v may run: %s", c.Unanswered, words(c))
+	}
+}
+
+func TestANodeThatPassedOnMetadataRuns(t *testing.T) {
+	const answer = `{"command":"restatectl --single-address http://n3/ metadata get --key nodes_config","at":"2026-12-23T04:00:00Z","through":"N3","exit":0,"seconds":0},`
+	c := condition.Of(networkSample(t, "two-against-two-1-asked-n1", func(files fstest.MapFS) {
+		files["capture.json"].Data = bytes.Replace(files["capture.json"].Data, []byte(`"asked":[`), []byte(`"asked":[`+answer), 1)
+	}))
+	if !slices.Equal(c.Silent, []cluster.NodeID{4}) {
+		t.Errorf("%v are silent: %s", c.Silent, c.Headline)
+	}
+}
+
+func TestAMetadataServerSaysItselfThatItIsOnStandby(t *testing.T) {
+	const servers = `Metadata service
+ NODE  STATUS   VERSION  LEADER  MEMBERS     APPLIED  COMMITTED  TERM  LOG-LENGTH  SNAP-INDEX  SNAP-SIZE
+ N1    Member   v3       N1      [N1,N2,N3]  83       83         3     83          0           0 B
+ N3    Standby  v0       -       []          0        0          0     0           0           0 B
+`
+	c := condition.Of(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
+		files["restatectl/metadata-servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
+	}))
+	if !slices.Equal(c.Weak, []condition.WeakNode{{Node: 3, Fault: condition.NoVote}}) || c.HasReserve() {
+		t.Errorf("weak are %v: %s", c.Weak, c.Headline)
+	}
+}
+
+// The metadata store answered, though no two nodes reach each other for sure. Nodes that stop take their votes with them all the same.
+func TestNodesThatStopDoNotVote(t *testing.T) {
+	s := networkSample(t, "loss-everywhere", func(fstest.MapFS) {})
+	if store := condition.Of(s, 1, 2).Metadata; store.State != condition.Stopped || store.Alive != 1 {
+		t.Errorf("with one node left, the metadata store is %+v", store)
+	}
+}
