@@ -88,7 +88,7 @@ var _ = register(Rule{
 // runsAs reports whether a node runs with the value that a file has: sizes and durations have many spellings. known is false for values that
 // cannot be compared.
 func runsAs(running *snapshots.Setting, value any) (same, known bool) {
-	if running.Is("<REDACTED>") { // what servers say instead of a secret
+	if running.Is(settings.Redacted) {
 		return false, false
 	}
 	switch value := value.(type) {
@@ -108,7 +108,7 @@ func runsAs(running *snapshots.Setting, value any) (same, known bool) {
 			forms = append(forms, settings.FormatDuration(duration))
 		}
 		if slices.Contains(comparedTexts, running.Key) {
-			forms = append(forms, value+"/", strings.TrimSuffix(value, "/"))
+			forms = append(forms, value+"/", strings.TrimSuffix(value, "/"), snapshots.WithoutLogin(value)) // as captures have it
 		}
 		return slices.ContainsFunc(forms, running.Is), len(forms) > 1
 	}

@@ -157,8 +157,8 @@ func (l *Live) addLogletWorker(c *cells) bool {
 // loginOrQuery matches what may be secret in URLs, also in a list of them.
 var loginOrQuery = text.Pattern(`((?:^|")(?:[\w+.-]+://)?)[^"\s?]*@|\?[^"\s]*`)
 
-// withoutLogin removes the user, the password and the query from URLs.
-func withoutLogin(urls string) string {
+// WithoutLogin removes the user, the password and the query from URLs.
+func WithoutLogin(urls string) string {
 	if !strings.ContainsAny(urls, "@?") {
 		return urls
 	}
@@ -179,7 +179,7 @@ func (l *Live) addSetting(c *cells) bool {
 	}
 	setting := Setting{row: c.row, Node: node.ID, Key: key.name, Hash: hashOf(value)}
 	if !key.hides(value) {
-		setting.Value = strings.Clone(text.Shorten(withoutLogin(value), 1024))
+		setting.Value = strings.Clone(text.Shorten(WithoutLogin(value), 1024))
 	}
 	l.Settings = append(l.Settings, setting)
 	return true

@@ -12,7 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// captureScript captures a cluster. It is complete as it stands; flags add to it.
+// captureScript captures a cluster. The command fills in what its flags say, and the settings that hold no secret.
 //
 //go:embed capture.sh
 var captureScript string
@@ -41,7 +41,10 @@ func captureCommand(env *Environment) *cli.Command {
   restate-lint capture | kubectl exec -i POD -- sh > capture.tar
   restate-lint capture | sh | restate-lint check -
 
-restate-lint itself never uses the network. The script reads the files that you name with flags on the machine where it runs.`,
+restate-lint itself never uses the network. The script reads the files that you name with flags on the machine where it runs.
+
+Settings that may hold a secret lose their values. Logs and the schema registry stay as they are, with the headers of deployments.
+Run redact before you share a capture.`,
 		Flags: flags,
 		Action: func(c *cli.Context) error {
 			if c.Args().Present() {
@@ -53,10 +56,7 @@ restate-lint itself never uses the network. The script reads the files that you 
 					calls.WriteString("\t" + strings.ReplaceAll(files.name, "-", "_") + " " + wording.ShellWord(format.Clean(name)) + "\n")
 				}
 			}
-			plain := ""
-			if len(c.StringSlice("server-config")) > 0 {
-				plain = strings.Join(format.Hanging(strings.Join(redact.PlainSettings(), " "), 0), "\n")
-			}
+			plain := strings.Join(format.Hanging(strings.Join(redact.PlainSettings(), " "), 0), "\n")
 			filled := strings.NewReplacer( // at once: no value can pass for a part of the script
 				"address=''\n", "address="+wording.ShellWord(format.Clean(c.String("address")))+"\n",
 				"settings=''\n", "settings='"+plain+"'\n",

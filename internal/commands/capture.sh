@@ -44,7 +44,7 @@ capture() {
 	for name in partitions partition_state partition_replica_set logs loglet_workers; do
 		table "$name" &
 	done
-	table config "WHERE key NOT LIKE '%secret%' AND key NOT LIKE '%password%' AND key NOT LIKE '%token%' AND key NOT LIKE '%header%'" &
+	running_settings &
 	ask restatectl/status.txt restatectl $quick status &
 	ask restatectl/metadata-servers.txt restatectl $quick metadata-server list-servers &
 	metadata bifrost_config &
@@ -123,7 +123,7 @@ ask() {
 	esac
 	rm -f "$file.error"
 	if [ "$code" != 0 ]; then rm -f "$file"; elif [ ! -s "$file" ]; then empty=yes; fi
-	printf '  {"command": %s, "at": "%s", "seconds": %d, "exit": %d%s%s%s},\n' "$(quote "$*")" "$at" $(($(date +%s) - started)) "$code" \
+	printf '  {"command": %s, "at": "%s", "seconds": %d, "exit": %d%s%s%s},\n' "$(quote "${called:-$*}")" "$at" $(($(date +%s) - started)) "$code" \
 		"${through:+, \"through\": \"$through\"}" "${empty:+, \"empty\": true}" "${error:+, \"error\": $(quote "$error")}" >>"$work/asked"
 	return "$code"
 }
@@ -149,7 +149,7 @@ epochs() {
 	wait
 }
 
-table() { ask "restatectl/sql-$1.json" restatectl sql --json "SELECT * FROM $1${2:+ $2}"; }
+table() { ask "restatectl/sql-$1.json" restatectl sql --json "SELECT * FROM $1"; }
 
 # safe sets "named" to a path that no command takes for an option.
 safe() {
@@ -159,30 +159,69 @@ safe() {
 	esac
 }
 
-# The settings whose values may be captured. `restate-lint capture --server-config` writes them here: they hold no secret.
+# Only the settings with these names keep their values, and addresses lose their users, passwords and queries. All other values become <REDACTED>,
+# but for true and false. `restate-lint capture` writes the names here.
 settings=''
+# In these tables people choose the names, so no name counts.
+free='headers|kafka-clusters|datafusion-options'
 
-# This program prints a configuration without comments. Of a setting that is not listed, or that has a user or a query in an address, only the name stays.
-without_secrets='
-	BEGIN { listed = " " ENVIRON["settings"] " "; gsub(/\n/, " ", listed) }
-	/^[ \t]*\[/ { sub(/[ \t]*#.*/, ""); print; free = /headers|kafka|options/; next }
-	match($0, /^[ \t]*("[^"]*"|\047[^\047]*\047|[A-Za-z0-9_.-]+)[ \t]*=[ \t]*/) {
-		name = substr($0, 1, RLENGTH); value = substr($0, RLENGTH + 1)
-		gsub(/[ \t]|=[ \t]*$/, "", name); own = name; sub(/.*\./, "", own)
-		while (value ~ /^\[[^]]*$/ && (getline line) > 0) { sub(/[ \t]*#.*/, "", line); value = value line }
-		quotes = substr(value, 1, 3)
-		if (quotes == "\"\"\"" || quotes == "\047\047\047")
-			while (index(substr(value, 4), quotes) == 0 && (getline line) > 0) value = value line
-		sub(/[ \t]*#[^"\047]*$/, "", value); sub(/[ \t\r]*$/, "", value)
-		plain = value ~ /^([A-Za-z0-9.+_-]+|"[^"@?\\]*"|\047[^\047@?]*\047|\[[^]@?\\]*\])$/
-		if (free || !plain || name ~ /headers|kafka|options/ || index(listed, " " own " ") == 0)
-			value = value ~ /^\[/ ? "[]" : value ~ /^\{/ ? "{}" : "\"not captured\""
-		print name " = " value
-	}'
+# running_settings asks for the settings that the nodes run with. Secrets do not even leave the server.
+running_settings() (
+	called='restatectl sql --json SELECT * FROM config (without secrets)'
+	ask restatectl/sql-config.json restatectl sql --json "SELECT plain_node_id, gen_node_id, key, CASE
+		WHEN value IS NULL OR value IN ('null', 'true', 'false', '[]') THEN value
+		WHEN key ~ '(^|[.])($(printf %s "$settings" | tr ' \n' '||'))\$' AND key !~ '$free'
+			THEN regexp_replace(value, '((^|\")([a-z0-9]+://)?)[^\"]*@|[?][^\"]*', '\\1', 'g')
+		ELSE '<REDACTED>' END AS value FROM config"
+)
+
+# without_secrets prints a program that reads TOML, and writes it without secrets and comments. It fails on anything else.
+without_secrets() {
+	cat <<-'AWK'
+		function take(found) { if (found) { token = substr(rest, 1, RLENGTH); rest = substr(rest, RLENGTH + 1) } return found }
+		function need(found) { if (!take(found)) { print "this is no TOML" >"/dev/stderr"; exit 1 } return token }
+		function skip() { while (take(match(rest, /^([ \t\r\n]+|#[^\n]*)/))); }
+		function key(    name) {
+			do name = name need(match(rest, /^[ \t]*([A-Za-z0-9_-]+|"[^"\\\n]*"|'[^'\n]*')[ \t]*[.]?/)); while (name ~ /[.]$/)
+			return name
+		}
+		function pair(table,    name) { name = key(); need(match(rest, /^=[ \t]*/)); return name token value(table "." name) }
+		function value(name,    out, list) {
+			if (!take(match(rest, /^[[{]/))) return scalar(name)
+			out = token; list = token == "["
+			for (skip(); !take(match(rest, /^[]}]/)); skip()) {
+				out = out (list ? value(name) : pair(name)); skip()
+				out = out (rest ~ /^[]}]/ ? "" : need(match(rest, /^,/)) " ")
+			}
+			return out token
+		}
+		function scalar(name,    text, own) {
+			if (rest ~ /^"""/) need(match(rest, /^"""("?"?([^"\\]|\\.|\\\n))*""""?"?/))
+			else if (rest ~ /^'''/) need(match(rest, /^'''('?'?[^'])*''''?'?/))
+			else need(match(rest, /^("([^"\\\n]|\\.)*"|'[^'\n]*'|[A-Za-z0-9.:+_-]+)/))
+			text = token; own = name; gsub(/.*[.]|["' \t]/, "", own)
+			if (text ~ /^(true|false)$/) return text
+			sub(/:\/\/.*@/, "://", text)
+			if (!(own in listed) || name ~ ENVIRON["free"] || text ~ /[@\\\n]/) return "\"<REDACTED>\""
+			sub(/[?].*/, substr(text, 1, 1), text)
+			return text
+		}
+		{ rest = rest $0 "\n" }
+		END {
+			for (n = split(ENVIRON["settings"], names); n > 0; n--) listed[names[n]] = 1
+			if (index(rest, "\357\273\277") == 1) rest = substr(rest, 4)
+			for (skip(); rest != ""; skip()) {
+				if (take(match(rest, /^[[][[]?/))) { table = token; table = table key(); print table need(match(rest, /^[]][]]?/)) }
+				else print pair(table)
+				need(match(rest, /^[ \t\r]*(#[^\n]*)?\n/))
+			}
+		}
+	AWK
+}
 
 # server_config also saves the names of the variables that win over the file: those of this shell, and of the container's first process.
 server_config() {
-	printf '%s\n' "$without_secrets" >"$work/without_secrets.awk"
+	without_secrets >"$work/without_secrets.awk"
 	safe "$1"
 	ask "config/$(plain "$1")" awk -f "$work/without_secrets.awk" "$named"
 	ask "config/$(plain "$1").variables" sh -c '{ env; tr "\0" "\n" </proc/1/environ; } 2>/dev/null | sed -n "s/^\(RESTATE_[A-Z0-9_]*\)=.*/\1/p"'
@@ -213,16 +252,17 @@ snapshots() {
 		;;
 	*)
 		safe "${1#file://}"
-		ask "$place.txt" find "$named" -type f -exec ls -ln {} +
+		ask "$place.txt" find "${named%/}/" -type f -exec ls -ln {} +
 		descriptions "$named"
 		;;
 	esac
 }
 
 # descriptions takes over the small JSON files in a directory of snapshots, without the keys of users in them. It follows no links, and opens no pipes.
+# A name with a line break could pass for another path.
 descriptions() (
 	cd "$1" 2>/dev/null || exit
-	find . -type f \( -name latest.json -o -path '*/lsn_*/metadata.json' \) 2>/dev/null | while read -r file; do
+	find . -name '*[[:cntrl:]]*' -prune -o -type f \( -name latest.json -o -path '*/lsn_*/metadata.json' \) -print 2>/dev/null | while read -r file; do
 		copy=$work/capture/$place/$file
 		mkdir -p "${copy%/*}"
 		grep -v '_key"' "$file" >"$copy" 2>/dev/null || rm -f "$copy"
@@ -256,9 +296,9 @@ main() {
 	trap 'exit 1' HUP INT PIPE TERM
 	mkdir "$work/capture"
 
-	export LC_ALL=C NO_COLOR=1 settings
+	export LC_ALL=C NO_COLOR=1 settings free
 	export RESTATECTL_ADDRESS="${address:-${RESTATECTL_ADDRESS:-http://localhost:5122/}}"
-	quick='--connect-timeout 1000 --request-timeout 3000' single=--single-address patience=10 through='' node='' captured_at=$(now)
+	quick='--connect-timeout 1000 --request-timeout 3000' single=--single-address patience=10 through='' called='' node='' captured_at=$(now)
 	if ! restatectl $quick --version >/dev/null 2>&1; then quick='' patience=5; fi
 	if ! restatectl $single http://localhost --version >/dev/null 2>&1; then single=--address; fi
 	if ! timeout 1 true 2>/dev/null; then timeout() { shift && "$@"; }; fi

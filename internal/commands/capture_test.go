@@ -20,7 +20,7 @@ if [ "$1" = --single-address ]; then
 	RESTATECTL_ADDRESS=$2
 	shift 2
 fi
-echo "$RESTATECTL_ADDRESS $*" >>calls
+echo "$RESTATECTL_ADDRESS $*" | head -n 1 >>calls
 case "$RESTATECTL_ADDRESS $1" in http://dead*' sql' | *,*' sql') exit 1 ;; esac
 case "$*" in
 *"SELECT plain_node_id, address FROM nodes") cat <<'END' ;;
@@ -29,7 +29,7 @@ END
 *"'N1' AS seen_by"*) echo '[{"seen_by":"N1","plain_node_id":"N1","state":"alive"},{"seen_by":"N1","plain_node_id":"N2","state":"dead"}]' ;;
 *"'N2' AS seen_by"*) echo '[{"seen_by":"N2","plain_node_id":"N1","state":"alive"},{"seen_by":"N2","plain_node_id":"N2","state":"alive"}]' ;;
 "metadata get --key "*) cat "$CAPTURE/metadata/$4.json" 2>/dev/null || { echo "Error: key $4 does not exist" >&2; exit 1; } ;;
-"sql --json SELECT * FROM config "*) echo '[]' ;;
+*" AS value FROM config") printf %s "$3" >settings.sql; echo '[]' ;;
 "sql --json SELECT * FROM "*) cat "$CAPTURE/restatectl/sql-${3##* }.json" ;;
 status) echo "three \"nodes\" with a \\ and an $(printf '\033')[1mescape" >&2; exit 3 ;;
 --version) echo 'restatectl 1.8.1' ;;
@@ -43,45 +43,55 @@ case "$*" in
 *) exit 1 ;;
 esac`
 
-// Every shell that is here runs the script, and the capture has all that the stand-in knows.
 // configured has secrets wherever people put them, and capturedConfiguration is what may leave the server.
 const (
 	configured = `# the password of Peter is hidden
-cluster-name = "x" # hidden
-roles = [
+cluster-name = "x" # it's "hidden"
+roles = [ # hidden
   "worker", # hidden
   "admin",
 ]
 shutdown-timeout = '5m'
 pin = 4711
-advertised-address = "http://peter:hidden@n1:5122/"
-retry-policy = { type = "none" }
-[worker.snapshots]
+advertised-address = "http://peter:hidden@hidden@n1:5122/?key=hidden"
+http-proxy = 'peter:hidden@proxy'
+network-error-retry-policy = { type = "none", "a b".c = '''
+[hidden]
+''hidden=''' }
+[worker.snapshots] # hidden
 destination = "s3://bucket/prefix"
 aws-secret-access-key = """
-node-name = "hidden"
-hidden"""
+node-name = "hidden" \"""
+hidden= \
+hidden""""
 [worker.invoker.additional-request-headers]
 type = "hidden"
 [[ingress.kafka-clusters]]
-"sasl.password" = "hidden"
+brokers = ["]",
+  ["hidden"]]
+ssl."key.pem" = """
+hidden=
+"""
 `
 	capturedConfiguration = `cluster-name = "x"
-roles = [  "worker",  "admin",]
+roles = ["worker", "admin", ]
 shutdown-timeout = '5m'
-pin = "not captured"
-advertised-address = "not captured"
-retry-policy = {}
+pin = "<REDACTED>"
+advertised-address = "http://n1:5122/"
+http-proxy = "<REDACTED>"
+network-error-retry-policy = {type = "none", "a b".c = "<REDACTED>"}
 [worker.snapshots]
 destination = "s3://bucket/prefix"
-aws-secret-access-key = "not captured"
+aws-secret-access-key = "<REDACTED>"
 [worker.invoker.additional-request-headers]
-type = "not captured"
+type = "<REDACTED>"
 [[ingress.kafka-clusters]]
-"sasl.password" = "not captured"
+brokers = ["<REDACTED>", ["<REDACTED>"]]
+ssl."key.pem" = "<REDACTED>"
 `
 )
 
+// Every shell that is here runs the script, and the capture has all that the stand-in knows.
 func TestCaptureScriptRunsInEveryShell(t *testing.T) {
 	original, err := filepath.Abs("../../snapshots/testdata/captures/unknown-node-1.7.12/b-tail-segment")
 	if err != nil {
@@ -106,7 +116,8 @@ func TestCaptureScriptRunsInEveryShell(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, command := range []string{"mkdir 9; mkfifo 9/latest.json", "mkdir ../elsewhere; echo hidden >../elsewhere/latest.json; ln -s ../elsewhere 8"} {
+	for _, command := range []string{"mkdir 9; mkfifo 9/latest.json", "mkdir ../elsewhere; echo hidden >../elsewhere/latest.json; ln -s ../elsewhere 8",
+		"mkdir -p '8\n../elsewhere'; : >'8\n../elsewhere/latest.json'", "printf 'MIIB\nhidden=\n' >../key.pem"} {
 		make := exec.Command("sh", "-c", command)
 		make.Dir = filepath.Join(tools, "bucket")
 		if output, err := make.CombinedOutput(); err != nil {
@@ -114,7 +125,7 @@ func TestCaptureScriptRunsInEveryShell(t *testing.T) {
 		}
 	}
 	_, script, _ := run(t, nil, "capture", "--address", "http://dead:5122/,http://alive:5122/", "--server-config", "restate.toml", "--server-log", "it's nowhere",
-		"--snapshots", "s3://bucket/c", "--snapshots", "bucket")
+		"--server-config", "key.pem", "--snapshots", "s3://bucket/c", "--snapshots", "bucket")
 	shells := 0
 	for _, shell := range []string{"dash", "bash", "busybox"} {
 		if _, err := exec.LookPath(shell); err != nil {
@@ -137,6 +148,13 @@ func TestCaptureScriptRunsInEveryShell(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			if at := bytes.Index(archive, []byte("hidden")); at >= 0 {
+				t.Errorf("a secret was captured: %q", archive[max(at-80, 0):at+20])
+			}
+			query, err := os.ReadFile(filepath.Join(tools, "settings.sql"))
+			if !bytes.Contains(query, []byte("|cluster-name|")) || bytes.Contains(query, []byte("proxy")) || !bytes.Contains(query, []byte("ELSE '<REDACTED>' END")) {
+				t.Errorf("the nodes were asked for their settings with %s: %v", query, err)
+			}
 			dir := t.TempDir()
 			unpack := exec.Command("tar", "-xf", "-", "-C", dir)
 			unpack.Stdin = bytes.NewReader(archive)
@@ -153,6 +171,7 @@ func TestCaptureScriptRunsInEveryShell(t *testing.T) {
 			for _, want := range []string{
 				`"restatectl_version": "restatectl 1.8.1"`,
 				`"node": "N2"`,
+				`"exit": 1, "error": "this is no TOML"}`,
 				`SELECT 'N6' AS seen_by, plain_node_id, gen_node_id, state FROM nodes", "at": `,
 				`http://alone:5122/ metadata get --key nodes_config", "at": `,
 				`"exit": 3, "error": "three \"nodes\" with a \\ and an [1mescape"}`,

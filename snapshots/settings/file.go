@@ -100,6 +100,9 @@ func (s *Server) read(content []byte, at func(offset int64) text.Position) {
 	s.add("", table, entry{at: func(setting string) text.Position { return at(places()[setting]) }})
 }
 
+// Redacted is what servers and captures have instead of a value that may be secret.
+const Redacted = "<REDACTED>"
+
 // add takes over the settings of a table, which all come from one place. Tables that no server has are one entry each: their names can be long.
 func (s *Server) add(prefix string, table map[string]any, from entry) {
 	for name, value := range table {
@@ -109,6 +112,9 @@ func (s *Server) add(prefix string, table map[string]any, from entry) {
 			s.add(name+".", inner, from)
 		} else {
 			from.value = value
+			if value == Redacted {
+				from.value = nil
+			}
 			s.entries[name] = from
 		}
 	}
