@@ -59,7 +59,7 @@ func TestLogsTellTheSameWithoutNames(t *testing.T) {
 				t.Fatal(err)
 			}
 			before := told(t, header.Name, content)
-			r := &rewriter{names: newNames(nil)}
+			r := &rewriter{names: newNames()}
 			shared, err := r.file(reading.Text{Name: header.Name, Content: content})
 			if len(before) == 0 {
 				continue
@@ -81,7 +81,7 @@ func TestLogsTellTheSameWithoutNames(t *testing.T) {
 func TestServicesInLogsAreReplaced(t *testing.T) {
 	log := `{"timestamp":"2026-12-23T03:25:29.323582Z","level":"WARN","fields":{"message":"Invocation error, retrying in 550ms 647µs.",` +
 		`"error":"error when calling 'http://jo:secret@shop.internal:9080/': h2 pool connection error: Connection refused (os error 111)"},"target":"restate_invoker"}` + "\n"
-	r := &rewriter{names: newNames(nil)}
+	r := &rewriter{names: newNames()}
 	shared, err := r.file(reading.Text{Name: "n1.log", Content: []byte(log)})
 	if err != nil {
 		t.Fatal(err)

@@ -3,6 +3,7 @@ package redact
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -60,43 +61,45 @@ func (c *Capture) Minimize(keep string) ([]byte, error) {
 	return txtar.Format(archive), nil
 }
 
-// A part is a file, a value of a document, or a line.
+// A part is a file, a value of a document, or a line. It is taken apart only once it is known to be needed.
 type part struct {
 	before     string // the name of a file or field
 	start, end string
 	inner      []*part
+	value      bool // of JSON
 }
 
-// parts takes a file apart: JSON into its values, any other text into lines.
+// parts takes a file apart: JSON is one value, any other text has lines.
 func parts(f reading.Text) *part {
-	if gjson.ValidBytes(f.Content) {
-		whole := values("", gjson.ParseBytes(f.Content))
-		return &part{before: f.Name, inner: []*part{whole}}
-	}
 	all := &part{before: f.Name}
+	if json.Valid(f.Content) {
+		all.inner = []*part{{start: string(bytes.TrimSpace(f.Content)), value: true}}
+		return all
+	}
 	for line := range bytes.Lines(f.Content) {
 		all.inner = append(all.inner, &part{start: string(line)})
 	}
 	return all
 }
 
-func values(before string, v gjson.Result) *part {
+// open takes an object or an array apart.
+func (p *part) open() {
+	if !p.value {
+		return
+	}
+	v := gjson.Parse(p.start)
 	if !v.IsObject() && !v.IsArray() {
-		return &part{before: before, start: v.Raw}
+		return
 	}
-	p := &part{before: before, start: "{", end: "}"}
-	if v.IsArray() {
-		p.start, p.end = "[", "]"
-	}
+	p.start, p.end = v.Raw[:1], v.Raw[len(v.Raw)-1:]
 	v.ForEach(func(key, value gjson.Result) bool {
-		name := ""
+		inner := &part{start: value.Raw, value: true}
 		if v.IsObject() {
-			name = key.Raw + ":"
+			inner.before = key.Raw + ":"
 		}
-		p.inner = append(p.inner, values(name, value))
+		p.inner = append(p.inner, inner)
 		return true
 	})
-	return p
 }
 
 // print writes what is within a part.
@@ -120,26 +123,28 @@ type minimizer struct {
 	before *analyze.Result
 	want   *rules.Finding // nil if the verdict is what counts
 	unread int            // what was missing or odd from the beginning
-	tries  int
+	work   int
 }
 
-// mostTries bounds how often the capture is read.
-const mostTries = 20_000
+// mostRead bounds how many bytes all tries read. Each counts at least as much as a small capture. What is not tried by then, stays.
+const (
+	mostRead  = 256 << 20
+	leastRead = 16 << 10
+)
 
 func (m *minimizer) read() *snapshots.Snapshot {
 	r := snapshots.NewReader("")
 	for _, f := range m.files {
-		r.File(text.Held(f.before, f.print(nil)), "", false)
+		content := f.print(nil)
+		m.work += len(content)
+		r.File(text.Held(f.before, content), "", false)
 	}
+	m.work += leastRead
 	return r.Snapshot()
 }
 
 // holds reports whether the rest says the same: the cluster is no better and no worse, and nothing is found that the whole capture does not have.
 func (m *minimizer) holds() bool {
-	m.tries++
-	if m.tries > mostTries {
-		return false
-	}
 	s := m.read()
 	odd := slices.DeleteFunc(slices.Clone(s.Gaps), func(gap snapshots.Gap) bool { return gap.Source == "" })
 	if len(odd)+len(s.Oddities) > m.unread {
@@ -173,7 +178,7 @@ func rank(file *part) int {
 // shrink leaves out as many parts as it can, first half of them at once, and then parts of what is left.
 func (m *minimizer) shrink(list *[]*part) {
 	for size := len(*list); size > 0; size /= 2 {
-		for at := 0; at < len(*list); {
+		for at := 0; at < len(*list) && m.work < mostRead; {
 			before := *list
 			*list = slices.Delete(slices.Clone(before), at, min(at+size, len(before)))
 			if !m.holds() {
@@ -183,6 +188,9 @@ func (m *minimizer) shrink(list *[]*part) {
 		}
 	}
 	for _, p := range *list {
-		m.shrink(&p.inner)
+		if m.work < mostRead {
+			p.open()
+			m.shrink(&p.inner)
+		}
 	}
 }

@@ -4,7 +4,6 @@ package redact
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -17,7 +16,6 @@ import (
 
 	"restate-lint/rules"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/reading"
 	"restate-lint/snapshots/settings"
 )
 
@@ -27,19 +25,11 @@ type names struct {
 	kept  map[string]bool   // those that somebody wants to keep
 	// given has the replacement of each text, and original the text of each replacement.
 	given, original map[string]string
-	random          *rand.Rand
+	slips           int // how many names of settings were looked up as misspelt ones
 }
 
-// newNames makes names that are the same for the same capture, and that nobody can foretell who does not have all of it.
-func newNames(capture []reading.Text) *names {
-	hash := sha256.New()
-	for _, f := range capture {
-		hash.Write(f.Content)
-	}
-	return &names{
-		kinds: make(map[string]string), kept: make(map[string]bool), given: make(map[string]string), original: make(map[string]string),
-		random: rand.New(rand.NewChaCha8([32]byte(hash.Sum(nil)))), //nolint:gosec // it is a strong one
-	}
+func newNames() *names {
+	return &names{kinds: make(map[string]string), kept: make(map[string]bool), given: make(map[string]string), original: make(map[string]string)}
 }
 
 // name replaces a whole text. If somebody forgot to fill in a placeholder, the replacement has one.
@@ -61,26 +51,24 @@ func (n *names) name(text string) string {
 var container = regexp.MustCompile(`^[0-9a-f]{12}$`)
 
 // mostNames bounds how many texts have a replacement of their own.
-const mostNames = 500_000
+const mostNames = 100_000
 
-// like replaces a text by one that begins with a word.
+// like replaces a text by one that begins with a word. The rest is drawn at random: a name that followed from the capture would tell a guess at a
+// password from the right one.
 func (n *names) like(word, text string) string {
 	switch {
-	case text == "" || n.kept[text] || n.original[text] != "":
+	case text == "" || n.kept[text]:
 		return text
 	case n.given[text] == "" && len(n.given) > mostNames:
 		return "name"
 	}
 	if n.given[text] == "" {
 		word = cmp.Or(word, n.kinds[text], "name")
-		if documents.SeemsSecret(text) && !documents.SeemsSecret(word) {
-			word = "secret"
-		}
 		given := ""
 		for given == "" || n.original[given] != "" {
-			given = word + strconv.Itoa(100_000+n.random.IntN(900_000))
+			given = word + strconv.Itoa(100_000+rand.IntN(900_000)) //nolint:gosec // it is ChaCha8, with a seed from the system
 			if n.kinds[text] != "" && container.MatchString(text) {
-				given = fmt.Sprintf("%012x", n.random.Int64N(1<<48))
+				given = fmt.Sprintf("%012x", rand.Int64N(1<<48)) //nolint:gosec // the same
 			}
 		}
 		n.given[text], n.original[given] = given, text
@@ -93,7 +81,7 @@ func (n *names) host(host string) string {
 	lower := strings.ToLower(host)
 	ip, err := netip.ParseAddr(strings.Trim(host, "[]"))
 	switch {
-	case err == nil && (ip.IsLoopback() || ip.IsUnspecified()), listed().hosts["name"].stays.MatchString(lower):
+	case err == nil && ip.Zone() == "" && (ip.IsLoopback() || ip.IsUnspecified()), listed().hosts["name"].stays.MatchString(lower):
 		return host
 	case ip.IsLinkLocalUnicast():
 		return "169.254.1.1"
@@ -110,8 +98,8 @@ var (
 	schemes      = regexp.MustCompile(`^(?:https?|s3|gs|az|abfss?|file)?$`)
 )
 
-// address replaces all of an address but its scheme and port, or of a list of them.
-func (n *names) address(text string) string {
+// addresses replaces an address, or a list of them.
+func (n *names) addresses(text string) string {
 	if inner, ok := strings.CutPrefix(text, "["); ok && strings.HasSuffix(inner, "]") {
 		var all []string
 		for one := range strings.SplitSeq(strings.TrimSuffix(inner, "]"), ",") {
@@ -121,6 +109,11 @@ func (n *names) address(text string) string {
 		}
 		return "[" + strings.Join(all, ",") + "]"
 	}
+	return n.address(text)
+}
+
+// address replaces all of an address but its scheme and port.
+func (n *names) address(text string) string {
 	if path, ok := strings.CutPrefix(text, "unix:"); ok {
 		return "unix:/" + n.name(path)
 	}
@@ -160,14 +153,21 @@ func (n *names) address(text string) string {
 	return out
 }
 
+// mostSlips bounds how many names are compared with those of all settings.
+const mostSlips = 1000
+
 // setting replaces the name of a setting, unless some release has one that is called so. A misspelt name gets one that is as near to what was meant.
 func (n *names) setting(table, name string) string {
 	if settings.Known(name) || listed().settings[name] != nil {
 		return name
 	}
+	if n.given[name] != "" || n.slips == mostSlips {
+		return n.name(name)
+	}
+	n.slips++
 	_, newest := settings.Releases()
-	if meant := settings.Renamed(strings.TrimPrefix(table+"."+name, "."), newest); meant != "" && n.given[name] == "" {
-		given := meant[strings.LastIndexByte(meant, '.')+1:] + "x"
+	if meant := settings.Renamed(strings.TrimPrefix(table+"."+name, "."), newest); meant != "" {
+		given := ownName(meant) + "x"
 		n.given[name], n.original[given] = given, name
 	}
 	return n.name(name)

@@ -34,58 +34,9 @@ type place struct {
 // apart are the ways to take a text apart before something in it is replaced.
 var apart = []string{"ADDRESS", "LOCATION", "DOCUMENT", "MESSAGE", "SETTING", "SETTINGNAME", "FILE", "IMAGE", "VARIABLE", "ARGUMENT", "CONTENT", "NUMBERS", "SECRET"}
 
-// A phrase is a part of messages that stays. It begins with some literal text, in lower case; one that begins with a shape has none.
-type phrase struct {
-	literal string
-	pattern *regexp.Regexp
-}
-
-// shaped matches where a phrase may begin that begins with a shape: a node or a partition.
-var shaped = regexp.MustCompile(`\b[NP]\d`)
-
-// parts finds all phrases in a message, as regular expressions return matches. Of those that overlap, the first and longest counts.
-func (l *lists) parts(message string) (found [][]int) {
-	lower := strings.ToLower(message)
-	if len(lower) != len(message) {
-		lower = message
-	}
-	match := func(p *phrase, at int) {
-		if part := p.pattern.FindStringSubmatchIndex(message[at:]); part != nil {
-			for i := range part {
-				if part[i] >= 0 {
-					part[i] += at
-				}
-			}
-			found = append(found, part)
-		}
-	}
-	shapes := shaped.FindAllStringIndex(message, -1)
-	for i := range l.phrases {
-		p := &l.phrases[i]
-		if p.literal == "" {
-			for _, at := range shapes {
-				match(p, at[0])
-			}
-			continue
-		}
-		for from := 0; ; {
-			at := strings.Index(lower[from:], p.literal)
-			if at < 0 {
-				break
-			}
-			match(p, from+at)
-			from += at + len(p.literal)
-		}
-	}
-	slices.SortFunc(found, func(a, b []int) int { return cmp.Or(a[0]-b[0], b[1]-a[1]) })
-	end := 0
-	return slices.DeleteFunc(found, func(part []int) bool {
-		if part[0] < end {
-			return true
-		}
-		end = part[1]
-		return false
-	})
+// A logged message begins in a listed way, and may have some parts behind that.
+type logged struct {
+	begins, parts *regexp.Regexp
 }
 
 // A list has the places of a section by their names.
@@ -94,55 +45,101 @@ type list map[string]*place
 // lists are the sections of the list.
 type lists struct {
 	fields, settings, manifests, files, hosts, placeholders list
-	phrases                                                 []phrase
+	log                                                     []logged
+	reasons, complaints                                     *regexp.Regexp
 	// numbers are the paths of fields in protobuf, by the places of the messages.
 	numbers map[string][]string
 }
 
 var listed = sync.OnceValue(func() *lists {
-	shapes := make(map[string]string)
-	sections := map[string]list{"fields": {}, "settings": {}, "manifests": {}, "files": {}, "hosts": {}, "placeholders": {}}
-	l := &lists{sections["fields"], sections["settings"], sections["manifests"], sections["files"], sections["hosts"], sections["placeholders"], nil, make(map[string][]string)}
-	shapes["NAME"] = `"?([^\s",}]+)`
-	// Shapes may be made of others, and stand in braces within messages.
-	capitals, braces := regexp.MustCompile(`\b[A-Z]{2,}\b`), regexp.MustCompile(`\\\{[A-Z]+\\\}`)
-	groups := strings.NewReplacer(`(?`, `(?`, `\(`, `\(`, `(`, `(?:`) // only names are taken out of messages
-	shape := func(name string) string { return "(?:" + shapes[strings.Trim(name, `\{}`)] + ")" }
-	section := ""
-	for line := range strings.Lines(placeList) {
-		line = strings.TrimSpace(line)
-		left, right, _ := strings.Cut(line, ": ")
-		switch {
-		case line == "" || line[0] == '#':
-		case line[0] == '[' && strings.IndexByte(line, ']') == len(line)-1 && !strings.Contains(line, " "):
-			section = strings.Trim(line, "[]")
-		case section == "shapes":
-			shapes[left] = capitals.ReplaceAllStringFunc(groups.Replace(right), shape)
-		case section == "messages":
-			literal, _, _ := strings.Cut(line, "{")
-			pattern := regexp.MustCompile(`^(?i:` + braces.ReplaceAllStringFunc(regexp.QuoteMeta(line), shape) + `)`)
-			l.phrases = append(l.phrases, phrase{strings.ToLower(literal), pattern})
-		case section == "numbers":
-			l.numbers[left] = strings.Fields(right)
-		default:
-			for name := range strings.FieldsSeq(right) {
-				if sections[section][name] == nil {
-					sections[section][name] = &place{name: name}
-				}
-				sections[section][name].allow(left, shapes)
-			}
+	lines := sections()
+	shapes := shapesOf(lines["shapes"])
+	l := &lists{
+		fields: shapes.places(lines["fields"]), manifests: shapes.places(lines["manifests"]),
+		files: shapes.places(lines["files"]), hosts: shapes.places(lines["hosts"]), placeholders: shapes.places(lines["placeholders"]),
+		reasons: shapes.phrases("", lines["reasons"]), complaints: shapes.phrases("", lines["complaints"]), numbers: make(map[string][]string),
+	}
+	for _, line := range lines["numbers"] {
+		name, paths, _ := strings.Cut(line, ": ")
+		l.numbers[name] = strings.Fields(paths)
+	}
+	for group := range strings.SplitSeq(strings.Join(lines["log"], "\n"), "\n\n") {
+		begins, parts, _ := strings.Cut(strings.Replace(group, "REASON", strings.Join(lines["reasons"], "\n  "), 1), "\n  ")
+		l.log = append(l.log, logged{shapes.phrases("^", strings.Split(begins, "\n")), shapes.phrases("", strings.Split(parts, "\n  "))})
+	}
+	for _, name := range settings.Names() {
+		if choice := settings.Find(name).Type; strings.Contains(choice, "|") {
+			lines["settings"] = append(lines["settings"], strings.ReplaceAll(choice, "|", " ")+": "+name)
 		}
 	}
-	for _, section := range sections {
-		for _, place := range section {
-			place.compile()
-		}
-	}
+	l.settings = shapes.places(lines["settings"])
 	return l
 })
 
+// sections are the lines of the list without comments, by the names in brackets.
+func sections() map[string][]string {
+	lines := make(map[string][]string)
+	section := ""
+	for line := range strings.SplitSeq(placeList, "\n") {
+		if strings.HasPrefix(line, "[") && !strings.Contains(line, " ") {
+			section = strings.Trim(line, "[]")
+		} else if !strings.HasPrefix(line, "#") {
+			lines[section] = append(lines[section], line)
+		}
+	}
+	return lines
+}
+
+// shapes are regular expressions by their names.
+type shapes map[string]string
+
+// shapesOf reads shapes, which may be made of those before them. Only NAME has a group: it is taken out of messages.
+func shapesOf(lines []string) shapes {
+	s := shapes{"NAME": `"?([^\s",}]+)`}
+	groups := strings.NewReplacer(`\(`, `\(`, `(`, `(?:`)
+	for _, line := range lines {
+		name, pattern, _ := strings.Cut(line, ": ")
+		s[name] = regexp.MustCompile(`\b[A-Z]{2,}\b`).ReplaceAllStringFunc(groups.Replace(pattern), s.pattern)
+	}
+	return s
+}
+
+func (s shapes) pattern(name string) string { return "(?:" + s[strings.Trim(name, `\{}`)] + ")" }
+
+// phrases matches the longest of some texts, in which shapes stand in braces.
+func (s shapes) phrases(anchor string, lines []string) *regexp.Regexp {
+	alternatives := []string{`[^\s\S]`} // which nothing matches
+	braces := regexp.MustCompile(`\\\{[A-Z]+\\\}`)
+	for _, line := range lines {
+		if line != "" {
+			alternatives = append(alternatives, braces.ReplaceAllStringFunc(regexp.QuoteMeta(line), s.pattern))
+		}
+	}
+	pattern := regexp.MustCompile(anchor + `(?i:` + strings.Join(alternatives, "|") + `)`)
+	pattern.Longest()
+	return pattern
+}
+
+// places reads lines with what may stand somewhere, a colon, and the names of the places.
+func (s shapes) places(lines []string) list {
+	places := make(list)
+	for _, line := range lines {
+		left, right, _ := strings.Cut(line, ": ")
+		for name := range strings.FieldsSeq(right) {
+			if places[name] == nil {
+				places[name] = &place{name: name}
+			}
+			places[name].allow(left, s)
+		}
+	}
+	for _, place := range places {
+		place.compile()
+	}
+	return places
+}
+
 // allow adds what may stand at a place.
-func (p *place) allow(left string, shapes map[string]string) {
+func (p *place) allow(left string, shapes shapes) {
 	if keys, rest, ok := strings.Cut(strings.TrimPrefix(left, "{"), "}"); ok {
 		p.keys = &place{name: p.name}
 		p.keys.allow(keys, shapes)
@@ -178,27 +175,17 @@ func (p *place) of(name string) *place {
 // unlisted is a place where nothing stays.
 var unlisted = &place{stays: regexp.MustCompile(`^$`)}
 
-// setting finds the place of a setting: by its own name, or by what servers take for it. Of a choice, each word may stay.
+// setting finds the place of a setting that Restate has: by its name, or by what servers take for it.
 func (l list) setting(name string) *place {
-	own := name[strings.LastIndexByte(name, '.')+1:]
-	if found := l[strings.ReplaceAll(own, "_", "-")]; found != nil {
-		return found
-	}
 	known := settings.Find(name)
 	if known == nil {
 		return unlisted
 	}
-	if strings.Contains(known.Type, "|") {
-		choice := &place{name: name}
-		choice.allow(strings.ReplaceAll(known.Type, "|", " "), nil)
-		choice.compile()
-		return choice
-	}
-	if found := l["<"+kind.FindString(known.Type)+">"]; found != nil {
-		return found
-	}
-	return unlisted
+	return cmp.Or(l[name], l[ownName(name)], l["<"+kind.FindString(known.Type)+">"], unlisted)
 }
+
+// ownName is the name of a setting without its tables.
+func ownName(setting string) string { return setting[strings.LastIndexByte(setting, '.')+1:] }
 
 // kind matches what the type of a setting begins with: a word, or a range of numbers.
 var kind = regexp.MustCompile(`^(?:[a-z]+|\d)`)
@@ -207,7 +194,7 @@ var kind = regexp.MustCompile(`^(?:[a-z]+|\d)`)
 func PlainSettings() []string {
 	names := []string{"base-dir", "cluster-name", "node-name"}
 	for _, name := range settings.Names() {
-		if own := name[strings.LastIndexByte(name, '.')+1:]; own != "*" && !documents.SeemsSecret(name) && listed().settings.setting(name) != unlisted {
+		if own := ownName(name); own != "*" && !documents.SeemsSecret(name) && listed().settings.setting(name) != unlisted {
 			names = append(names, own)
 		}
 	}

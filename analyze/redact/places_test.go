@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,8 +12,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/text"
 )
 
 // texts are of all kinds that are no JSON. What may stay is marked: «…» has a number, an id or a time, ‹…› one of the words that Restate knows.
@@ -72,6 +74,8 @@ var secrets = []*rapid.Generator[[2]string]{
 	pair(rapid.StringMatching(`[0-9]{5}`)),
 	pair(rapid.StringMatching(`19[0-9]{2}-[01][0-9]-[0-3][0-9]`)),
 	pair(rapid.StringMatching(`[0-9]{3}\.[0-9]{3}\.[0-9]{4}`)),
+	rapid.Just([2]string{"mypassword", "sunflowers"}),
+	pair(rapid.StringMatching(`gossip-age=[0-9]{16} latest_snapshot_lsn=[0-9]{16}`)),
 	pair(rapid.StringMatching(`Won metadata cluster leadership: [a-z]{4,9} is [0-9]{4,9}`)),
 }
 
@@ -79,11 +83,11 @@ func pair(one *rapid.Generator[string]) *rapid.Generator[[2]string] {
 	return rapid.Custom(func(t *rapid.T) [2]string { return [2]string{one.Draw(t, "one"), one.Draw(t, "other")} })
 }
 
-var given = regexp.MustCompile(`[A-Za-z_]+\d{6}\b`)
+var given = regexp.MustCompile(`(?i:name)\d{6}\b`)
 
 // shared is what a file becomes, with the same name for all. A table of settings has no order.
 func shared(t *rapid.T, name, content string) string {
-	r := &rewriter{names: newNames(nil)}
+	r := &rewriter{names: newNames()}
 	f, err := r.file(reading.Text{Name: name, Content: []byte(content)})
 	if err != nil || f == nil {
 		return fmt.Sprint(err)
@@ -99,7 +103,7 @@ func TestNothingDependsOnASecret(t *testing.T) {
 	marked := regexp.MustCompile(`«[^»]*»`)
 	plain := strings.NewReplacer("«", "", "»", "", "‹", "", "›", "")
 	rapid.Check(t, func(t *rapid.T) {
-		name := rapid.SampledFrom(slices.Sorted(keys(texts))).Draw(t, "file")
+		name := rapid.SampledFrom(slices.Sorted(maps.Keys(texts))).Draw(t, "file")
 		content := texts[name]
 		may := marked.FindAllStringIndex(content, -1)
 		places := slices.DeleteFunc(word.FindAllStringIndex(content, -1), func(at []int) bool {
@@ -129,22 +133,12 @@ func TestNoFileNameTellsASecret(t *testing.T) {
 		secret := rapid.StringMatching(`[0-9]{1,3}(\.[0-9]{1,3}){0,3}|[a-z]{3,9}[-. ][0-9]{2}\.[0-9]{2}\.[0-9]{2}`).Draw(t, "secret")
 		folder := rapid.SampledFrom([]string{"", "logs/", "logs/4711/", "4711/"}).Draw(t, "folder")
 		end := rapid.SampledFrom([]string{".log", ".log.1", ".log.12.gz", ".toml"}).Draw(t, "end")
-		names := newNames(nil)
+		names := newNames()
 		one, other := names.file(folder+secret+end), names.file(folder+"n1"+end)
 		if a, b := given.ReplaceAllString(one, "name"), given.ReplaceAllString(other, "name"); a != b || !strings.HasSuffix(a, end) {
 			t.Errorf("%s became %s, and n1%s %s", secret+end, a, end, b)
 		}
 	})
-}
-
-func keys[V any](m map[string]V) func(func(string) bool) {
-	return func(yield func(string) bool) {
-		for key := range m {
-			if !yield(key) {
-				return
-			}
-		}
-	}
 }
 
 // A leaf is a value in a document, and the field that it stands in.
@@ -184,10 +178,10 @@ func leaves(document []byte) (found []leaf) {
 			}
 		}
 		top.named = false
-		if text, isText := token.(string); isText || fmt.Sprintf("%T", token) == "json.Number" {
+		switch token.(type) {
+		case string, json.Number:
 			to := decoder.InputOffset()
 			from += int64(bytes.IndexFunc(document[from:to], func(r rune) bool { return !strings.ContainsRune(" \t\r\n,:", r) }))
-			_ = text
 			found = append(found, leaf{top.field, from, to})
 		}
 	}
@@ -212,7 +206,7 @@ func TestNoDocumentLetsASecretThrough(t *testing.T) {
 		at := rapid.SampledFrom(places).Draw(t, "place")
 		secret := rapid.OneOf(secrets...).Draw(t, "secret")
 		to := listed().fields[at.field]
-		if to != nil && (to.stays.MatchString(secret[0]) || to.stays.MatchString(secret[1])) || documents.SeemsSecret(secret[0]) {
+		if to != nil && (to.stays.MatchString(secret[0]) || to.stays.MatchString(secret[1])) {
 			return
 		}
 		with := func(secret string) string {
@@ -223,4 +217,80 @@ func TestNoDocumentLetsASecretThrough(t *testing.T) {
 			t.Errorf("%s, field %s: %q comes out", f.Name, at.field, secret)
 		}
 	})
+}
+
+// Numbers and words stay in the places that are listed for them, and not where something else is only called the same.
+func TestWhatOnlyLooksLikeAPlace(t *testing.T) {
+	const registry = `{"version":1,"deployments_v2":[],"subscriptions":[{"id":"sub_1","metadata":{"a":{"id":4111}}}]}`
+	const logged = "2026-12-22T07:19:38.345291Z  WARN restate_invoker_impl: "
+	for name, content := range map[string]string{
+		"customer.json":        `{"id":4111,"state":"alive"}`,
+		"cut-off.json":         `{"id":4111,"sta`,
+		"nodes_config.json":    "the key is under the table, restatectl 4111.1.1",
+		"schema_registry.json": registry,
+		"restate.toml":         "node-name = 'n1'\nbind-address = '[::1%4111]:5122'\n[db]\npath = 'jo:4111'\n[tracing-headers]\npath = 'jo:4111'\n",
+		"service.log":          logged + `Invocation error, retrying error="card Lsn(4111) partition_id=4111 under the table, Permission denied"` + "\n",
+		"partition.log":        logged + "Partition processor stopped partition_id=4111111111111111\n",
+	} {
+		r := &rewriter{names: newNames()}
+		f, err := r.file(reading.Text{Name: name, Content: []byte(content)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if f != nil && regexp.MustCompile(`4111|table|alive|denied`).Match(given.ReplaceAll(f.Content, nil)) {
+			t.Errorf("%s became %s", name, f.Content)
+		}
+	}
+}
+
+// Work is counted, so that a small archive cannot take minutes. These are the ways that it could.
+func TestWorkIsBounded(t *testing.T) {
+	const document = `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[],`
+	for name, content := range map[string]string{
+		"values.json":    document + `"logs":[` + strings.Repeat("1,", 2000) + "1]}",
+		"messages.json":  document + `"error":"` + strings.Repeat("table", 400) + `"}`,
+		"addresses.json": document + `"address":"[` + strings.Repeat("a,", 1000) + `]"}`,
+		"documents.json": document + `"logs":[]}` + strings.Repeat("\n{}", 200),
+		"n1.log":         strings.Repeat("2026-12-22T07:19:38.345291Z  WARN restate_bifrost: Append wave failed log_id=1\n", 200),
+	} {
+		r := &rewriter{names: newNames(), work: mostWork - 1000}
+		f, err := r.file(reading.Text{Name: name, Content: []byte(content)})
+		if err != nil || r.work <= mostWork || len(f.Content) > len(content)*2/3 {
+			t.Errorf("%s: %d of 1000 was spent, and %d of %d bytes written: %v", name, r.work-mostWork+1000, len(f.Content), len(content), err)
+		}
+	}
+	r := &rewriter{names: newNames()}
+	f, err := r.file(reading.Text{Name: "deep.json", Content: []byte(document + `"logs":` + strings.Repeat("[", 1<<20))})
+	if err != nil || bytes.Count(f.Content, []byte("[")) > 2*deepest {
+		t.Errorf("%d bytes of brackets: %v", len(f.Content), err)
+	}
+}
+
+// The proof notices a finding that is gone, and damage that is gone.
+func TestTheProofComparesWithTheOriginal(t *testing.T) {
+	capture, err := reading.Find("../../snapshots/testdata/captures/removed-node-1.7.12/4-tombstone")
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, _, err := capture[0].Texts()
+	if err != nil {
+		t.Fatal(err)
+	}
+	read := func(files []reading.Text) *snapshots.Snapshot {
+		reader := snapshots.NewReader("")
+		for _, f := range files {
+			reader.File(text.Held(f.Name, f.Content), "", false)
+		}
+		return reader.Snapshot()
+	}
+	if err := newNames().prove(read(files), files); err != nil {
+		t.Errorf("the same files: %v", err)
+	}
+	fewer := slices.DeleteFunc(slices.Clone(files), func(f reading.Text) bool { return strings.Contains(f.Name, "nodes_config") })
+	if newNames().prove(read(files), fewer) == nil {
+		t.Error("a document is missing, and the proof holds")
+	}
+	if newNames().prove(read(append(files, reading.Text{Name: "notes.json", Content: []byte("{cut")})), files) == nil {
+		t.Error("the damage is gone, and the proof holds")
+	}
 }

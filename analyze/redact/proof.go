@@ -18,7 +18,7 @@ import (
 )
 
 // elsewhere are parts of a report that differ although it says the same.
-var elsewhere = []string{"at", "bytes", "column", "documents", "gaps", "line", "name", "part", "pointer", "sha256", "source", "stores"}
+var elsewhere = []string{"at", "bytes", "column", "documents", "line", "name", "part", "pointer", "sha256", "source", "stores"}
 
 // prove compares the report of the original with that of the files to share.
 func (n *names) prove(original *snapshots.Snapshot, files []reading.Text) error {
@@ -73,7 +73,7 @@ func flatten(at string, value any, originals *strings.Replacer, lines *[]string)
 	switch value := value.(type) {
 	case map[string]any:
 		for key, inner := range value {
-			if !slices.Contains(elsewhere, key) {
+			if !slices.Contains(elsewhere, key) && path.Join(at, key) != "gaps/reason" {
 				flatten(path.Join(at, key), inner, originals, lines)
 			}
 		}

@@ -2,6 +2,7 @@ package redact
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -40,7 +41,7 @@ func New(original reading.Capture, by string, keep ...string) (*Capture, error) 
 	if err != nil {
 		return nil, err
 	}
-	r := &rewriter{names: newNames(files)}
+	r := &rewriter{names: newNames()}
 	r.know(s, keep)
 	redacted := &Capture{Stores: stores, Names: r.original}
 	for _, f := range files {
@@ -48,6 +49,9 @@ func New(original reading.Capture, by string, keep ...string) (*Capture, error) 
 			continue
 		}
 		rewritten, err := r.file(f)
+		if r.work > mostWork {
+			err = errors.New("it has far more in it than real captures: leave out what nobody needs")
+		}
 		if err != nil {
 			return nil, fmt.Errorf("%v: %w", snapshots.Untrusted(f.Name), err)
 		} else if rewritten != nil {

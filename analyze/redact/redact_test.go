@@ -2,10 +2,12 @@ package redact_test
 
 import (
 	"bytes"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"pgregory.net/rapid"
 
@@ -16,10 +18,11 @@ import (
 	"restate-lint/snapshots/reading"
 )
 
-// captures are real ones.
+// captures are real ones, also of databases, and of a bucket with documents in bilrost.
 func captures(t *testing.T) []reading.Capture {
 	t.Helper()
-	found, err := reading.Find("../../snapshots/testdata/captures/...", "../../snapshots/testdata/outage.tar.gz")
+	found, err := reading.Find("../../snapshots/testdata/captures/...", "../../snapshots/testdata/outage.tar.gz",
+		"../../snapshots/testdata/stores/...", "../../snapshots/stores/objects/testdata/bucket")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,28 +147,62 @@ func TestWhatPeopleHaveInTheirFiles(t *testing.T) {
 {"timestamp":"2026-12-22T07:19:38.345291Z","level":"WARN","fields":{"message":"Something about arn:aws:iam::839201810000:role/acme, \\x61\\x63\\x6d\\x65 %61%63%6d%65 password=83920182"},"target":"restate_server"}
 `,
 	}
-	var texts []reading.Text
-	for name, content := range files {
-		texts = append(texts, reading.Text{Name: name, Content: []byte(content)})
-	}
-	archive, err := redact.Archive(texts)
-	if err != nil {
-		t.Fatal(err)
-	}
-	found, err := reading.FindWith(bytes.NewReader(archive), "-")
-	if err != nil {
-		t.Fatal(err)
-	}
-	redacted, err := redact.New(found[0], "test")
-	if err != nil {
-		t.Fatal(err)
-	}
-	out := strings.ToLower(textOf(redacted))
+	redacted := redactedFiles(t, files)
+	out := drawn.ReplaceAllString(strings.ToLower(textOf(redacted)), "name")
 	for _, secret := range []string{
 		"839201", "acme", "campaign", "budget", "peter", "anna", "customer", "203.0.113", "10-0-3", "10.244", "2001:db8", "02:42", "4111", "5551234", "eu-central", "x61", "%61", "orders",
 	} {
 		if i := strings.Index(out, secret); i >= 0 {
 			t.Errorf("%q came out: …%s…", secret, out[max(i-60, 0):min(i+60, len(out))])
 		}
+	}
+}
+
+// drawn matches a replacement, whose digits may be those of a secret by chance.
+var drawn = regexp.MustCompile(`\b(name|node|host|cluster|service|handler|secret)\d{6}\b`)
+
+func redactedFiles(t *testing.T, files map[string]string) *redact.Capture {
+	t.Helper()
+	capture := reading.Capture{Name: "capture", Files: slices.Sorted(maps.Keys(files))}
+	held := fstest.MapFS{}
+	for name, content := range files {
+		held[name] = &fstest.MapFile{Data: []byte(content)}
+	}
+	capture.FS = held
+	redacted, err := redact.New(capture, "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return redacted
+}
+
+const oneNode = `{"version":4,"cluster_name":"c","name_lookup":{"n1":1},"nodes":[[1,{"Node":{"name":"n1","address":"http://n1:5122/","current_generation":[1,1],"roles":["worker"]}}]]}`
+
+// Replacements that follow from the capture would let anybody try out passwords, until the same ones come out.
+func TestReplacementsDoNotFollowFromTheCapture(t *testing.T) {
+	files := map[string]string{"nodes_config.json": oneNode}
+	if one, other := redactedFiles(t, files), redactedFiles(t, files); maps.Equal(one.Names, other.Names) {
+		t.Errorf("twice %v", one.Names)
+	}
+}
+
+// A server that does not start is a good reason to share a capture, whatever it says.
+func TestServersThatFailCanBeShared(t *testing.T) {
+	for _, why := range []string{"the table of acme is odd", "node has been preempted by acme"} {
+		log := ""
+		for _, at := range []string{"2026-12-22T07:19:3", "2026-12-22T07:19:5"} {
+			log += at + `7.345291Z  INFO restate_server: Starting Restate Server 1.8.1 (20efb1b) node_name="n1"` + "\n" +
+				at + "8.345291Z ERROR restate_server: Restate application failed error=" + why + "\n"
+		}
+		if out := textOf(redactedFiles(t, map[string]string{"nodes_config.json": oneNode, "logs/n1.log": log})); strings.Contains(out, "acme") {
+			t.Error(out)
+		}
+	}
+}
+
+func TestADocumentThatIsTooLargeStaysSo(t *testing.T) {
+	large := strings.Replace(oneNode, "{", `{"notes":"`+strings.Repeat("x", 8<<20)+`",`, 1)
+	if size := len(redactedFiles(t, map[string]string{"nodes_config.json": large}).Files[0].Content); size != len(large) {
+		t.Errorf("%d bytes became %d", len(large), size)
 	}
 }

@@ -5,12 +5,14 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/pelletier/go-toml/v2"
@@ -29,12 +31,29 @@ import (
 type rewriter struct {
 	*names
 	leftOut int // fields that are not listed
+	depth   int // of the value at hand
+	work    int
 }
 
-// mostSaid bounds what is looked at of a text that may say why something is missing, in bytes.
-const mostSaid = 64 << 10
+const (
+	// mostWork bounds the time that a capture takes. A value counts 1, and so does a byte of a text that is taken apart. The largest log metadata
+	// that Restate can send needs less than half of it.
+	mostWork = 12 << 20
+	// deepest bounds how far values may lie in each other. Those of Restate have a dozen levels.
+	deepest = 32
+	// large documents keep their size, in bytes: they may be too large for Restate.
+	large = 4 << 20
+	// mostSaid bounds what is looked at of a message, in bytes.
+	mostSaid = 64 << 10
+)
 
-var jsonStart = regexp.MustCompile(`^(?:\{|\[|null\b)`)
+// spend counts work, and reports whether it may be done. If not, nothing is shared.
+func (r *rewriter) spend(work int) bool {
+	r.work += work
+	return r.work <= mostWork
+}
+
+var jsonStart = regexp.MustCompile(`^[{[]`)
 
 // file rewrites a file as what the program takes it for. It returns nothing for a file of which it reads nothing.
 func (r *rewriter) file(f reading.Text) (*reading.Text, error) {
@@ -42,17 +61,22 @@ func (r *rewriter) file(f reading.Text) (*reading.Text, error) {
 	reader := snapshots.NewReader("")
 	reader.File(source, "", false)
 	s := reader.Snapshot()
+	gaps := slices.DeleteFunc(s.Gaps, func(gap snapshots.Gap) bool { return gap.Source == "" })
 	out := &reading.Text{Name: r.names.file(f.Name)}
+	r.spend(100)
 	var err error
 	start := bytes.TrimLeft(f.Content, " \t\r\n\ufeff")
 	isJSON := slices.ContainsFunc(s.Documents, func(d *snapshots.Document) bool { return d.Kind != snapshots.SnapshotRepository }) ||
-		jsonStart.Match(start) && len(s.Configs)+len(s.Manifests) == 0
+		s.Manifest != nil || f.Name == reading.Databases || len(s.Documents) > 0 && jsonStart.Match(start)
 	switch {
 	case len(start) == 0: // an empty file says that there was nothing
 	case len(s.ServerLogs) > 0:
-		err = serverlog.Each(source, func(line serverlog.Line) { out.Content = r.line(out.Content, line) })
+		out.Content, err = r.log(source, s.ServerLogs)
 	case isJSON:
 		out.Content = r.documents(f.Content)
+		if lost := len(f.Content) - len(out.Content); len(f.Content) > large && lost > 0 {
+			out.Content = append(out.Content, bytes.Repeat([]byte(" "), lost)...)
+		}
 	case len(s.Manifests) > 0:
 		out.Content, err = r.manifests(f.Content)
 	case len(s.Configs) > 0:
@@ -65,8 +89,12 @@ func (r *rewriter) file(f reading.Text) (*reading.Text, error) {
 		out.Content = r.listing(f.Content)
 	case len(s.Sights) > 0 && !bytes.HasPrefix(start, []byte("WARNING")):
 		out.Content = nodes(s.Sights)
-	case len(s.Gaps) > 0:
-		out.Content = append(r.message(string(f.Content[:min(len(f.Content), mostSaid)])), '\n')
+	case len(gaps) > 0 && gaps[0].Null:
+		out.Content = []byte("null\n")
+	case len(s.Sights) > 0 || len(gaps) > 0 && !gaps[0].Damaged:
+		out.Content = fmt.Appendln(nil, r.message(listed().complaints, string(f.Content)))
+	case len(gaps) > 0:
+		out.Content = []byte("unreadable\n")
 	default:
 		return nil, nil
 	}
@@ -80,7 +108,7 @@ func (r *rewriter) documents(content []byte) (out []byte) {
 		decoder := json.NewDecoder(bytes.NewReader(rest))
 		var next json.RawMessage
 		switch {
-		case len(rest) == 0:
+		case len(rest) == 0 || !r.spend(10):
 			return out
 		case bytes.IndexByte([]byte(",]}"), rest[0]) >= 0: // behind a damaged row
 			out, rest = append(out, rest[0], '\n'), rest[1:]
@@ -112,7 +140,7 @@ func closed(document []byte) (whole, brackets []byte, sound int64) {
 	decoder := json.NewDecoder(bytes.NewReader(document))
 	for {
 		token, err := decoder.Token()
-		if err != nil {
+		if err != nil || len(brackets) > deepest {
 			break
 		}
 		switch token {
@@ -135,25 +163,34 @@ func closed(document []byte) (whole, brackets []byte, sound int64) {
 
 // value rewrites a value with the fields of a section.
 func (r *rewriter) value(out []byte, v gjson.Result, fields list, at *place) []byte {
+	r.depth++
+	defer func() { r.depth-- }()
 	switch {
+	case !r.spend(1) || r.depth > deepest:
+		return append(out, "null"...)
+	case at.apart == "SECRET" && at.keys == nil:
+		return append(out, `"secret"`...)
 	case v.IsObject():
+		about := sync.OnceValue(func() string { return v.Get("key").Str + v.Get("name").Str })
 		out = append(out, '{')
 		v.ForEach(func(key, inner gjson.Result) bool {
 			name, to := key.Str, cmp.Or(fields[at.name+"."+key.Str], fields[key.Str])
 			switch {
+			case at.apart == "SECRET" && documents.SeemsSecret(name):
+				name, to = r.like("secret", name), at.of(name)
 			case at.keys != nil && (to == nil || !strings.HasPrefix(to.name, at.name+".")):
 				name, to = r.text(at.keys, fields, name), at.of(name)
 			case to == nil:
 				r.leftOut++
 				return true
 			case name == "value": // a column and a variable say beside it what it is of
-				to = to.of(v.Get("key").Str + v.Get("name").Str)
+				to = to.of(about())
 			}
 			if out[len(out)-1] != '{' {
 				out = append(out, ',')
 			}
 			out = r.value(append(gjson.AppendJSONString(out, name), ':'), inner, fields, to)
-			return true
+			return r.spend(0)
 		})
 		return append(out, '}')
 	case v.IsArray():
@@ -169,7 +206,7 @@ func (r *rewriter) value(out []byte, v gjson.Result, fields list, at *place) []b
 			if at.apart == "ARGUMENT" {
 				at = at.of(element.Str)
 			}
-			return true
+			return r.spend(0)
 		})
 		return append(out, ']')
 	case v.Type == gjson.String:
@@ -188,11 +225,12 @@ func (r *rewriter) text(at *place, fields list, text string) string {
 	if text == "" || at.stays.MatchString(text) {
 		return text
 	}
+	if at.apart != "" && at.apart != "DOCUMENT" && !r.spend(len(text)) {
+		return ""
+	}
 	switch at.apart {
-	case "SECRET":
-		return "secret"
 	case "ADDRESS":
-		return r.address(text)
+		return r.addresses(text)
 	case "LOCATION":
 		parts := strings.Split(text, ".")
 		for i := range parts {
@@ -200,11 +238,11 @@ func (r *rewriter) text(at *place, fields list, text string) string {
 		}
 		return strings.Join(parts, ".")
 	case "DOCUMENT":
-		if strings.HasPrefix(text, "{") && gjson.Valid(text) {
+		if strings.HasPrefix(text, "{") && json.Valid([]byte(text)) {
 			return string(r.value(nil, gjson.Parse(text), fields, unlisted))
 		}
 	case "MESSAGE":
-		said := string(r.message(text))
+		said := r.message(listed().complaints, text)
 		if len(text) >= cutLength {
 			said += strings.Repeat(".", max(cutLength-len(said), 0))
 		}
@@ -265,10 +303,15 @@ func (r *rewriter) arguments(at *place, text string) string {
 	return strings.Join(words, " ")
 }
 
-// message leaves the parts of a message that are listed.
-func (r *rewriter) message(text string) (out []byte) {
+// message leaves the parts of a message that are listed, with the names in them replaced.
+func (r *rewriter) message(parts *regexp.Regexp, text string) string {
+	text = text[:min(len(text), mostSaid)]
+	if !r.spend(len(text) * len(parts.String()) / 1000) {
+		return ""
+	}
+	var out []byte
 	last := 0
-	for _, at := range listed().parts(text) {
+	for _, at := range parts.FindAllStringSubmatchIndex(text, -1) {
 		if at[0] > last && len(out) > 0 {
 			out = append(out, ' ')
 		}
@@ -285,23 +328,56 @@ func (r *rewriter) message(text string) (out []byte) {
 		}
 		out = append(out, part...)
 	}
-	return out
+	return string(out)
 }
 
-// line adds a message of a server's log, in the format compact.
-func (r *rewriter) line(out []byte, line serverlog.Line) []byte {
-	if line.Writer != "" {
-		out = fmt.Appendf(out, "%s | ", r.name(line.Writer))
+// log rewrites the messages of a server's log, in the format compact.
+func (r *rewriter) log(source *text.Source, logs []*serverlog.Log) (out []byte, err error) {
+	failures := make(map[time.Duration]string) // why servers ended, where they say it in words of their own
+	for _, log := range logs {
+		for i := range log.Messages {
+			if m := &log.Messages[i]; m.Kind == serverlog.Failed {
+				failures[m.At] = string(m.Reason)
+			}
+		}
 	}
-	text := r.message(line.Text)
-	if len(text) == 0 {
-		text = []byte("not shown")
+	err = serverlog.Each(source, func(line serverlog.Line) {
+		if !r.spend(10) {
+			return
+		}
+		if line.Writer != "" {
+			out = fmt.Appendf(out, "%s | ", r.name(line.Writer))
+		}
+		said := r.logged(line.Text)
+		if reason := failures[line.At]; reason != "" && said != "" && !listed().reasons.MatchString(said) {
+			said += " failed with: " + r.like("", reason)
+		}
+		level := "INFO"
+		if line.Grave {
+			level = "WARN"
+		}
+		out = fmt.Appendf(out, "%s %s restate_server: %s\n", time.Unix(0, int64(line.At)).UTC().Format(time.RFC3339Nano), level, cmp.Or(said, "not shown"))
+	})
+	return out, err
+}
+
+// logged leaves the beginning of a message that is listed, and the parts that may follow this one. Of several beginnings, the longest counts.
+func (r *rewriter) logged(text string) string {
+	begins := ""
+	var parts *regexp.Regexp
+	for _, known := range listed().log {
+		if found := known.begins.FindString(text[:min(len(text), 200)]); len(found) > len(begins) {
+			begins, parts = found, known.parts
+		}
 	}
-	level := "INFO"
-	if line.Grave {
-		level = "WARN"
+	if parts == nil {
+		return ""
 	}
-	return fmt.Appendf(out, "%s %s restate_server: %s\n", time.Unix(0, int64(line.At)).UTC().Format(time.RFC3339Nano), level, text)
+	rest := r.message(parts, text[len(begins):])
+	if rest == "" || strings.HasSuffix(begins, "[") {
+		return begins + rest
+	}
+	return begins + " " + rest
 }
 
 // nodes prints a table of nodes as restatectl does, from what the program read of it.
@@ -361,6 +437,9 @@ var (
 // listing leaves the paths and the sizes of files.
 func (r *rewriter) listing(content []byte) (out []byte) {
 	for line := range bytes.Lines(content) {
+		if !r.spend(1 + len(line)/4) {
+			break
+		}
 		columns := strings.Fields(string(line))
 		if len(columns) == 0 || columns[0] == "total" {
 			continue
@@ -410,11 +489,14 @@ func (n *names) file(name string) string {
 
 // toml rewrites the configuration of a server.
 func (r *rewriter) toml(content []byte) ([]byte, error) {
-	var settings map[string]any
-	if err := toml.Unmarshal(bytes.TrimPrefix(content, []byte("\ufeff")), &settings); err != nil {
+	if settings.ReadFile(text.Held("restate.toml", content), content) == nil { // it has the bounds that the decoder lacks
+		return nil, errors.New("no configuration of a server")
+	}
+	var table map[string]any
+	if err := toml.Unmarshal(bytes.TrimPrefix(content, []byte("\ufeff")), &table); err != nil {
 		return nil, err
 	}
-	return toml.Marshal(r.settingValue("", settings))
+	return toml.Marshal(r.settingValue("", table))
 }
 
 // settingValue rewrites the value of a setting, which has its whole name.

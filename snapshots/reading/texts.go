@@ -1,9 +1,9 @@
 package reading
 
 import (
+	"bytes"
 	"errors"
 	"io"
-	"slices"
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/stored"
@@ -16,6 +16,9 @@ type Text struct {
 	Name    string
 	Content []byte
 }
+
+// Databases is the name of the text that describes the stores of a snapshot.
+const Databases = "databases.json"
 
 // mostHeld bounds all texts of a snapshot, in bytes. The largest log metadata that Restate can send has 64 MiB.
 const mostHeld = 128 << 20
@@ -30,11 +33,12 @@ func (c Capture) Texts() (texts []Text, stores int, err error) {
 		return nil, 0, err
 	}
 	room := int64(mostHeld)
-	has := func(name string) bool { return slices.ContainsFunc(texts, func(t Text) bool { return t.Name == name }) }
+	has := make(map[string]bool)
 	add := func(name string, source *text.Source) error {
-		if has(name) {
+		if has[name] {
 			return nil
 		}
+		has[name] = true
 		if source.Size > room {
 			return errTooMuch
 		}
@@ -43,12 +47,13 @@ func (c Capture) Texts() (texts []Text, stores int, err error) {
 			return err
 		}
 		defer content.Close()
-		held, err := io.ReadAll(io.LimitReader(content, room+1))
-		room -= int64(len(held))
+		held := bytes.NewBuffer(make([]byte, 0, max(source.Size, 0)+bytes.MinRead))
+		size, err := held.ReadFrom(io.LimitReader(content, room+1))
+		room -= size
 		if err == nil && room < 0 {
 			err = errTooMuch
 		}
-		texts = append(texts, Text{name, held})
+		texts = append(texts, Text{name, held.Bytes()})
 		return err
 	}
 	for _, name := range c.Files {
@@ -64,7 +69,7 @@ func (c Capture) Texts() (texts []Text, stores int, err error) {
 		}
 	}
 	if len(s.Stores) > 0 {
-		texts = append(texts, Text{"databases.json", describe(s.Stores)})
+		texts = append(texts, Text{Databases, describe(s.Stores)})
 	}
 	for _, d := range s.Documents {
 		name := string(d.Source.Name)
@@ -72,7 +77,7 @@ func (c Capture) Texts() (texts []Text, stores int, err error) {
 			continue
 		} else if s.StoreOf(d.Source) != nil {
 			name = metadataFolder + "/" + d.Key() + ".json"
-			if has(name) { // a file with the same document, or with an error instead
+			if has[name] { // a file with the same document, or with an error instead
 				name = metadataFolder + "/stored/" + d.Key() + ".json"
 			}
 		}

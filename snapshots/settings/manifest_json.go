@@ -14,6 +14,9 @@ func ManifestJSON(file []byte) (documents [][]byte, err error) {
 	}
 	weight := 0
 	for _, document := range bytes.Split(file, divider) {
+		if empty().Match(document) {
+			continue
+		}
 		root := parseYAML(document, 0)
 		weight += root.weight()
 		if root == nil || weight > 8*mostWeight {
