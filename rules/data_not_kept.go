@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"path"
+	"slices"
 
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/settings"
 )
 
@@ -38,18 +38,16 @@ var _ = register(Rule{
 					checkVolume(pass, config)
 				}
 			}
-			for _, config := range together {
-				if nodes >= 3 && keepsOneCopy(config) {
-					pass.Report(Finding{
-						Subject:  subjectServer(config, "default-replication"),
-						Title:    fmt.Sprintf("Each record is on one of %d nodes only", nodes),
-						Expected: "two copies",
-						Why:      "If the disk of a node is lost, so are its records. While it is down, its partitions stop.",
-						At:       config.At("default-replication"),
-						Steps:    []Step{{Do: "Set " + config.Written("default-replication") + " to 2 on all nodes."}},
-					})
-					break
-				}
+			if i := slices.IndexFunc(together, keepsOneCopy); i >= 0 && nodes >= 3 {
+				config := together[i]
+				pass.Report(Finding{
+					Subject:  subjectServer(config, "default-replication"),
+					Title:    fmt.Sprintf("Each record is on one of %d nodes only", nodes),
+					Expected: "two copies",
+					Why:      "If the disk of a node is lost, so are its records. While it is down, its partitions stop.",
+					At:       config.At("default-replication"),
+					Steps:    []Step{{Do: "Set " + config.Written("default-replication") + " to 2 on all nodes."}},
+				})
 			}
 		}
 	},
@@ -84,6 +82,5 @@ func keepsOneCopy(config *settings.Server) bool {
 		c := config.Container
 		return c != nil && !c.Open && (config.Provisions() || c.Provisioned)
 	}
-	replication, err := cluster.ParseReplication(config.Value("default-replication"))
-	return err == nil && replication.Copies() == 1
+	return copiesOf(config) == 1
 }

@@ -35,7 +35,7 @@ var _ = register(Rule{
 			}
 			for i, config := range together {
 				name, several := servers(config)
-				joins := i != first && (len(together) > 1 || several || replicates(config)) && knowsOnlyItself(config, several, owners)
+				joins := i != first && (len(together) > 1 || several || copiesOf(config) > 1) && knowsOnlyItself(config, several, owners)
 				never := knowsNobody(config)
 				if !joins && !never || metadataElsewhere(config) {
 					continue

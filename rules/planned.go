@@ -20,7 +20,7 @@ func servers(c *settings.Server) (name string, several bool) {
 	case c.NodeName != "":
 		return c.NodeName.String(), false
 	}
-	return "All nodes with this file", replicates(c)
+	return "All nodes with this file", copiesOf(c) > 1
 }
 
 // subjectServer is the server that a configuration is for.
@@ -55,10 +55,13 @@ func reportSettings(pass *Pass) reporter {
 	}
 }
 
-// replicates reports whether records shall have several copies, which needs several nodes.
-func replicates(c *settings.Server) bool {
+// copiesOf is how many copies of each record the settings ask for; 0 if they do not say.
+func copiesOf(c *settings.Server) int {
 	replication, err := cluster.ParseReplication(c.Value("default-replication"))
-	return err == nil && replication.Copies() > 1
+	if err != nil {
+		return 0
+	}
+	return replication.Copies()
 }
 
 // plannedClusters puts the configurations of servers together that shall form a cluster: it has the same name, or one file starts them and they

@@ -116,8 +116,7 @@ func checkPlanned(all []*settings.Server, report reporter) {
 				})
 			}
 		}
-		replication, err := cluster.ParseReplication(config.Value("default-replication"))
-		if copies := replication.Copies(); err == nil && copies > nodes && (len(all) > 1 || several && nodes > 1) && len(hosts) <= nodes {
+		if copies := copiesOf(config); copies > nodes && (len(all) > 1 || several && nodes > 1) && len(hosts) <= nodes {
 			written := config.Written("default-replication")
 			report(config, "default-replication", Finding{
 				Title:    fmt.Sprintf("%s needs %d nodes, and there are %d", written, copies, nodes),

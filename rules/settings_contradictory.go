@@ -51,7 +51,7 @@ func checkRelations(config *settings.Server, report reporter) {
 		do: "Raise raft-election-tick, or lower raft-heartbeat-tick.",
 	}}
 	for _, c := range slices.Concat(special, contradictions) {
-		if config.Has(c.setting) && c.in(config) {
+		if c.setting != "" && config.Has(c.setting) && c.in(config) {
 			report(config, c.setting, Finding{Severity: c.severity, Says: c.says, Expected: c.expected, Why: cmp.Or(c.why, stops), Steps: []Step{{Do: c.do}}})
 		}
 	}

@@ -80,9 +80,10 @@ func compareSettings(pass *Pass, nodes []nodeSettings) {
 			f.Title = nodeNames(several) + " may each start a cluster of their own"
 			f.Observed, f.Expected = "auto-provision = true on each", "auto-provision on one node at most"
 			f.Why = "A node that starts with an empty disk does not join the others then."
-			f.Steps = []Step{{Do: "Set auto-provision = false on all nodes but one."}}
+			off := "Set " + cmp.Or(several[0].provisions, autoProvision) + " = false"
+			f.Steps = []Step{{Do: off + " on all nodes but one."}}
 			if several[0].several {
-				f.Steps = []Step{{Do: "Set auto-provision = false. Once all nodes run, make the cluster: restatectl provision"}}
+				f.Steps = []Step{{Do: off + "."}, {Do: "Once all nodes run, make the cluster.", Command: "restatectl provision"}}
 			}
 			if pass.Snapshot.OnlySettings() && len(pass.Snapshot.Manifests) > 0 {
 				f.Severity = Error
@@ -118,6 +119,8 @@ type nodeSettings struct {
 	at     func(key string) snapshots.Position // few are ever asked for, and finding one takes time
 	// several is true for settings with which several nodes run.
 	several bool
+	// provisions is how auto-provision is written there; empty if the node itself told its settings.
+	provisions string
 }
 
 func nodeNames(nodes []nodeSettings) string {
@@ -158,7 +161,7 @@ func settingsOfNodes(s *snapshots.Snapshot) (nodes []nodeSettings) {
 func settingsOfFiles(configs []*settings.Server) (nodes []nodeSettings) {
 	for _, config := range configs {
 		name, several := servers(config)
-		node := nodeSettings{name, make(map[string]string), config.At, several}
+		node := nodeSettings{name, make(map[string]string), config.At, several, config.Written(autoProvision)}
 		for key := range config.All() {
 			if isCompared(key) {
 				node.values[key] = config.Value(key)

@@ -28,6 +28,8 @@ type Setting struct {
 	Flag string
 	// Needs are the settings that a table must have, under the name "table", and those that must stand beside a choice.
 	Needs map[string][]string
+
+	letters string // of its name, without the signs between the words
 }
 
 //go:embed table.tsv
@@ -51,6 +53,7 @@ var known = sync.OnceValue(func() table {
 		for _, match := range needs().FindAllStringSubmatch(fields[1], -1) {
 			s.Needs[match[1]] = strings.Fields(match[2])
 		}
+		s.letters = plain.Replace(s.Name)
 		s.Type = needs().ReplaceAllString(fields[1], "$1")
 		t.settings[s.Name] = s
 	}
@@ -123,6 +126,7 @@ func Renamed(name string, release cluster.Release) string {
 		return ""
 	}
 	parent, own := split(name)
+	letters := plain.Replace(name)
 	var same, near, inside []string
 	for other, s := range known().settings {
 		table, last := split(other)
@@ -130,7 +134,7 @@ func Renamed(name string, release cluster.Release) string {
 		case last == own:
 			inside = append(inside, other)
 		case !s.ReadBy(release):
-		case plain.Replace(other) == plain.Replace(name):
+		case s.letters == letters:
 			same = append(same, other)
 		case table == parent && misspelt(own, last):
 			near = append(near, other)
@@ -159,7 +163,7 @@ var noDigits = text.Pattern(`\D+`)
 // misspelt reports whether a name is another one with one slip, or with two letters in the wrong order. Two slips can turn min into max, and
 // another digit is another version.
 func misspelt(written, name string) bool {
-	if len(written) < 6 || len(written) > 100 {
+	if len(written) < max(6, len(name)-1) || len(written) > len(name)+1 {
 		return false
 	}
 	slips := smetrics.WagnerFischer(written, name, 1, 1, 1)
