@@ -124,7 +124,7 @@ func (b *band) at(t timeline.Time) float64 {
 
 // mark is one that has its length beside it.
 func (b *band) mark(class, what string, from, to timeline.Time, atLeast bool) mark {
-	m := mark{Class: class, From: b.at(from), Width: b.at(cmp.Or(to, b.To)) - b.at(from), Length: timeline.Length(time.Duration(cmp.Or(to, b.To) - from))}
+	m := mark{Class: class, From: b.at(from), Width: b.at(cmp.Or(to, b.To)) - b.at(from), Length: timeline.Length(cmp.Or(to, b.To) - from)}
 	m.Title = fmt.Sprintf("%s from %s to %s (%s)", what, b.Clock(from), b.Clock(to), m.Length)
 	if to == 0 {
 		m.Title = fmt.Sprintf("%s from %s on", what, b.Clock(from))

@@ -333,7 +333,7 @@ func (r *rewriter) message(parts *regexp.Regexp, text string) string {
 
 // log rewrites the messages of a server's log, in the format compact.
 func (r *rewriter) log(source *text.Source, logs []*serverlog.Log) (out []byte, err error) {
-	failures := make(map[time.Duration]string) // why servers ended, where they say it in words of their own
+	failures := make(map[serverlog.Time]string) // why servers ended, where they say it in words of their own
 	for _, log := range logs {
 		for i := range log.Messages {
 			if m := &log.Messages[i]; m.Kind == serverlog.Failed {

@@ -24,8 +24,8 @@ func timelineCommand(env *Environment) *cli.Command {
 		ArgsUsage: "PATH...",
 		Description: `A PATH is a log, a directory, an archive, or - for standard input. Directories and archives are read with all that is in them.
 Give the logs of all nodes: only the log of its leader says who led a partition. Servers up to 1.7.2 do not say it: their logs should
-begin with the start of the server, or outages may be missing. Rotated and compressed logs are fine, and so are the prefixes that
-kubectl, docker compose and journalctl put before lines. Captures and metadata stores add what was changed.
+begin with the start of the server, or outages may be missing. Rotated and compressed logs are fine, in any order, and so is
+what tools put before or around the lines. Clocks that differ are corrected. Captures and metadata stores add what was changed.
 Each cluster has its own timeline. All times are UTC.
 
   kubectl logs --prefix -l app=restate --tail=-1 | restate-lint timeline -

@@ -48,6 +48,7 @@ func (g *gatherer) add(logs []*serverlog.Log) {
 		log.Folder = g.from
 	}
 	g.logs = append(g.logs, logs...)
+	serverlog.Forget(g.logs)
 }
 
 func (g *gatherer) gather(given string) error {

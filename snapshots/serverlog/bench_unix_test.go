@@ -1,19 +1,23 @@
 //go:build unix
 
-package serverlog
+package serverlog_test
 
 import (
-	"bufio"
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/timeline"
 )
 
 // noise is what a server with many services writes all day.
@@ -24,79 +28,98 @@ var noise = []string{
 	" DEBUG restate_bifrost::providers::replicated_loglet::sequencer: Appended a batch of records log_id=7 loglet_id=7_31 first_offset=182734 to_offset=182741",
 }
 
-// writeLog makes a log of at least so many bytes: noise with an incident behind every so many lines of it. A tool may wrap each line.
-func writeLog(b *testing.B, file string, incident []byte, between int, size int64, wrap func(i int, line string) string) {
+// moved matches what is new each time that an incident repeats: its minutes, and the epochs of its leaders.
+var moved = regexp.MustCompile(`2026-12-22T07:\d\d|epoch e\d+`)
+
+// writeLogs makes 96 MB of logs in so many files: noise with an incident behind every so many lines of it. A tool may wrap each line.
+func writeLogs(b *testing.B, dir string, incident []byte, between, files int, wrap func(i int, line string) string) (names []string) {
 	b.Helper()
-	f, err := os.Create(file)
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer f.Close()
-	w := bufio.NewWriterSize(f, 1<<20)
-	random, at := rand.New(rand.NewPCG(1, 2)), time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
-	written := int64(0)
+	const size = 96 << 20
+	var content bytes.Buffer
 	write := func(line string) {
 		if wrap != nil {
 			line = wrap(0, line)
 		}
-		n, _ := w.WriteString(line + "\n")
-		written += int64(n)
+		content.WriteString(line + "\n")
+		if content.Len() >= size/files && len(names) < files {
+			names = append(names, filepath.Join(dir, fmt.Sprintf("server.log.%d", files-len(names))))
+			if err := os.WriteFile(names[len(names)-1], content.Bytes(), 0o600); err != nil {
+				b.Fatal(err)
+			}
+			content.Reset()
+		}
 	}
-	for written < size {
+	random, at := rand.New(rand.NewPCG(1, 2)), time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
+	for round := 0; len(names) < files; round++ {
 		for range between {
 			at = at.Add(time.Duration(random.IntN(100)) * time.Millisecond)
 			write(at.Format("2006-01-02T15:04:05.000000Z") + noise[random.IntN(len(noise))])
 		}
-		for line := range strings.Lines(string(incident)) {
+		again := moved.ReplaceAllStringFunc(string(incident), func(text string) string {
+			if epoch, found := strings.CutPrefix(text, "epoch e"); found {
+				n, _ := strconv.Atoi(epoch)
+				return fmt.Sprint("epoch e", n+100*round)
+			}
+			minute, _ := strconv.Atoi(text[len(text)-2:])
+			return at.Add(time.Duration(minute-18) * time.Minute).Format("2006-01-02T15:04")
+		})
+		for line := range strings.Lines(again) {
 			write(strings.TrimSuffix(line, "\n"))
 		}
+		at = at.Add(8 * time.Minute)
 	}
-	if err := w.Flush(); err != nil {
-		b.Fatal(err)
-	}
+	return names
 }
 
-// BenchmarkRead reads 128 MB of logs on one core, as servers write them and as docker keeps them. That takes about twice as long as grep takes to
-// find the same messages, and up to five times for logs that are one incident after another, where more than half of all messages are known.
-func BenchmarkRead(b *testing.B) {
+// BenchmarkTimeline tells the story of logs on one core, in one file and in 200. That takes at most twice the processor time that grep takes to find
+// the same messages; small files have a fixed cost. It takes more where a tool wrapped each line in JSON, and for logs that are one incident after
+// another, where more than half of all messages are known. The bounds are half as much again as was measured, since processors differ.
+func BenchmarkTimeline(b *testing.B) {
 	grep, err := exec.LookPath("grep")
 	if err != nil {
 		b.Skip("there is no grep")
 	}
-	messages := []string{string(transitioned), string(storageID), string(memoryLimit)}
-	for _, f := range forms {
-		messages = append(messages, f.begins)
+	if version, _ := exec.Command(grep, "--version").Output(); !bytes.Contains(version, []byte("(GNU grep)")) {
+		b.Skip("the bounds are those for GNU grep")
 	}
-	dir := b.TempDir()
-	list := filepath.Join(dir, "messages")
-	if err := os.WriteFile(list, []byte(strings.Join(messages, "\n")+"\n"), 0o600); err != nil {
+	list := filepath.Join(b.TempDir(), "messages")
+	if err := os.WriteFile(list, []byte(strings.Join(serverlog.Known(), "\n")+"\n"), 0o600); err != nil {
 		b.Fatal(err)
 	}
-	for between, most := range map[int]float64{20_000: 2.5, 0: 5} {
-		for format, name := range map[string]string{"pretty": "n1.log", "json": "n2.log", "compact": "n3.log"} {
-			for _, tool := range []string{"", "docker's file"} {
-				b.Run(fmt.Sprintf("%s%s/between=%d", tool, format, between), func(b *testing.B) {
-					file := filepath.Join(dir, name)
-					writeLog(b, file, logsOf(b, "orders")[name], between, 1<<27, wraps[tool])
-					defer os.Remove(file)
-					read, searched, peak := time.Hour, time.Hour, 0.0
-					for b.Loop() {
-						for range 3 { // whatever else runs only ever adds to a time
-							took, _ := alone(b, grep, "-c", "-F", "-f", list, file)
-							searched = min(searched, took)
-							took, memory := alone(b, os.Args[0], file)
-							read, peak = min(read, took), max(peak, memory)
-						}
-					}
-					ratio := float64(read) / float64(searched)
-					b.ReportMetric(ratio, "x-grep")
-					b.ReportMetric(peak, "peak-MB")
-					if ratio > most || peak > 100 {
-						b.Errorf("it takes %.1f times as long as grep, and %.0f MB", ratio, peak)
-					}
-				})
+	for _, logs := range []struct {
+		name, incident, tool string
+		between, files       int
+		most                 float64
+	}{
+		{"pretty", "n1.log", "", 20_000, 1, 2},
+		{"json", "n2.log", "", 20_000, 1, 2},
+		{"compact", "n3.log", "", 20_000, 1, 2},
+		{"200 files", "n3.log", "", 20_000, 200, 2.5},
+		{"docker", "n2.log", "docker's file", 20_000, 1, 4},
+		{"only incidents, pretty", "n1.log", "", 0, 1, 6},
+		{"only incidents, json", "n2.log", "", 0, 1, 9},
+		{"only incidents, compact", "n3.log", "", 0, 1, 6},
+		{"only incidents, docker", "n2.log", "docker's file", 0, 1, 14},
+	} {
+		b.Run(logs.name, func(b *testing.B) {
+			dir := b.TempDir()
+			files := writeLogs(b, dir, serverlog.LogsOf(b, "orders")[logs.incident], logs.between, logs.files, serverlog.Wraps[logs.tool])
+			told, searched, peak := time.Hour, time.Hour, 0.0
+			for b.Loop() {
+				for range 3 { // whatever else runs only ever adds to a time
+					took, _ := alone(b, grep, append([]string{"-c", "-F", "-f", list}, files...)...)
+					searched = min(searched, took)
+					took, memory := alone(b, os.Args[0], dir)
+					told, peak = min(told, took), max(peak, memory)
+				}
 			}
-		}
+			ratio := float64(told) / float64(searched)
+			b.ReportMetric(ratio, "x-grep")
+			b.ReportMetric(peak, "peak-MB")
+			if ratio > logs.most || peak > 100 {
+				b.Errorf("it takes %.1f times as long as grep, and %.0f MB", ratio, peak)
+			}
+		})
 	}
 }
 
@@ -120,9 +143,10 @@ func init() {
 	if file == "" {
 		return
 	}
-	logs, err := Read(text.NewSource(os.DirFS(filepath.Dir(file)), filepath.Base(file)))
-	if err != nil || len(logs) != 1 {
-		fmt.Fprintln(os.Stderr, len(logs), err)
+	logs, _, err := reading.Gather(nil, file)
+	stories := timeline.Each(logs)
+	if err != nil || len(stories) != 1 || len(stories[0].Told(35)) == 0 {
+		fmt.Fprintln(os.Stderr, len(stories), err)
 		os.Exit(1)
 	}
 	status, _ := os.ReadFile("/proc/self/status")

@@ -4,117 +4,91 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"time"
 
 	"restate-lint/snapshots/cluster"
 )
 
 // sameClock is how far apart two logs may say the same thing although their clocks agree.
-const sameClock = 700 * time.Millisecond
+const sameClock = 700 * Millisecond
 
-// compareClocks finds out how far the clock of each log is ahead of the others, and corrects its times. Two logs tell of the same thing when a node
-// says that it works or stops, and another one that it heard of it.
+// A landmark stands in several logs: a node says that it works or stops, and others that they heard of it.
+type landmark struct {
+	node  cluster.GenerationalNodeID
+	stops bool
+}
+
+// compareClocks finds out how far the clock of each node is ahead of the others, and corrects its times. Each is compared with all before it.
+// The one in the middle is taken to be right.
 func compareClocks(logs []*Log) {
-	type thing struct {
-		kind Kind
-		node cluster.GenerationalNodeID
-	}
-	said := make(map[thing]map[*Log]time.Duration) // when each log has it first
+	said := make(map[cluster.NodeID]map[landmark]Time)
 	for _, log := range logs {
-		for i := range log.Messages {
-			m := &log.Messages[i]
-			is, at := thing{m.Kind, m.Peer}, m.At
-			switch m.Kind {
-			case Up:
-				is = thing{Returned, m.By.Node}
-			case Stopping:
-				is = thing{PeerStopping, m.By.Node}
-			case Returned:
-				if !log.Processes[0].Begins {
-					continue // it may have returned before, and this is something else
-				}
-				at -= m.Wait
-			case PeerStopping:
-			default:
-				continue
-			}
-			if is.node.ID == 0 || is.node.Generation == 0 {
-				continue
-			}
-			if said[is] == nil {
-				said[is] = make(map[*Log]time.Duration)
-			}
-			if _, known := said[is][log]; !known {
-				said[is][log] = at
-			}
+		if id := log.Processes[0].Node.ID; id != 0 {
+			said[id] = log.landmarks(said[id])
 		}
 	}
-	ahead := make(map[*Log]map[*Log][]time.Duration)
-	for is, by := range said {
-		for log, at := range by {
-			for other, there := range by {
-				if log != other {
-					if ahead[log] == nil {
-						ahead[log] = make(map[*Log][]time.Duration)
-					}
-					ahead[log][other] = append(ahead[log][other], at-there)
-					if is.kind == PeerStopping { // nothing else can be taken for it
-						ahead[log][other] = append(ahead[log][other], at-there)
-					}
-				}
+	agreed, ahead := make(map[landmark]Time), make(map[cluster.NodeID]Time)
+	for _, id := range slices.Sorted(maps.Keys(said)) {
+		var differences []Time
+		for mark, at := range said[id] {
+			if there, known := agreed[mark]; known && mark.stops { // nothing else can be taken for it
+				differences = append(differences, at-there, at-there)
+			} else if known {
+				differences = append(differences, at-there)
 			}
 		}
-	}
-	for log, others := range ahead {
-		var all []time.Duration
-		for _, one := range others {
-			all = append(all, agreed(one))
+		most := middle(differences)
+		near := slices.DeleteFunc(slices.Clone(differences), func(d Time) bool { return (d - most).Abs() >= sameClock })
+		if len(agreed) > 0 && (len(near) < 2 || 2*len(near) <= len(differences)) {
+			continue
 		}
-		log.Ahead = middle(all)
+		ahead[id] = most
+		for mark, at := range said[id] {
+			agreed[mark] = cmp.Or(agreed[mark], at-most)
+		}
 	}
-	if two := slices.Collect(maps.Keys(ahead)); len(two) == 2 { // nobody knows which one is right
-		slices.SortFunc(two, func(a, b *Log) int { return cmp.Compare(a.Processes[0].Node.ID, b.Processes[0].Node.ID) })
-		two[0].Ahead = 0
-	}
+	right := middle(slices.Collect(maps.Values(ahead)))
 	for _, log := range logs {
-		if log.Ahead.Abs() < sameClock {
-			log.Ahead = 0
+		if by, known := ahead[log.Processes[0].Node.ID]; known && (by-right).Abs() >= sameClock {
+			log.correct(by - right)
 		}
-		log.shift(-log.Ahead)
 	}
 }
 
-// agreed is the difference that most things show, and at least two; 0 if there is none.
-func agreed(all []time.Duration) time.Duration {
-	most, agree := middle(all), 0
-	for _, one := range all {
-		if (one - most).Abs() < sameClock {
-			agree++
+// landmarks adds when a log has each first.
+func (l *Log) landmarks(first map[landmark]Time) map[landmark]Time {
+	if first == nil {
+		first = make(map[landmark]Time)
+	}
+	for _, m := range l.Messages {
+		mark := landmark{m.Peer, m.Kind == Stopping || m.Kind == PeerStopping}
+		if m.Kind == Up || m.Kind == Stopping {
+			mark.node = m.By.Node
+		}
+		// Without the start of its writer, a node may have returned before.
+		if (mark.stops || m.Kind == Up || m.Kind == Returned && l.Processes[0].Begins) && mark.node.Generation != 0 {
+			first[mark] = cmp.Or(first[mark], m.At-m.Wait)
 		}
 	}
-	if agree < 2 || 2*agree <= len(all) {
+	return first
+}
+
+// middle is the median; of two values in the middle the smaller one, and 0 of none.
+func middle(all []Time) Time {
+	if len(all) == 0 {
 		return 0
 	}
-	return most
-}
-
-// middle is the median; of two values in the middle the smaller one.
-func middle(all []time.Duration) time.Duration {
 	slices.Sort(all)
-	low, high := all[(len(all)-1)/2], all[len(all)/2]
-	if high.Abs() < low.Abs() {
-		return high
-	}
-	return low
+	return slices.MinFunc(all[(len(all)-1)/2:len(all)/2+1], func(a, b Time) int { return cmp.Compare(a.Abs(), b.Abs()) })
 }
 
-func (l *Log) shift(by time.Duration) {
-	l.First, l.Last = l.First+by, l.Last+by
+func (l *Log) correct(ahead Time) {
+	l.Ahead = ahead
+	l.First, l.Last = l.First-ahead, l.Last-ahead
 	for _, p := range l.Processes {
-		p.First, p.Last = p.First+by, p.Last+by
+		p.First, p.Last = p.First-ahead, p.Last-ahead
 	}
 	for i := range l.Messages {
-		l.Messages[i].At += by
-		l.Messages[i].Last += by
+		l.Messages[i].At -= ahead
+		l.Messages[i].Last -= ahead
 	}
 }

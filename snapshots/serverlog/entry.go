@@ -3,219 +3,197 @@ package serverlog
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
-
-	"github.com/tidwall/gjson"
 )
 
-// deepest is how far objects may lie in each other.
-const deepest = 16
+const (
+	deepest    = 16      // how far objects and texts may lie in each other
+	mostValues = 1 << 20 // of one object; the rest is left out
+)
 
-// longestName bounds what the name of an object adds to those of all its fields.
-const longestName = 200
-
-// An entry is an object in which a tool keeps one line of a log, a piece with several, or a message that it took apart.
+// An entry is an object, a row or a record in which a tool keeps one line of a log, a piece with several, or a message that it took apart.
 type entry struct {
 	leaves []leaf
-	lists  []gjson.Result // they hold more entries
+	inner  []*entry // those in its lists
 }
 
-// A leaf is a text or a number, with the names of all objects that it is in: fields.partition_id.
+// A leaf is a text or a number in an entry, however deep.
 type leaf struct {
-	name  string
-	value []byte
-	at    int // where it begins in the text of the object; 0 if it does not stand there as it is
+	name, value []byte
+	origin      origin
 }
 
-func (e *entry) add(name string, v gjson.Result, depth int) {
-	switch {
-	case strings.HasPrefix(v.Str, `[{"`) && depth < deepest: // a list, written as a text
-		e.add(name, gjson.Parse(v.Str), depth+1)
-	case v.Type == gjson.String:
-		e.leaves = append(e.leaves, leaf{name, []byte(v.Str), v.Index})
-	case v.Type == gjson.Number:
-		e.leaves = append(e.leaves, leaf{name, []byte(v.Raw), v.Index})
-	case depth == deepest:
-	case v.IsObject():
-		if name != "" {
-			name = name[:min(len(name), longestName)] + "."
-		}
-		v.ForEach(func(key, value gjson.Result) bool {
-			e.add(name+key.Str, value, depth+1)
-			return true
-		})
-	case v.IsArray():
-		switch first := v.Get("0"); {
-		case first.Type == gjson.Number: // as journalctl writes a line with colours: each byte is a number
-			var text []byte
-			v.ForEach(func(_, c gjson.Result) bool {
-				text = append(text, byte(c.Uint()))
-				return true
-			})
-			e.leaves = append(e.leaves, leaf{name: name, value: plain(text)})
-		case first.Get("key").Type == gjson.String && first.Get("value").Exists():
-			v.ForEach(func(_, pair gjson.Result) bool {
-				e.add(pair.Get("key").Str, pair.Get("value"), depth+1)
-				return true
-			})
-		case first.Type == gjson.String:
-			for i, text := range v.Array() {
-				e.add(name+"."+strconv.Itoa(i), text, depth+1)
+// An origin is how sure a field says where a line comes from.
+type origin uint8
+
+const (
+	noOrigin  origin = iota
+	maybeFrom        // unless the field is one of a message that was taken apart
+	surelyFrom
+)
+
+// origins are parts of the names of such fields.
+var origins = [...][]string{
+	maybeFrom:  {"task", "stream", "app", "file", "path", "node", "computer", "service", "job", " source"},
+	surelyFrom: {"host", "pod", "container", "instance", "machine", "unit", "ident"},
+}
+
+// A parser reads JSON, and what looks like it: cut off, or as Ruby prints it.
+type parser struct {
+	origins map[string]origin // of the names that it has seen
+	values  int               // in the last object
+}
+
+// field is a leaf without its value. The object that it is in may say where a line comes from: host.name.
+func (p *parser) field(name []byte, outer origin) leaf {
+	from, known := p.origins[string(name)]
+	if !known {
+		lower := " " + strings.ToLower(string(name))
+		for o, parts := range origins {
+			if slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(lower, part) }) {
+				from = origin(o)
 			}
-		default:
-			e.lists = append(e.lists, v)
+		}
+		if len(p.origins) < 1<<10 && len(name) < longestName {
+			p.origins[string(name)] = from
 		}
 	}
+	if isID := len(name) > 1 && bytes.EqualFold(name[len(name)-2:], []byte("id")); isID && !hasPrefix(name, "container") {
+		return leaf{name: name}
+	}
+	return leaf{name: name, origin: max(from, outer)}
 }
 
-// origins are parts of the names of fields that say where a line comes from. Of a message that was taken apart, the last ones do not.
-var origins = []string{"host", "pod", "container", "instance", "machine", "unit", "ident", "task", "stream", "app", "file", "path", "node", "computer", "service"}
-
-// isOrigin reports whether the name of a field has one of the parts.
-func isOrigin(name string, origins []string) bool {
-	name = strings.ToLower(name)
-	return !strings.HasSuffix(name, "id") && slices.ContainsFunc(origins, func(part string) bool { return strings.Contains(name, part) })
+// read adds the values of an object or a list to an entry, and returns what follows its end. It writes over the text.
+func (p *parser) read(e *entry, text []byte, outer leaf, isList bool, depth int) []byte {
+	field, named := outer, isList
+	var spelled []byte // journalctl writes a line with colours as a list, with a number for each byte
+	for len(text) > 0 && p.values < mostValues {
+		c, rest := text[0], text[1:]
+		field.value = nil
+		switch {
+		case c == '"' && !named:
+			var name []byte
+			name, rest = unquoted(rest)
+			field, named = p.field(name, outer.origin), true
+		case c == '"':
+			field.value, rest = unquoted(rest)
+		case c == ',':
+			named = isList
+		case isDigit(c) && isList:
+			rest = text[digits.span(text):]
+			spelled = append(spelled, byte(number(string(text[:len(text)-len(rest)]))))
+		case isDigit(c):
+			field.value, rest = text[:digits.span(text)], text[digits.span(text):]
+		case (c == '{' || c == '[') && depth == deepest:
+			return nil
+		case (c == '{' || c == '[') && isList:
+			inner := new(entry)
+			rest = p.read(inner, rest, leaf{name: field.name}, c == '[', depth+1)
+			p.adopt(e, inner)
+		case c == '{' || c == '[':
+			rest = p.read(e, rest, field, c == '[', depth+1)
+		case (c == '}' || c == ']') && spelled != nil:
+			field.value, rest, spelled = plain(spelled), text, nil
+		case c == '}' || c == ']':
+			return rest
+		}
+		text = rest
+		if field.value != nil {
+			e.leaves = append(e.leaves, field)
+			p.values++
+		}
+	}
+	return nil
 }
 
-// namesIn adds what the fields say of the writer. Their order does not matter.
-func (e *entry) namesIn(names string, origins []string) string {
-	var found []string
+// adopt adds an element of a list. Some tools write each field as one: {"key": "host", "value": "n1"}.
+func (p *parser) adopt(e, inner *entry) {
+	p.values++
+	if len(inner.leaves) < 2 || string(inner.leaves[0].name) != "key" {
+		e.inner = append(e.inner, inner)
+		return
+	}
+	if len(inner.leaves) == 2 { // else its value has fields with names of their own
+		pair := p.field(inner.leaves[0].value, noOrigin)
+		inner.leaves[1].name, inner.leaves[1].origin = pair.name, pair.origin
+	}
+	e.leaves, e.inner = append(e.leaves, inner.leaves[1:]...), append(e.inner, inner.inner...)
+}
+
+// addNames adds what the fields say of the writer, in whatever order they stand.
+func (e *entry) addNames(names []byte, least origin) []byte {
+	found := make([][]byte, 0, 16)
 	for _, leaf := range e.leaves {
-		if !isOrigin(leaf.name, origins) {
-			continue
-		}
-		if more, words := addNames(nil, leaf.value); words < 8 && len(more) > 0 && len(more) < 300 {
-			found = append(found, string(more))
+		if leaf.origin >= least && len(leaf.value) < 2*longestName && !speaks(leaf.value) {
+			found = append(found, leaf.value)
 		}
 	}
-	slices.Sort(found)
-	return names + strings.Join(slices.Compact(found), "")
+	slices.SortFunc(found, bytes.Compare)
+	for _, value := range slices.CompactFunc(found, bytes.Equal) {
+		if more, words := addNames(names, value); words < 12 { // else it is a sentence
+			names = more
+		}
+	}
+	return names
 }
 
 // speaks reports whether a field holds lines of a server.
 func speaks(text []byte) bool {
-	return len(text) >= 20 && (bytes.HasPrefix(text, []byte(`{"`)) || bytes.Contains(text, []byte(recordStart)) || messageAt(text) >= 0)
+	return len(text) >= 20 && (hasPrefix(text, `{"`) || messageAt(text) >= 0)
 }
 
-// time is when the entry was written; 0 if it does not say so. Of several times, the others are when a tool received it. One may be written as a
-// number: the seconds since 1970, or thousands, millions or billions of it.
-func (e *entry) time(c *clock) time.Duration {
-	exact := time.Duration(0)
-	rough := time.Duration(0)
-	epoch := time.Duration(0)
-	earlier := func(known *time.Duration, at time.Duration) {
-		if at != 0 && (*known == 0 || at < *known) {
-			*known = at
-		}
-	}
+// time is when the entry was written; 0 if it does not say so. Of several times, the later ones are when a tool received it. One may be written
+// as a number: the seconds since 1970, or thousands, millions or billions of it.
+func (e *entry) time(c *clock) Time {
+	var first [3]Time // with fractions of a second, without them, and as a number
 	for _, leaf := range e.leaves {
-		value := leaf.value
-		if len(value) < 10 || len(value) > 40 || !isDigit(value[0]) {
-			continue
-		}
-		if whole, part, _ := strings.Cut(string(value), "."); len(whole) >= 10 && len(whole) <= 19 && strings.Trim(whole+part, "0123456789") == "" {
-			if whole[0] == '1' || whole[0] == '2' {
-				earlier(&epoch, time.Duration(number((whole + part + "000000000")[:19])))
-			}
-		} else if len(value) > 18 && timeLength(value) == len(value) {
-			if len(value) > 20 && value[19] == '.' {
-				earlier(&exact, c.read(value))
-			} else {
-				earlier(&rough, c.read(value))
+		value, at, how := leaf.value, Time(0), 2
+		if len(value) >= 10 && len(value) <= 20 && digits.span(value) == len(value) && (value[0] == '1' || value[0] == '2') {
+			at = Time(number((strings.Replace(string(value), ".", "", 1) + "000000000")[:19]))
+		} else if len(value) > 19 && timeLength(value) == len(value) {
+			at, how = c.read(value), 1
+			if value[19] == '.' {
+				how = 0
 			}
 		}
-	}
-	return cmp.Or(exact, rough, epoch)
-}
-
-// A frame is how a tool writes its objects: most of them differ only in their values. The next one is taken apart without reading it as JSON.
-type frame struct {
-	entry
-	between [][]byte // what stands before each value, and behind the last one
-	lines   int      // the value with the lines of the server
-	origins []int
-	writers map[string]string // the names that the origins add up to
-}
-
-// telling leaves out the fields of a message that is not known and stands alone, in the format json with its quotes escaped.
-func telling(text []byte) []byte {
-	const textStart = `\",\"fields\":{\"message\":\"`
-	if bytes.HasPrefix(text, []byte(`{\"timestamp\":\"`)) {
-		if at := bytes.Index(text[:min(len(text), longestName)], []byte(textStart)) + len(textStart); at >= len(textStart) && formOf(text[at:]) == nil && bytes.Index(text, []byte(`}\n`)) >= len(text)-3 {
-			return text[:at]
+		if at != 0 && (first[how] == 0 || at < first[how]) {
+			first[how] = at
 		}
 	}
-	return text
+	return cmp.Or(first[:]...)
 }
 
-// fits takes the values out of a line, if all that stands between them is the same.
-func (f *frame) fits(line []byte) bool {
-	for i := range f.leaves {
-		rest, ok := bytes.CutPrefix(line, f.between[i])
-		if !ok {
-			return false
+// message puts a message together whose fields stand beside those of a tool; nil if there is none. One that does not name a part of Restate
+// counts only if a server is known to write there.
+func (e *entry) message(c *clock, ofServer bool) []byte {
+	var text []byte
+	grave, ours := "", false
+	for _, leaf := range e.leaves {
+		if word := bytes.ToUpper(leaf.value[:min(len(leaf.value), 8)]); len(word) > 0 && level(word) == string(word) {
+			grave = cmp.Or(grave, string(word))
+		} else if text == nil && formOf(leaf.value) != nil {
+			text = leaf.value
 		}
-		end := valueEnd(rest, f.between[i])
-		f.leaves[i].value, line = rest[:end], rest[end:]
+		ours = ours || text != nil || hasPrefix(leaf.value, "restate_")
 	}
-	return bytes.Equal(line, f.between[len(f.leaves)])
-}
-
-// valueEnd is how long a value is, without the quotes of a text.
-func valueEnd(value, before []byte) int {
-	if before[len(before)-1] != '"' {
-		return len(value) - len(bytes.TrimLeft(value, "0123456789.-+eE"))
-	}
-	return quoteEnd(value)
-}
-
-// newFrame says how an object looks; nil if no field of it has the lines of a server, or several do.
-func newFrame(line []byte, e entry) *frame {
-	f := &frame{entry: entry{leaves: slices.Clone(e.leaves)}, lines: -1, writers: make(map[string]string)}
-	at := 0
-	for i, leaf := range e.leaves {
-		begin := leaf.at
-		if begin <= at || begin >= len(line) {
-			return nil
-		}
-		if line[begin] == '"' {
-			begin++
-		}
-		f.between = append(f.between, bytes.Clone(line[at:begin]))
-		at = begin + valueEnd(line[begin:], line[:begin])
-		if speaks(leaf.value) {
-			if f.lines >= 0 {
-				return nil
-			}
-			f.lines = i
-		} else if isOrigin(leaf.name, origins) {
-			f.origins = append(f.origins, i)
-		}
-	}
-	f.between = append(f.between, bytes.Clone(line[at:]))
-	if f.lines < 0 || e.lists != nil || !f.fits(line) {
+	at := e.time(c)
+	if at == 0 || !ours && (grave == "" || !ofServer) {
 		return nil
 	}
-	return f
+	line := fmt.Appendf(nil, "%s %s restate: %s", at.UTC().Format(time.RFC3339Nano), cmp.Or(grave, "INFO"), text)
+	for _, part := range append([]*entry{e}, e.inner...) { // with its spans
+		for _, leaf := range part.leaves {
+			if text != nil && len(line) < mostFields {
+				line = fmt.Appendf(line, " %s=%s", leaf.name, leaf.value)
+			}
+		}
+	}
+	return line
 }
 
-// writer returns the names of who wrote the line that fits; empty and false if there are too many.
-func (f *frame) writer() (names string, ok bool) {
-	var room [200]byte
-	key := room[:0]
-	for _, i := range f.origins {
-		key = append(append(key, f.leaves[i].value...), 0)
-	}
-	names, ok = f.writers[string(key)]
-	if !ok && len(f.writers) < mostWriters {
-		for _, i := range f.origins {
-			f.leaves[i].value = unescaped(f.leaves[i].value)
-		}
-		names, ok = f.namesIn("", origins), true
-		f.writers[string(key)] = names
-	}
-	return names, ok
-}
+// mostFields is how many bytes count of a message that has to be put together.
+const mostFields = 16 << 10

@@ -3,11 +3,11 @@ package serverlog
 import (
 	"cmp"
 	"maps"
+	"math"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"restate-lint/snapshots/cluster"
 )
@@ -15,25 +15,26 @@ import (
 // Join puts together what each server wrote: into rotated files, standard output and standard error, or what a tool split up. All logs are of
 // one cluster. Logs that were joined before stay as they are.
 func Join(logs []*Log) []*Log {
-	servers := make(map[string]*Log)
-	var joined []*Log
+	var joined, fresh []*Log
 	for _, log := range logs {
 		if log.Processes != nil {
 			joined = append(joined, log)
-			continue
+		} else {
+			fresh = append(fresh, log)
 		}
+	}
+	slices.SortStableFunc(fresh, func(a, b *Log) int { return cmp.Compare(a.turn(), b.turn()) })
+	servers := make(map[string]*Log)
+	for _, log := range fresh {
 		key := log.server()
 		for s := servers[key]; s != nil && s.isOther(log); s = servers[key] {
 			key += "+"
 		}
-		if s := servers[key]; s != nil {
-			s.take(log)
-			continue
+		if servers[key] == nil {
+			servers[key] = &Log{Source: log.Source, Folder: log.Folder, Writer: log.Writer, First: log.First}
+			joined = append(joined, servers[key])
 		}
-		s := *log
-		s.Messages = slices.Clone(log.Messages)
-		servers[key] = &s
-		joined = append(joined, &s)
+		servers[key].take(log)
 	}
 	for _, log := range servers {
 		log.findProcesses()
@@ -45,87 +46,108 @@ func Join(logs []*Log) []*Log {
 	return joined
 }
 
-// streams are words in names of files that do not tell servers apart: error.log and out.log, server.log and server.log.1.
-var streams = regexp.MustCompile(`(?i)(^|[-_.])(stdout|stderr|out|err|error|current|previous|old)\b`)
+// turn puts the files of a server into their order. Standard error comes last: it fits anywhere.
+func (l *Log) turn() Time {
+	if l.OnlyWarns() {
+		return math.MaxInt64
+	}
+	return l.First
+}
+
+// rotation matches the parts of names that do not tell servers apart: error.log and out.log, dates, and files that are only counted.
+var rotation = regexp.MustCompile(`(?i)(^|[-_.])(stdout|stderr|out|err|error|current|previous|old)\b|20\d\d-?\d\d-?\d\d[-_T:\d]*|^@[0-9a-f]+|^\d+\.log`)
 
 // server is what all files of one server have in common.
 func (l *Log) server() string {
 	dir, file := path.Split(string(l.Source.Name))
-	stem, _, _ := strings.Cut(streams.ReplaceAllString(strings.TrimLeft(file, "."), "$1"), ".")
+	stem := upTo(rotation.ReplaceAllString(strings.TrimLeft(file, "."), "$1"), ".")
 	return path.Join(l.Folder, dir, strings.TrimRight(stem, "-_")) + "\x00" + l.Writer
 }
 
-// isOther reports whether another node wrote a log at the same time.
+// isOther reports whether another server wrote a log that has the same names. A server writes one file at a time, but may have a copy.
 func (l *Log) isOther(log *Log) bool {
-	node := func(l *Log) (id cluster.NodeID) {
-		for i := range l.Messages {
-			if l.Messages[i].Kind == Joined {
-				id = l.Messages[i].By.Node.ID
-			}
-		}
-		return id
+	a, b := l.joinedAs(), log.joinedAs()
+	if a != 0 && b != 0 {
+		return a != b && l.overlaps(log)
 	}
-	a, b := node(l), node(log)
-	return a != 0 && b != 0 && a != b && l.overlaps(log)
+	return l.Source != log.Source && l.overlaps(log)
+}
+
+// joinedAs is the node that a log names last as its own, before Join; 0 if it names none.
+func (l *Log) joinedAs() cluster.NodeID {
+	for i := len(l.Messages) - 1; i >= 0; i-- {
+		if l.Messages[i].Kind == Joined {
+			return l.Messages[i].By.Node.ID
+		}
+	}
+	return 0
 }
 
 // take adds what the same server wrote elsewhere.
 func (l *Log) take(other *Log) {
 	l.Lines, l.Warnings = l.Lines+other.Lines, l.Warnings+other.Warnings
-	l.First, l.Last, l.Exact = min(l.First, other.First), max(l.Last, other.Last), l.Exact || other.Exact
+	l.First, l.Last = min(l.First, other.First), max(l.Last, other.Last)
+	l.Exact = l.Exact || other.Exact
 	l.Since, l.Fingerprint = max(l.Since, other.Since), cmp.Or(l.Fingerprint, other.Fingerprint)
 	l.Messages = append(l.Messages, other.Messages...)
 }
 
 // findProcesses puts the messages into their order, and says which process wrote them.
 func (l *Log) findProcesses() {
-	sortByTime(l.Messages)
+	slices.SortStableFunc(l.Messages, func(a, b Message) int { return cmp.Compare(a.At, b.At) })
 	process := &Process{First: l.First}
 	l.Processes = []*Process{process}
-	attempts := make(map[uint32]time.Duration) // since when a log needs a new segment
-	kept := l.Messages[:0]
-	last := time.Duration(0)
-	for _, m := range l.Messages {
-		switch {
-		case m.Kind == Starting:
+	attempts := make(map[uint32]Time) // since when a log needs a new segment
+	last, ending := Time(0), false
+	begin := func(at, ended Time) {
+		process.Last = ended
+		process = &Process{First: at}
+		l.Processes = append(l.Processes, process)
+	}
+	for i := range l.Messages {
+		m := &l.Messages[i]
+		switch m.Kind {
+		case Starting:
+			l.Mixed = l.Mixed || !ending && process.Name != "" && m.By.Name != "" && process.Name != m.By.Name
 			if m.Last < m.At {
 				last = max(last, m.Last)
 			}
 			if last != 0 {
-				process.Last = min(last, m.At)
-				process = &Process{}
-				l.Processes = append(l.Processes, process)
+				begin(m.At, min(last, m.At))
 			}
+			*process = *m.By
 			process.First, process.Begins = m.At, true
-			process.Name, process.Config, process.Release = m.By.Name, m.By.Config, m.By.Release
-			m.Last = m.At
+			m.Last, ending = m.At, false
 			clear(attempts)
-		case m.Kind == Joined:
+		case Joined:
 			if process.Node.ID != 0 && process.Node != m.By.Node { // the log does not have its start
-				process.Last = last
-				process = &Process{First: m.At}
-				l.Processes = append(l.Processes, process)
+				begin(m.At, last)
 			}
-			process.Node, process.Cluster, process.Fingerprint = m.By.Node, m.By.Cluster, m.By.Fingerprint
-			process.Name = cmp.Or(m.By.Name, process.Name)
-		case m.Kind == Extending:
+			process.Node, process.Cluster = m.By.Node, m.By.Cluster
+			process.Name, process.looks = cmp.Or(m.By.Name, process.Name), false
+		case Up:
+			process.works, process.looks = true, false
+		case NotJoined, Unprovisioned:
+			process.looks = true
+		case Ending, Failed:
+			ending = true
+		case Extending:
 			attempts[m.ID] = m.At - m.Wait
-		case m.Kind == Extended || m.Kind == NotExtended:
-			if since, known := attempts[m.ID]; known {
-				m.Wait = m.At - since
+		case Extended, NotExtended:
+			m.Wait = m.At - cmp.Or(attempts[m.ID], m.At)
+			if m.Kind == Extended {
+				delete(attempts, m.ID)
 			}
 		}
-		last = max(last, m.At)
-		m.By = process
-		if m.Kind == Extended {
-			delete(attempts, m.ID)
-		}
-		if m.Kind != Died || m.Peer != process.Node { // a node says so of itself when it starts
-			kept = append(kept, m)
-		}
+		last, m.By = max(last, m.At), process
 	}
 	process.Last = l.Last
-	l.Messages = kept
+	l.Messages = slices.DeleteFunc(l.Messages, func(m Message) bool { return m.Kind == Died && m.Peer == m.By.Node }) // it says so when it starts
+	for _, p := range l.Processes {
+		if l.Mixed {
+			*p = Process{First: p.First, Last: p.Last, Cluster: p.Cluster}
+		}
+	}
 }
 
 // identify finds out which nodes wrote logs that begin in the middle of a process. Only the first lines of a process name its node.
@@ -148,7 +170,7 @@ func identify(logs []*Log) {
 	delete(known, 0)
 	delete(written, 0)
 	for _, log := range logs {
-		if log.Processes[0].Node.ID != 0 {
+		if log.Processes[0].Node.ID != 0 || log.Mixed {
 			continue
 		}
 		// It speaks of others, but never of itself once it runs, and a server writes one log at a time.
@@ -172,19 +194,18 @@ func identify(logs []*Log) {
 
 // overlaps reports whether two logs have lines of the same time. Standard error alone overlaps with nothing.
 func (l *Log) overlaps(other *Log) bool {
-	return l.Warnings < l.Lines && other.Warnings < other.Lines && l.First < other.Last && other.First < l.Last
+	return !l.OnlyWarns() && !other.OnlyWarns() && l.First+Second < other.Last && other.First+Second < l.Last
 }
 
 // identify gives processes the node of their neighbours: a server keeps its node, but for a lost disk.
 func (l *Log) identify() {
-	for i := len(l.Processes) - 2; i >= 0; i-- {
-		if p := l.Processes[i]; p.Node.ID == 0 {
-			p.Node.ID = l.Processes[i+1].Node.ID
-		}
+	id := cluster.NodeID(0)
+	for _, p := range slices.Backward(l.Processes) {
+		id = cmp.Or(p.Node.ID, id)
+		p.Node.ID = id
 	}
-	for i := 1; i < len(l.Processes); i++ {
-		if p := l.Processes[i]; p.Node.ID == 0 {
-			p.Node.ID = l.Processes[i-1].Node.ID
-		}
+	for _, p := range l.Processes {
+		id = cmp.Or(p.Node.ID, id)
+		p.Node.ID = id
 	}
 }

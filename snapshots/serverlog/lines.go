@@ -3,86 +3,55 @@ package serverlog
 import (
 	"bytes"
 	"strconv"
-	"time"
+	"strings"
 	"unicode/utf8"
-)
-
-const (
-	longestLine = 256 << 10 // of a longer one, the beginning counts, unless it is JSON
-	longestJSON = 16 << 20
-	mostWriters = 1 << 10 // of one file
 )
 
 // recordStart begins each message of the format json.
 const recordStart = `{"timestamp":"`
 
-// levels are how grave messages are, as servers write it.
-var levels = []string{"INFO", "WARN", "ERROR", "DEBUG", "TRACE"}
-
-// level returns the level that a text starts with; empty if there is none.
+// level returns how grave a message is, if a text starts with that; else it is empty.
 func level(text []byte) string {
-	for _, level := range levels {
-		if len(text) >= len(level) && text[0] == level[0] && string(text[:len(level)]) == level && (len(text) == len(level) || text[len(level)] == ' ') {
+	for _, level := range [...]string{"INFO", "WARN", "ERROR", "DEBUG", "TRACE"} {
+		if len(text) > 0 && text[0] == level[0] && hasPrefix(text, level) && (len(text) == len(level) || separators[text[len(level)]]) {
 			return level
 		}
 	}
 	return ""
 }
 
-// header takes apart how a message starts with the formats pretty and compact. The rest begins with spans or the module.
-func header(text []byte) (at, rest []byte, grave string) {
+// header takes apart how a message starts with the formats pretty and compact. The rest begins with spans or the module. Where no message
+// starts, grave is empty.
+func header(text []byte) (grave string, rest []byte) {
 	length := timeLength(text)
 	if length == 0 {
-		return nil, nil, ""
+		return "", nil
 	}
 	rest = bytes.TrimLeft(text[length:], " ")
 	grave = level(rest)
-	if grave == "" {
-		return nil, nil, ""
+	if len(rest) > len(grave) && rest[len(grave)] != ' ' {
+		return "", nil
 	}
-	return text[:length], bytes.TrimPrefix(rest[len(grave):], []byte(" ")), grave
+	return grave, rest[min(len(grave)+1, len(rest)):]
 }
 
-// timeLength is how long the time is that a text starts with, such as 2026-12-22T07:19:37.307692Z; 0 if there is none.
-func timeLength(text []byte) int {
-	if len(text) < 20 || text[4] != '-' || text[7] != '-' || text[10] != 'T' && text[10] != ' ' || text[13] != ':' || text[16] != ':' {
-		return 0
-	}
-	end := 19
-	for end < len(text) && (text[end] == '.' || text[end] == ',' || isDigit(text[end])) {
-		end++
-	}
-	switch {
-	case end == len(text):
-	case text[end] == 'Z':
-		end++
-	case text[end] == '+' || text[end] == '-': // +0100 or +01:00
-		end++
-		for end < len(text) && (isDigit(text[end]) || text[end] == ':') {
-			end++
-		}
-	}
-	return end
-}
-
-func isDigit(c byte) bool { return c >= '0' && c <= '9' }
-
-// messageAt is where a time with a level behind it begins in a line; -1 if there is none. A tool may have put the same before.
+// messageAt is where a message begins in a line; -1 if there is none. A tool may have put a time and a level of its own before it.
 func messageAt(line []byte) int {
 	for from := 0; ; {
 		i := bytes.IndexByte(line[from:], ':')
 		if i < 0 {
 			return -1
 		}
-		if at := from + i - 13; at >= 0 {
-			if _, rest, grave := header(line[at:]); grave != "" {
-				if _, _, again := header(rest); again != "" {
-					return len(line) - len(rest)
-				}
+		from += i + 1
+		if at := from - len(`{"timestamp":`); at >= 0 && hasPrefix(line[at:], recordStart) {
+			return at
+		}
+		if at := from - len("2026-12-22T07:"); at >= 0 {
+			grave, rest := header(line[at:])
+			if again, _ := header(rest); grave != "" && again == "" && !hasPrefix(rest, recordStart) {
 				return at
 			}
 		}
-		from += i + 1
 	}
 }
 
@@ -100,22 +69,14 @@ func behindModule(rest []byte) []byte {
 	}
 }
 
-// escapes are how tools write the escape character that a colour begins with.
-var escapes = []string{`\u001b`, "#033", "^[", `\u001B`, `\x1b`, `\033`}
-
-// escapeBefore is how long the escape character is that a text ends with; 0 if there is none.
+// escapeBefore is how long the escape character is that a text ends with, however a tool wrote it; 0 if there is none.
 func escapeBefore(text []byte) int {
-	if len(text) == 0 {
-		return 0
-	}
-	switch text[len(text)-1] {
-	case '\x1b':
+	if len(text) > 0 && text[len(text)-1] == '\x1b' {
 		return 1
-	case '3', '[', 'b', 'B':
-		for _, escape := range escapes {
-			if before, found := bytes.CutSuffix(text, []byte(escape)); found {
-				return len(text) - len(bytes.TrimRight(before, `\`)) // JSON in JSON has more of them
-			}
+	}
+	for _, escape := range [...]string{`\u001b`, "#033", "^[", `\u001B`, `\x1b`, `\033`} {
+		if at := len(text) - len(escape); at >= 0 && text[at] == escape[0] && string(text[at:]) == escape {
+			return len(text) - len(bytes.TrimRight(text[:at], `\`)) // JSON in JSON has more of them
 		}
 	}
 	return 0
@@ -126,197 +87,77 @@ func plain(line []byte) []byte {
 	kept, begin := line[:0], 0
 	for at := 0; ; {
 		next := bytes.IndexByte(line[at:], '[')
-		if next < 0 {
-			break
+		if next < 0 && begin == 0 {
+			return line
+		} else if next < 0 {
+			return append(kept, line[begin:]...)
 		}
 		at += next + 1
-		escape := escapeBefore(line[begin : at-1])
-		if escape == 0 {
-			continue
+		if escape := escapeBefore(line[begin : at-1]); escape > 0 {
+			kept = append(kept, line[begin:at-1-escape]...)
+			at = min(at+ofColour.span(line[at:])+1, len(line))
+			begin = at
 		}
-		kept = append(kept, line[begin:at-1-escape]...)
-		for at < len(line) && (line[at] < '@' || line[at] > '~') {
-			at++
-		}
-		at = min(at+1, len(line))
-		begin = at
 	}
-	if begin == 0 {
-		return line
-	}
-	return append(kept, line[begin:]...)
 }
 
-// A clock reads times. Most lines are of the same day as the one before.
-type clock struct {
-	date string
-	day  time.Duration
-}
-
-// read reads a time, as the time since 1970 in UTC; 0 if it is none. A time without a zone is in UTC.
-func (c *clock) read(text []byte) time.Duration {
-	length := timeLength(text)
-	if length == 0 {
-		return 0
+// word returns the first word of a text, and what follows it.
+func word(text []byte) (word, rest []byte) {
+	text = text[separators.span(text):]
+	end := 0
+	for end < len(text) && !separators[text[end]] {
+		end++
 	}
-	if string(text[:10]) != c.date {
-		day, err := time.Parse(time.DateOnly, string(text[:10]))
-		if err != nil || day.Year() < 1971 || day.Year() > 2200 {
-			return 0
-		}
-		c.date, c.day = string(text[:10]), time.Duration(day.UnixNano())
-	}
-	at, unit := c.day, [...]time.Duration{11: 10 * time.Hour, 12: time.Hour, 14: 10 * time.Minute, 15: time.Minute, 17: 10 * time.Second, 18: time.Second}
-	for i, unit := range unit {
-		if unit != 0 {
-			if !isDigit(text[i]) {
-				return 0
-			}
-			at += time.Duration(text[i]-'0') * unit
-		}
-	}
-	i := 19
-	for part := time.Second / 10; i < length && (text[i] == '.' || text[i] == ',' || isDigit(text[i])); i++ {
-		if isDigit(text[i]) {
-			at += time.Duration(text[i]-'0') * part
-			part /= 10
-		}
-	}
-	if zone := bytes.ReplaceAll(text[i:length], []byte(":"), nil); len(zone) == 5 {
-		ahead := time.Duration(number(string(zone[1:3])))*time.Hour + time.Duration(number(string(zone[3:5])))*time.Minute
-		if zone[0] == '+' {
-			ahead = -ahead
-		}
-		at += ahead
-	}
-	return at
-}
-
-// separators end a word in what stands before a message.
-var separators = func() (table [256]bool) {
-	for _, c := range []byte("\t \"',;|()[]{}<>=") {
-		table[c] = true
-	}
-	return table
-}()
-
-// skipWords returns what follows behind so many words; nil if there are fewer.
-func skipWords(line []byte, words int) []byte {
-	for ; words > 0; words-- {
-		begin := 0
-		for begin < len(line) && separators[line[begin]] {
-			begin++
-		}
-		end := begin
-		for end < len(line) && !separators[line[end]] {
-			end++
-		}
-		if end == begin {
-			return nil
-		}
-		line = line[end:]
-	}
-	return line
+	return text[:end], text[end:]
 }
 
 // fillers are words before a message that do not say who wrote it.
 var fillers = func() map[string]bool {
 	words := make(map[string]bool)
-	for _, word := range bytes.Fields([]byte(`mon tue wed thu fri sat sun jan feb mar apr may jun jul aug sep oct nov dec utc gmt cet cest est edt cst cdt pst pdt
-		stdout stderr out err info warn warning error debug trace notice crit emerg alert unknown`)) {
-		words[string(word)] = true
+	for word := range strings.FieldsSeq(`mon tue wed thu fri sat sun jan feb mar apr may jun jul aug sep oct nov dec utc gmt cet cest est edt cst cdt pst pdt
+		stdout stderr out err f p i w e info warn warning error debug trace notice crit emerg alert unknown`) {
+		words[word], words[strings.ToUpper(word)], words[strings.ToUpper(word[:1])+word[1:]] = true, true, true
 	}
 	return words
 }()
 
-// longestNames bounds what stands before a message.
-const longestNames = 500
-
 // addNames adds the words of a text that may say who wrote a message: no times, no numbers, no fillers. It also counts all words.
-func addNames(names, text []byte) ([]byte, int) {
-	words := 0
-	for i := 0; i < len(text); {
-		for i < len(text) && separators[text[i]] {
-			i++
-		}
-		begin := i
-		letters := 0
-		dots := 0
-		for ; i < len(text) && !separators[text[i]]; i++ {
-			switch c := text[i] | 0x20; {
-			case c >= 'a' && c <= 'z' && c != 't' && c != 'z' || text[i] >= 0x80:
-				letters++
-			case c == '.':
-				dots++
-			}
-		}
-		word := text[begin:i]
-		if len(word) == 0 {
-			break
-		}
+func addNames(names, text []byte) (_ []byte, words int) {
+	for name, rest := word(text); len(name) > 0; name, rest = word(rest) {
 		words++
-		if word[0] == '@' && len(word) == 25 || len(word) < 2 || letters == 0 && isDigit(word[0]) && dots != 3 { // a time, or a number
-			continue
-		}
-		word = bytes.TrimRight(word, ":")
-		if len(names) < longestNames && (len(word) > 7 || !fillers[string(bytes.ToLower(word))]) {
-			names = append(append(names, word...), ' ')
+		isNumber := ofStamp.span(name) == len(name) && bytes.Count(name, []byte(".")) != 3 // else it is an address
+		if isTime := name[0] == '@' && len(name) == 25; !isTime && !isNumber && !fillers[string(name)] && len(names)+len(name) < 5*longestName {
+			names = append(append(names, name...), ' ')
 		}
 	}
 	return names, words
 }
 
-// quoteEnd is where the quotes end that a text stands in.
-func quoteEnd(text []byte) int {
-	for end := 0; ; end++ {
-		next := bytes.IndexByte(text[end:], '"')
-		if next < 0 {
-			return len(text)
-		}
-		end += next
-		before := end
-		for before > 0 && text[before-1] == '\\' {
-			before--
-		}
-		if (end-before)%2 == 0 {
-			return end
-		}
-	}
-}
-
 // escaped has what JSON means with a character behind a backslash.
 var escaped = [256]byte{'"': '"', '\\': '\\', '/': '/', 'n': '\n', 't': '\t', 'r': '\r', 'b': '\b', 'f': '\f'}
 
-// unescaped is what JSON means with a text. It is written over the text.
-func unescaped(text []byte) []byte {
-	at := bytes.IndexByte(text, '\\')
-	if at < 0 {
-		return text
-	}
-	plain := text[:at]
-	for ; at < len(text); at++ {
-		c := text[at]
-		if c != '\\' || at+1 == len(text) {
-			plain = append(plain, c)
-			continue
-		}
-		at++
-		if text[at] == 'u' && at+4 < len(text) {
-			r, _ := strconv.ParseUint(string(text[at+1:at+5]), 16, 32)
-			plain = utf8.AppendRune(plain, rune(r))
-			at += 4
-		} else {
-			plain = append(plain, escaped[text[at]])
-		}
-	}
-	return plain
-}
-
-// unquoted takes a text out of the quotes that it stands in, up to their end, and returns what follows.
+// unquoted takes a text out of the quotes that it stands in, as JSON or CSV have them, and returns what follows. It writes over the text.
 func unquoted(text []byte) (inner, rest []byte) {
-	end := quoteEnd(text)
-	for end+1 < len(text) && text[end+1] == '"' { // as in CSV
-		end += 2 + quoteEnd(text[end+2:])
+	n := max(bytes.IndexByte(text, '"'), 0) // up to there, all stays as it is
+	if escape := bytes.IndexByte(text[:n], '\\'); escape >= 0 {
+		n = escape
 	}
-	return unescaped(bytes.ReplaceAll(text[:end], []byte(`""`), []byte(`"`))), text[end:]
+	for at := n; at < len(text); at++ {
+		c := text[at]
+		switch {
+		case !special[c]:
+		case at+1 == len(text) || c == '"' && text[at+1] != '"':
+			return text[:n], text[at+1:]
+		case text[at+1] == 'u' && at+5 < len(text):
+			r, _ := strconv.ParseUint(string(text[at+2:at+6]), 16, 32)
+			n, at = n+utf8.EncodeRune(text[n:], rune(r)), at+5
+			continue
+		default:
+			at++
+			c = escaped[text[at]]
+		}
+		text[n] = c
+		n++
+	}
+	return text[:n], nil
 }

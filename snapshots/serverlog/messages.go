@@ -1,6 +1,11 @@
 package serverlog
 
-import "bytes"
+import (
+	"bytes"
+	"maps"
+	"slices"
+	"strings"
+)
 
 // A Kind is what a message tells.
 type Kind uint8
@@ -57,85 +62,86 @@ const (
 	Panicked       // a part of the writer crashed; it is kept as the reason of what ends with it
 )
 
-// A form is how messages of a kind begin.
+// A form is what is known of a message. Its values stand behind a part of its text or, where that is one word, in a field.
 type form struct {
-	begins string
-	kind   Kind
+	kind               Kind
+	peer, wait, number string
+	begins, has        string // its key, in two parts
 }
 
-// forms are all known messages. Of two that a message begins with, the first one counts. A comment names the releases that write it, if not all
-// from 1.6 to 1.8 do.
-var forms = []form{
-	{"Starting Restate Server ", Starting},
-	{"My Node ID is N", Joined},
-	{"Cluster has not been provisioned, yet", Unprovisioned},
-	{"Failed to join the ", NotJoined},
-	{"Restate node roles [", Up},
-	{"Received signal, starting shutdown", Stopping},
-	{"** Shutdown requested", Ending},
-	{"Restate has gracefully shutdown in ", Ended},
-	{"Shutting down: task ", Failed},
-	{"Restate application failed", Failed},
+// forms are all known messages, by how they begin; "…" stands for a value. Of two that fit, the longer one counts. A comment names the releases
+// that write it, if not all from 1.6 to 1.8 do.
+var forms = map[string]form{
+	"Starting Restate Server ":              {kind: Starting},
+	"My Node ID is N":                       {kind: Joined},
+	"Cluster has not been provisioned, yet": {kind: Unprovisioned},
+	"Failed to join the ":                   {kind: NotJoined},
+	"Restate node roles [":                  {kind: Up},
+	"Received signal, starting shutdown":    {kind: Stopping},
+	"** Shutdown requested":                 {kind: Ending},
+	"Restate has gracefully shutdown in ":   {kind: Ended},
+	"Shutting down: task ":                  {kind: Failed},
+	"Restate application failed":            {kind: Failed},
 
-	{"Peer shutdown notification received", PeerStopping},
-	{"Error while receiving network message from peer", Disconnected},
-	{"Severe lag (", Lagged},
-	{"Gossip received is too far in the future", ClockAhead},
+	"N… transitioned from ":                           {kind: Died},
+	"Peer shutdown notification received":             {kind: PeerStopping, peer: "peer"},
+	"Error while receiving network message from peer": {kind: Disconnected, peer: "peer"},
+	"Severe lag (": {kind: Lagged, wait: "lag ("},
+	"Gossip received is too far in the future": {kind: ClockAhead, peer: "peer"},
 
-	{"Won metadata cluster leadership", MajorityWon},
-	{"Applied new configuration", MembersChanged},
-	{"Run as member of the metadata cluster", MembersChanged},
+	"Won metadata cluster leadership":                 {kind: MajorityWon},
+	"Applied new configuration":                       {kind: MembersChanged},
+	"Run as member of the metadata cluster":           {kind: MembersChanged},
+	"N…registered before with a different storage id": {kind: DiskReplaced, peer: "Node '"},
+	"w…registered before with a different storage id": {kind: DiskReplaced, peer: "Node '"},
 
-	{"Processor became leader of epoch e", Led},                          // 1.8
-	{"Processor became Leader of epoch e", Led},                          // 1.7.4 to 1.7.12
-	{"Won the leadership campaign. Becoming the strong leader now", Led}, // 1.6 to 1.7.2, if asked for
-	{"Every reign must end", Conceded},
-	{"Failed obtaining new leader epoch", NotLed},
-	{"Partition processor stopped due to a log gap", ProcessorFailed},
-	{"Partition processor stopped", ProcessorStopped},
-	{"Partition processor exited unexpectedly", ProcessorFailed},
-	{"A log trim gap was encountered", ProcessorFailed},
-	{"Local partition store for partition", ProcessorFailed}, // from 1.7.4 on
-	{"Encountered a data-loss gap in the log", ProcessorFailed},
-	{"Partition configuration transitions: [", Moved},      // from 1.7.4 on
-	{"Transitioned from partition configuration v", Moved}, // up to 1.7.2
-	{"Create snapshot command received", SnapshotAsked},
-	{"Got partition snapshot", SnapshotMade},
+	"Processor became leader of epoch e":                          {kind: Led, number: "of epoch "},    // 1.8
+	"Processor became Leader of epoch e":                          {kind: Led, number: "of epoch "},    // 1.7.4 to 1.7.12
+	"Won the leadership campaign. Becoming the strong leader now": {kind: Led, number: "leader_epoch"}, // 1.6 to 1.7.2, if asked for
 
-	{"Append wave failed", WriteFailed},
-	{"Failed to append this batch", AppendFailed},
-	{"[Auto Recovery] Attempting to extend the chain", Extending},
-	{"[Auto Recovery] Reconfiguration complete", Extended},
-	{"Reconfiguration complete", Extended},
-	{"Could not reconfigure the log", NotExtended},
-	{"[Auto Improvement] Bifrost will reconfigure logs", Improving},
-	{"Seal task completed", Sealed},
-	{"Force-sealing log ", SealAsked}, // from 1.7.4 on
-	{"Trim log command received", TrimAsked},
-	{"The number of writeable log-servers is too small", FewServers},
-	{"Writes to log-server have been disabled", StoreClosed}, // 1.8
-	{"Log-store is in failsafe mode", StoreClosed},           // up to 1.7.12
+	"Every reign must end":                         {kind: Conceded, peer: "onceding to ", number: "at epoch "},
+	"Failed obtaining new leader epoch":            {kind: NotLed},
+	"Partition ":                                   {kind: ProcessorStarted, wait: " caught up in "}, // followers start and catch up as well
+	"Partition processor stopped due to a log gap": {kind: ProcessorFailed},
+	"Partition processor stopped":                  {kind: ProcessorStopped},
+	"Partition processor exited unexpectedly":      {kind: ProcessorFailed},
+	"A log trim gap was encountered":               {kind: ProcessorFailed},
+	"Local partition store for partition":          {kind: ProcessorFailed}, // from 1.7.4 on
+	"Encountered a data-loss gap in the log":       {kind: ProcessorFailed},
+	"Partition configuration transitions: [":       {kind: Moved}, // from 1.7.4 on
+	"Transitioned from partition configuration v":  {kind: Moved}, // up to 1.7.2
+	"Create snapshot command received":             {kind: SnapshotAsked},
+	"Got partition snapshot":                       {kind: SnapshotMade, number: "latest_snapshot_lsn"},
 
-	{"A panic occurred", Panicked},
-	{"Invocation error, retrying", ServiceFailed},
-	{"Partition ", ProcessorStarted}, // followers start and catch up as well
+	"Append wave failed":                               {kind: WriteFailed, wait: "new wave after "},
+	"Failed to append this batch":                      {kind: AppendFailed},
+	"[Auto Recovery] Attempting to extend the chain":   {kind: Extending, wait: "It has been "},
+	"[Auto Recovery] Reconfiguration complete":         {kind: Extended, number: "log_metadata_version"},
+	"Reconfiguration complete":                         {kind: Extended, number: "log_metadata_version"},
+	"Could not reconfigure the log":                    {kind: NotExtended, number: "log_metadata_version"},
+	"[Auto Improvement] Bifrost will reconfigure logs": {kind: Improving},
+	"Seal task completed":                              {kind: Sealed},
+	"Force-sealing log ":                               {kind: SealAsked}, // from 1.7.4 on
+	"Trim log command received":                        {kind: TrimAsked, number: "Lsn("},
+	"The number of writeable log-servers is too small": {kind: FewServers},
+	"Writes to log-server have been disabled":          {kind: StoreClosed}, // 1.8
+	"Log-store is in failsafe mode":                    {kind: StoreClosed}, // up to 1.7.12
+
+	"A panic occurred":           {kind: Panicked},
+	"Invocation error, retrying": {kind: ServiceFailed},
+	"[…] Invocation error":       {kind: ServiceFailed}, // behind the attempt
+	"'…guarantees an OOM":        {kind: MemoryExceeded},
 }
 
-// byStart has the forms by their first byte.
+// byStart has the forms by their first byte, the longer ones first.
 var byStart = func() (table [256][]*form) {
-	for i := range forms {
-		first := forms[i].begins[0]
-		table[first] = append(table[first], &forms[i])
+	for _, key := range slices.Backward(slices.Sorted(maps.Keys(forms))) {
+		f := forms[key]
+		f.begins, f.has, _ = strings.Cut(key, "…")
+		table[key[0]] = append(table[key[0]], &f)
 	}
 	return table
 }()
-
-// Messages that begin with a value have one of these behind it.
-var (
-	transitioned = []byte(" transitioned from ")
-	storageID    = []byte("registered before with a different storage id")
-	memoryLimit  = []byte("guarantees an OOM")
-)
 
 // formOf finds the form of a message; nil if it is not known.
 func formOf(message []byte) *form {
@@ -143,33 +149,9 @@ func formOf(message []byte) *form {
 		return nil
 	}
 	for _, f := range byStart[message[0]] {
-		if len(message) >= len(f.begins) && string(message[:len(f.begins)]) == f.begins {
+		if hasPrefix(message, f.begins) && bytes.Contains(message[:min(len(message), 200)], []byte(f.has)) {
 			return f
-		}
-	}
-	switch head := message[:min(len(message), 200)]; message[0] {
-	case '[':
-		if _, text, _ := bytes.Cut(head[:min(len(head), 24)], []byte("] ")); bytes.HasPrefix(text, []byte("Invocation error")) { // behind the attempt
-			return &serviceForm
-		}
-	case 'N':
-		if bytes.Contains(head[:min(len(head), 60)], transitioned) {
-			return &peerForm
-		}
-		fallthrough
-	case 'w', '\'':
-		if bytes.Contains(head, storageID) {
-			return &diskForm
-		} else if bytes.Contains(head, memoryLimit) {
-			return &memoryForm
 		}
 	}
 	return nil
 }
-
-var (
-	peerForm    = form{"N2:1 transitioned from Alive to Dead", Died}
-	diskForm    = form{"Node 'N5:afa5' has registered before with a different storage id", DiskReplaced}
-	serviceForm = form{"[3] Invocation error, retrying", ServiceFailed}
-	memoryForm  = form{"'rocksdb-total-memory-size' …", MemoryExceeded}
-)

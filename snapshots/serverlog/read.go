@@ -3,54 +3,44 @@ package serverlog
 import (
 	"bufio"
 	"bytes"
-	"cmp"
-	"errors"
-	"fmt"
+	"encoding/csv"
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/tidwall/gjson"
 
 	"restate-lint/snapshots/text"
 )
 
+const (
+	longestLine = 16 << 20 // also of an entry that goes over several lines
+	mostWriters = 1 << 10  // of one file
+	fullPart    = 64 << 10 // how many bytes go to the writers at once
+)
+
 // Read reads a log, whatever a tool put before its lines or around them. There is one Log for each writer. Its memory grows with what the log
 // tells, not with its size. The error says why it could not be read to its end.
-func Read(source *text.Source) ([]*Log, error) {
+func Read(source *text.Source) ([]*Log, error) { return readFile(source, nil) }
+
+// Each hands out all messages of a log, in order. Their fields follow them, whatever the format of the log.
+func Each(source *text.Source, do func(Line)) error {
+	_, err := readFile(source, do)
+	return err
+}
+
+func readFile(source *text.Source, each func(Line)) ([]*Log, error) {
 	f, err := source.OpenRegular()
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	return ReadFrom(f, source)
+	return newReader(source, each).readAll(f)
 }
 
 // ReadFrom reads a log as it comes. The source is where it comes from.
-func ReadFrom(log io.Reader, source *text.Source) (logs []*Log, err error) {
-	r := newReader(source)
-	err = r.readAll(log)
-	for _, w := range r.all {
-		for _, log := range append(w.before, w.log) {
-			if log.Lines > 0 {
-				logs = append(logs, log)
-			}
-		}
-	}
-	return logs, err
-}
-
-// Each hands out all messages of a log, in order. Their fields follow them, whatever the format of the log.
-func Each(source *text.Source, do func(Line)) error {
-	f, err := source.OpenRegular()
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	r := newReader(source)
-	r.each = do
-	return r.readAll(f)
+func ReadFrom(log io.Reader, source *text.Source) ([]*Log, error) {
+	return newReader(source, nil).readAll(log)
 }
 
 // IsLog reports whether a file that starts like this is a log of a server.
@@ -61,10 +51,9 @@ func IsLog(head []byte) bool {
 	if !numbers && !bytes.Contains(head, []byte("restate_")) {
 		return false
 	}
-	r := newReader(nil)
-	_ = r.find(bytes.NewReader(head), len(head)+1) // it cannot fail
-	r.part.write()
-	return slices.ContainsFunc(r.all, func(w *writer) bool { return w.log.Lines > 0 })
+	r := newReader(nil, nil)
+	_ = r.find(bytes.NewReader(head)) // it cannot fail
+	return len(r.writers) > 0
 }
 
 // HasLog reports whether a file is a log of a server. Up to 1 MiB of other lines, and 1 GiB of NULs, may stand before the first message.
@@ -91,32 +80,35 @@ func HasLog(source *text.Source) bool {
 
 // A reader finds the lines of servers in a file, and who wrote them.
 type reader struct {
-	source  *text.Source
+	output
+	parser
+	clock   clock
 	writers map[string]*writer
-	all     []*writer // in the order of their first lines
 	current *writer
-	offset  int64      // of the line
-	each    func(Line) // nil if nobody wants the messages as they stand there
+	offset  int64 // of the line
 
-	part       *part // what was found last
+	part       *part // what was found last; nil if only the writers matter
 	full, free chan *part
 
-	heading string // names the writer of the lines below it; empty if there is none
-	table   table
+	heading []byte // names the writer of the lines below it
 	words   int    // how many stand before each line of a message
-	field   string // the one that has the lines, in JSON
-	around  *entry // the object that has the line; nil if there is none
-	frames  []*frame
-	learned int    // from so many lines
-	found   bool   // a message stood in a line that is no JSON
-	held    []byte // JSON over several lines, or an entry of a journal
-	ends    string // the line that ends it
-	names   []byte
-	clock   clock
+	quote   string // what stands before each line of a message in quotes, as with logfmt: msg="
+	found   bool   // a message stood in a line that is no entry
+
+	held    []byte          // the lines of an entry that goes on
+	ends    string          // the line that ends it, in indented JSON
+	quotes  int             // how many it has, in a table
+	columns []string        // of a table in CSV
+	comma   rune            // between them
+	lined   [deepest][]byte // the name of the field that has the lines, in the entries of each depth
+	entries [deepest]entry  // to be used again
 }
 
-func newReader(source *text.Source) *reader {
-	return &reader{source: source, writers: make(map[string]*writer), part: new(part)}
+func newReader(source *text.Source, each func(Line)) *reader {
+	return &reader{
+		output: output{source: source, each: each}, parser: parser{origins: make(map[string]origin)},
+		writers: make(map[string]*writer), heading: make([]byte, 0, 5*longestName),
+	}
 }
 
 // A part of a log is some lines, each with who wrote it.
@@ -125,133 +117,100 @@ type part struct {
 	lines []lineOf
 }
 
+func newPart() *part { return &part{make([]byte, 0, fullPart*5/4), make([]lineOf, 0, 1<<10)} }
+
 type lineOf struct {
 	writer *writer
 	end    int // in the text
 	offset int64
-	seen   time.Duration // by a tool; 0 if it does not say when
-}
-
-// fullPart is how many bytes go to the writers at once.
-const fullPart = 256 << 10
-
-// write hands the lines to their writers.
-func (p *part) write() {
-	begin := 0
-	for _, line := range p.lines {
-		line.writer.line(p.text[begin:line.end], line.offset, line.seen)
-		begin = line.end
-	}
-	p.text, p.lines = p.text[:0], p.lines[:0]
-}
-
-// pass takes over a line of a writer.
-func (r *reader) pass(w *writer, line []byte, seen time.Duration) {
-	r.part.text = append(r.part.text, line...)
-	r.part.lines = append(r.part.lines, lineOf{w, len(r.part.text), r.offset, seen})
-	if r.full != nil && len(r.part.text) > fullPart {
-		r.full <- r.part
-		r.part = <-r.free
-	}
+	seen   Time // by a tool; 0 if it does not say when
 }
 
 // readAll finds the lines, and puts them together to messages at the same time.
-func (r *reader) readAll(log io.Reader) (err error) {
+func (r *reader) readAll(log io.Reader) (_ []*Log, err error) {
 	r.source.Secret = true
 	r.full, r.free = make(chan *part, 1), make(chan *part, 2)
-	r.free <- new(part)
+	r.part = newPart()
+	r.free <- newPart()
 	var crash any
 	go func() {
 		defer close(r.full)
 		defer func() { crash = recover() }()
-		err = r.find(log, longestLine)
+		err = r.find(log)
 		r.full <- r.part
 	}()
 	for found := range r.full {
-		found.write()
+		begin := 0
+		for _, line := range found.lines {
+			line.writer.line(found.text[begin:line.end], line.offset, line.seen)
+			begin = line.end
+		}
+		Forget(r.logs)
+		found.text, found.lines = found.text[:0], found.lines[:0]
 		r.free <- found
 	}
 	if crash != nil {
 		panic(crash) // whoever asked for the log knows what to do
 	}
-	for _, w := range r.all {
-		w.settle(head{})
-		w.tell()
+	for _, log := range r.logs {
+		r.writers[log.Writer].settle(head{})
+		r.writers[log.Writer].tell()
 	}
-	return err
+	return r.logs, err
 }
 
-// find finds all lines. Of one that is longer than so many bytes, the beginning counts.
-func (r *reader) find(log io.Reader, longest int) error {
-	lines := bufio.NewReaderSize(withoutNULs{log}, longest)
-	for offset := int64(0); ; {
-		line, err := lines.ReadSlice('\n')
-		r.offset = offset
-		offset += int64(len(line))
-		if errors.Is(err, bufio.ErrBufferFull) {
-			whole := slices.Clone(line)
-			for errors.Is(err, bufio.ErrBufferFull) {
-				line, err = lines.ReadSlice('\n')
-				offset += int64(len(line))
-				if (whole[0] == '{' || whole[0] == '[') && len(whole) < longestJSON {
-					whole = append(whole, line...)
-				}
-			}
-			line = whole
-		}
-		r.line(line)
-		if errors.Is(err, io.EOF) {
-			r.release()
-			return nil
-		} else if err != nil {
-			return err
-		}
+// find finds all lines.
+func (r *reader) find(log io.Reader) error {
+	lines := bufio.NewScanner(withoutNULs{log})
+	lines.Buffer(make([]byte, 64<<10), longestLine)
+	next := int64(0)
+	lines.Split(func(data []byte, ends bool) (int, []byte, error) {
+		length, line, err := bufio.ScanLines(data, ends)
+		r.offset, next = next, next+int64(length)
+		return length, line, err
+	})
+	for lines.Scan() {
+		r.line(plain(bytes.TrimPrefix(lines.Bytes(), []byte("\ufeff")))) // some editors and shells begin a file with it
 	}
+	r.release()
+	return lines.Err()
 }
 
-// withoutNULs ends a line where a log has NULs. They stand behind the last line before a crash, and before the first one where logrotate
+// withoutNULs ends lines where a log has NULs. They stand behind the last line before a crash, and before the first one where logrotate
 // emptied a file that was still written. In the export format of journals, they end the length of a text.
 type withoutNULs struct{ io.Reader }
 
 func (r withoutNULs) Read(p []byte) (int, error) {
 	n, err := r.Reader.Read(p)
-	for rest := p[:n]; ; {
-		begin := bytes.IndexByte(rest, 0)
-		if begin < 0 {
-			return n, err
+	for at := bytes.IndexByte(p[:n], 0); at >= 0 && at < n; at++ {
+		if p[at] == 0 && at+1 < n && p[at+1] == 0 {
+			p[at] = ' '
+		} else if p[at] == 0 {
+			p[at] = '\n'
 		}
-		end := begin
-		for ; end < len(rest) && rest[end] == 0; end++ {
-			rest[end] = ' '
-		}
-		rest[end-1] = '\n'
-		rest = rest[end:]
 	}
+	return n, err
 }
 
-// line takes a line of the file. It may be a part of something that goes over several lines: indented JSON, or an entry of a journal.
+// line takes a line of the file. It may be a part of an entry that goes over several lines: of indented JSON, a journal or a table.
 func (r *reader) line(line []byte) {
-	const byteOrderMark = "\xef\xbb\xbf" // as some editors and shells begin a file
-	line = plain(bytes.TrimRight(bytes.TrimPrefix(line, []byte(byteOrderMark)), "\r\n"))
 	switch {
-	case r.ends != "" || r.held != nil:
-		if string(bytes.TrimRight(line, ",")) == r.ends || len(r.held) > longestJSON {
-			r.held = append(r.held, line...)
-			r.release()
-		} else {
-			r.held = append(append(r.held, line...), '\n')
-		}
+	case len(r.held) > 0 || r.columns != nil || hasPrefix(line, "__CURSOR="):
 	case !r.found && string(bytes.TrimLeft(line, " \t")) == "{":
-		r.held, r.ends = slices.Concat(line, []byte("\n")), string(line[:len(line)-1])+"}"
-	case bytes.HasPrefix(line, []byte("__CURSOR=")):
-		r.held = slices.Concat(line, []byte("\n"))
-	case r.offset == 0 && r.table.begins(line):
+		r.ends = string(line[:len(line)-1]) + "}"
+	case r.offset == 0 && r.beginsTable(line):
+		return
 	case isHeading(line):
-		names, _ := addNames(nil, bytes.Trim(line, signs))
-		r.heading = string(names)
-	case r.row(line):
-	case !r.framed(line):
-		r.text(line, r.heading, 0)
+		r.heading, _ = addNames(r.heading[:0], bytes.Trim(line, signs))
+		return
+	default:
+		r.text(line, r.heading, 0, nil)
+		return
+	}
+	r.held = append(append(r.held, line...), '\n')
+	r.quotes += bytes.Count(line, []byte(`"`))
+	if r.columns != nil && r.quotes%2 == 0 || r.columns == nil && string(bytes.TrimRight(line, ",")) == r.ends || len(r.held) > longestLine {
+		r.release()
 	}
 }
 
@@ -265,253 +224,195 @@ func isHeading(line []byte) bool {
 	return line[2] != ' ' || line[0] != '-' // journalctl writes "-- Boot … --"
 }
 
-// release reads what was held.
+// beginsTable reports whether a line has the names of columns.
+func (r *reader) beginsTable(line []byte) bool {
+	if separator := bytes.IndexAny(line, ",;\t"); separator >= 0 && !bytes.ContainsAny(line, "{}:=") {
+		r.comma = rune(line[separator])
+		if names := r.cells(line); len(names) > 1 && !slices.ContainsFunc(names, func(name string) bool { return strings.Trim(name, "0123456789-. ") == "" }) {
+			r.columns = names
+		}
+	}
+	return r.columns != nil
+}
+
+func (r *reader) cells(row []byte) []string {
+	table := csv.NewReader(bytes.NewReader(row))
+	table.Comma, table.LazyQuotes = r.comma, true
+	cells, _ := table.Read()
+	return cells
+}
+
+// release reads the entry that was held.
 func (r *reader) release() {
-	held := r.held
-	r.held, r.ends = nil, ""
-	if len(held) == 0 {
-		return
-	}
-	if held[0] != '_' {
-		r.object(gjson.ParseBytes(held), "", 0)
-		return
-	}
 	var e entry
-	for line := range bytes.Lines(held) {
-		line = bytes.TrimRight(line, "\n")
-		name, value, _ := bytes.Cut(line, []byte("="))
-		switch last := len(e.leaves) - 1; {
-		case isFieldOfJournal(name):
-			e.leaves = append(e.leaves, leaf{name: string(name), value: slices.Clip(value)})
-		case last < 0:
-		case len(e.leaves[last].value) <= 8: // the length of the text
-			e.leaves[last].value = slices.Clip(line)
-		default:
-			e.leaves[last].value = append(append(e.leaves[last].value, '\n'), line...)
+	add := func(name string, value []byte) {
+		e.leaves = append(e.leaves, leaf{[]byte(name), value, r.field([]byte(name), noOrigin).origin})
+	}
+	switch {
+	case r.ends != "":
+		r.object(r.held, nil, 0)
+	case r.columns == nil: // a journal: a text with colours or several lines stands below its name, behind its length
+		for line := range bytes.Lines(r.held[:min(len(r.held), 4*mostFields)]) {
+			if name := ofJournal.span(line); name > 0 && hasPrefix(line[name:], "=") {
+				add(string(line[:name]), bytes.TrimSpace(line[name+1:]))
+			} else if len(line) > len("MESSAGE\n") {
+				add("MESSAGE", line)
+			}
+		}
+	case len(r.cells(r.held)) != len(r.columns):
+		r.lines(r.held, nil, 0, nil)
+	default:
+		for i, cell := range r.cells(r.held) {
+			add(r.columns[i], []byte(cell))
 		}
 	}
-	r.entry(&e, "", 0)
-}
-
-func isFieldOfJournal(name []byte) bool {
-	return len(name) > 0 && !slices.ContainsFunc(name, func(c byte) bool { return c != '_' && (c < 'A' || c > 'Z') && !isDigit(c) })
-}
-
-// writer returns the writer with these names; nil if there are too many.
-func (r *reader) writer(names []byte) *writer {
-	if r.current != nil && string(names) == r.current.log.Writer {
-		return r.current
-	}
-	w := r.writers[string(names)]
-	if w == nil {
-		if len(r.all) == mostWriters {
-			return nil
-		}
-		w = newWriter(r.source, string(names))
-		w.each = r.each
-		r.writers[w.log.Writer] = w
-		r.all = append(r.all, w)
-	}
-	r.current = w
-	return w
+	r.entry(&e, nil, 0)
+	r.held, r.ends, r.quotes = r.held[:0], "", 0
 }
 
 // text takes a line of text. A message begins with its time and level, wherever that is; what stands before says who wrote it, besides the names
-// that are known already.
-func (r *reader) text(line []byte, names string, depth int) {
+// that are known already. The line may stand in an entry.
+func (r *reader) text(line, names []byte, depth int, around *entry) {
 	at := 0
-	if head, rest, _ := header(line); head == nil && !bytes.HasPrefix(line, []byte(recordStart)) || len(rest) > 0 && isDigit(rest[0]) {
-		object := bytes.Index(line, []byte(`{"`))
-		at = bytes.Index(line[max(object, 0):], []byte(recordStart))
-		if object < 0 || at < 0 {
-			at = messageAt(line)
-		} else {
-			at += object
+	if grave, rest := header(line); grave == "" && !hasPrefix(line, recordStart) || len(rest) > 0 && (isDigit(rest[0]) || rest[0] == '{') {
+		if object := objectAt(line); object >= 0 && depth < deepest {
+			names, _ = addNames(names, line[:object])
+			r.object(line[object:], names, depth)
+			return
 		}
-		if object >= 0 && (object < at || at < 0) && depth < deepest {
-			value := bytes.TrimRight(line[object:], " ,]")
-			if bytes.Contains(value[:min(len(value), longestName)], []byte(`"=>`)) { // in Ruby
-				value = bytes.ReplaceAll(value, []byte(`"=>`), []byte(`":`))
-			}
-			if line[0] == '[' && gjson.ValidBytes(line) { // all entries are on one line
-				object, value = 0, line
-			}
-			if object == 0 || gjson.ValidBytes(value) { // it may be cut off
-				found, _ := addNames([]byte(names), line[:object])
-				r.object(gjson.ParseBytes(value), string(found), depth+1)
-				return
-			}
-		}
-		quoted := max(bytes.Index(line, []byte(`"{\"`)), bytes.Index(line, []byte(`"{""`)))
-		if quoted >= 0 && at < 0 && depth < deepest {
-			at = quoted + 1
-		}
+		at = messageAt(line)
 	}
 	if at < 0 {
-		r.goOn(line, names)
+		at = r.quotedAt(line)
+	}
+	if at < 0 {
+		r.goOn(line, names, around)
 		return
 	}
 	r.found = r.found || depth == 0
-	r.names = append(r.names[:0], names...)
-	if at > 0 {
-		r.names, r.words = addNames(r.names, line[:at])
+	names, r.words = addNames(names, line[:at])
+	if at == 0 || line[at-1] != '"' || depth >= deepest {
+		r.pass(r.writer(names), line[at:], 0)
+		return
 	}
-	if text := line[at:]; at > 0 && line[at-1] == '"' {
-		inner, rest := unquoted(text)
-		r.names, _ = addNames(r.names, rest)
-		r.lines(inner, string(r.names), depth+1)
-	} else if w := r.writer(r.names); w != nil {
-		r.pass(w, text, 0)
+	if key := bytes.LastIndexByte(line[:at], ' ') + 1; at > 1 && line[at-2] == '=' {
+		r.quote = string(line[key:at])
 	}
+	inner, rest := unquoted(line[at:])
+	names, _ = addNames(names, rest)
+	r.words = 0
+	r.lines(inner, names, depth+1, nil)
+}
+
+// objectAt is where JSON begins that a tool made of a line; -1 if there is none.
+func objectAt(line []byte) int {
+	at := bytes.Index(line, []byte(`{"`))
+	switch {
+	case at < 0 || hasPrefix(line[at:], recordStart) || messageAt(line[:at]) >= 0:
+		return -1
+	case at == 0 || line[0] == '[' && gjson.ValidBytes(line): // it may be cut off, or have all entries
+		return 0
+	case gjson.ValidBytes(bytes.TrimRight(line[at:], " ,]")) || bytes.Contains(line[at:], []byte(`"=>`)):
+		return at
+	}
+	return -1
+}
+
+// quotedAt is where a line of a server begins that stands in quotes, and has no time to be seen; -1 if there is none.
+func (r *reader) quotedAt(line []byte) int {
+	if at := bytes.Index(line, []byte(r.quote)); r.quote != "" && at >= 0 {
+		return at + len(r.quote)
+	}
+	if at := bytes.Index(line, []byte(`"{`)); at >= 0 && (hasPrefix(line[at:], `"{\"`) || hasPrefix(line[at:], `"{""`)) {
+		return at + 1
+	}
+	return -1
 }
 
 // lines takes a text that may have several lines.
-func (r *reader) lines(text []byte, names string, depth int) {
+func (r *reader) lines(text, names []byte, depth int, around *entry) {
 	for line := range bytes.Lines(text) {
-		r.text(bytes.TrimRight(line, "\r\n"), names, depth)
+		r.text(bytes.TrimRight(line, "\r\n"), names, depth, around)
 	}
 }
 
 // goOn takes a line without a time. It belongs to a message of its writer.
-func (r *reader) goOn(line []byte, names string) {
-	w := r.current
-	if names != "" {
-		w = r.writers[names]
+func (r *reader) goOn(line, names []byte, around *entry) {
+	w, rest := r.current, line
+	if len(names) > 0 {
+		w = r.writers[string(names)]
 	}
-	if rest := skipWords(line, r.words); rest != nil && r.words > 0 {
-		r.names, _ = addNames(append(r.names[:0], names...), line[:len(line)-len(rest)])
-		if known := r.writers[string(r.names)]; known != nil {
+	if r.words > 0 {
+		for range r.words {
+			_, rest = word(rest)
+		}
+		names, _ = addNames(names, line[:len(line)-len(rest)])
+		if known := r.writers[string(names)]; known != nil {
 			w, line = known, bytes.TrimLeft(rest, " \t]:|\",;)>}=")
 		}
 	}
-	if w != nil {
-		r.current = w
-		seen := time.Duration(0)
-		if r.around != nil && formOf(bytes.TrimSpace(line)) != nil {
-			seen = r.around.time(&r.clock)
-		}
-		r.pass(w, line, seen)
+	seen := Time(0)
+	if around != nil && formOf(bytes.TrimSpace(line)) != nil {
+		seen = around.time(&r.clock)
 	}
+	r.pass(w, line, seen)
 }
 
-// object takes an object of JSON that belongs to somebody.
-func (r *reader) object(v gjson.Result, names string, depth int) {
-	var e entry
-	e.add("", v, depth)
-	if depth == 1 && names == "" && r.learned < mostFrames {
-		r.learned++
-		if f := newFrame([]byte(v.Raw), e); f != nil {
-			r.frames = append(r.frames, f)
-		}
-	}
-	r.entry(&e, names, depth)
+// object takes an object or a list of JSON.
+func (r *reader) object(text, names []byte, depth int) {
+	text = bytes.TrimLeft(text, " \t")
+	e := &r.entries[depth]
+	e.leaves, e.inner, r.values = e.leaves[:0], nil, 0
+	r.read(e, text[1:], leaf{}, text[0] == '[', 0)
+	r.entry(e, names, depth)
 }
 
 // entry looks for lines of a server in all fields. If there are none, the fields may be those of a message.
-func (r *reader) entry(e *entry, names string, depth int) {
-	found, inner := false, ""
-	r.around = e
+func (r *reader) entry(e *entry, names []byte, depth int) {
+	all, found := e.addNames(names, maybeFrom), false
+	isApart := slices.ContainsFunc(e.leaves, func(l leaf) bool { return string(l.name) == "target" && hasPrefix(l.value, "restate_") })
 	for _, leaf := range e.leaves {
 		if speaks(leaf.value) {
-			r.field = leaf.name
-		}
-		if leaf.name == r.field {
-			if !found {
-				found, inner = true, e.namesIn(names, origins)
-			}
-			r.lines(leaf.value, inner, depth+1)
-		}
-	}
-	r.around = nil
-	if !found {
-		if r.apart(e, e.namesIn(names, origins[:7])) {
-			return
-		}
-		inner = e.namesIn(names, origins)
-	}
-	for _, list := range e.lists {
-		list.ForEach(func(_, v gjson.Result) bool {
-			if depth < deepest {
-				r.object(v, inner, depth+1)
-			}
-			return true
-		})
-	}
-}
-
-// apart takes a message whose fields stand beside those of a tool, and puts it together. It reports whether there is one.
-func (r *reader) apart(e *entry, names string) bool {
-	grave := ""
-	text := []byte(nil)
-	ours := false
-	for _, leaf := range e.leaves {
-		if word := string(bytes.ToUpper(leaf.value[:min(len(leaf.value), 8)])); word != "" && level([]byte(word)) == word {
-			grave = cmp.Or(grave, word)
-		} else if text == nil && formOf(leaf.value) != nil {
-			text = leaf.value
-		}
-		ours = ours || text != nil || bytes.HasPrefix(leaf.value, []byte("restate_"))
-	}
-	at := e.time(&r.clock)
-	if at == 0 || !ours && (grave == "" || r.writers[names] == nil) {
-		return false
-	}
-	w := r.writer([]byte(names))
-	if w == nil {
-		return true
-	}
-	line := fmt.Appendf(nil, "%s %s restate: %s", time.Unix(0, int64(at)).UTC().Format(time.RFC3339Nano), cmp.Or(grave, "INFO"), text)
-	if text != nil {
-		for _, spans := range e.lists {
-			spans.ForEach(func(_, span gjson.Result) bool {
-				e.add("", span, 1)
-				return true
-			})
-		}
-		for _, leaf := range e.leaves {
-			name := leaf.name[max(len(leaf.name)-longestName, 0):]
-			for name != "" && len(line) < longestJSON {
-				line = append(append(append(append(line, ' '), name...), '='), leaf.value...)
-				_, name, _ = strings.Cut(name, ".")
-			}
-		}
-	}
-	r.pass(w, line, 0)
-	return true
-}
-
-// mostFrames bounds how many lines are tried to find the frames of a file.
-const mostFrames = 100
-
-// framed takes a line like one before. It reports whether there was one.
-func (r *reader) framed(line []byte) bool {
-	if len(line) == 0 || line[0] != '{' || r.heading != "" {
-		return false
-	}
-	line = bytes.TrimRight(line, " ,]")
-	for _, f := range r.frames {
-		if !f.fits(line) {
+			r.lined[depth] = append(r.lined[depth][:0], leaf.name...)
+		} else if isApart || r.lined[depth] == nil || !bytes.Equal(leaf.name, r.lined[depth]) || digits.span(leaf.value) == len(leaf.value) {
 			continue
 		}
-		names, ok := f.writer()
-		if ok {
-			r.around = &f.entry
-			r.lines(unescaped(telling(f.leaves[f.lines].value)), names, 1)
-			r.around = nil
-		}
-		return ok
+		found = true
+		r.lines(leaf.value, all, depth+1, e)
 	}
-	return false
+	if !found {
+		sure := e.addNames(slices.Clip(names), surelyFrom)
+		if line := e.message(&r.clock, r.writers[string(sure)] != nil); line != nil {
+			r.pass(r.writer(sure), line, 0)
+			return
+		}
+	}
+	for _, inner := range e.inner {
+		r.entry(inner, all, depth)
+	}
 }
 
-// row takes a line of a table. It reports whether it is one.
-func (r *reader) row(line []byte) bool {
-	if r.table.columns == nil {
-		return false
+// writer returns the writer with these names; nil if there are too many.
+func (r *reader) writer(names []byte) *writer {
+	if r.current != nil && string(names) == r.current.names {
+		return r.current
 	}
-	e, whole := r.table.row(line)
-	if whole && e != nil {
-		r.entry(e, "", 0)
+	if r.writers[string(names)] == nil && len(r.writers) < mostWriters {
+		r.writers[string(names)] = &writer{output: &r.output, names: string(names)}
 	}
-	return !whole || e != nil
+	return r.writers[string(names)]
+}
+
+// pass takes over a line of a writer, if there is one.
+func (r *reader) pass(w *writer, line []byte, seen Time) {
+	if w == nil || r.part == nil {
+		return
+	}
+	r.current = w
+	r.part.text = append(r.part.text, line...)
+	r.part.lines = append(r.part.lines, lineOf{w, len(r.part.text), r.offset, seen})
+	if len(r.part.text) > fullPart || len(r.part.lines) == cap(r.part.lines) {
+		r.full <- r.part
+		r.part = <-r.free
+	}
 }

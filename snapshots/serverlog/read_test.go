@@ -155,7 +155,7 @@ func TestNULsCostNoMessage(t *testing.T) {
 	content := logsOf(t, "orders")["n2.log"]
 	want := bare(read(t, content)[0])
 	for name, before := range map[string]string{
-		"some NULs": "\x00\x00", "many NULs": strings.Repeat("\x00", 3*longestLine+1),
+		"some NULs": "\x00\x00", "many NULs": strings.Repeat("\x00", 3*fullPart+1),
 		"a line without its end": "2026-12-22T07" + strings.Repeat("\x00", 4096),
 	} {
 		got := read(t, slices.Concat([]byte(before), content))[0]
@@ -213,7 +213,7 @@ func TestMessagesThatRepeatAreKeptOnce(t *testing.T) {
 		t.Fatalf("kept %d messages", len(logs[0].Messages))
 	}
 	m := logs[0].Messages[0]
-	if m.Kind != WriteFailed || m.ID != 7 || m.Count != 100_000 || m.Last-m.At != 9_999_900*time.Millisecond || m.Wait != 1005*time.Millisecond || fmt.Sprint(m.Nodes) != "[N2]" {
+	if m.Kind != WriteFailed || m.ID != 7 || m.Count != 100_000 || m.Last-m.At != 9_999_900*Millisecond || m.Wait != 1005*Millisecond || fmt.Sprint(m.Nodes) != "[N2]" {
 		t.Errorf("got %+v", m)
 	}
 }
@@ -280,4 +280,24 @@ func FuzzRead(f *testing.F) {
 			}
 		}
 	})
+}
+
+// Memory is bounded for all files together, and the newest messages stay.
+func TestManyLogsKeepFewMessages(t *testing.T) {
+	var logs []*Log
+	for file := range 50 {
+		log := &Log{Messages: []Message{{Kind: Joined, At: Time(file + 1)}}}
+		for i := range 10_000 {
+			log.Messages = append(log.Messages, Message{Kind: Led, At: Time(file+1)*Hour + Time(i)})
+		}
+		logs = append(logs, log)
+		Forget(logs)
+	}
+	kept := 0
+	for _, log := range logs {
+		kept += len(log.Messages)
+	}
+	if kept > 2*mostMessages || len(logs[49].Messages) != 10_001 || len(logs[0].Messages) != 1 || logs[0].Since < 40*Hour {
+		t.Errorf("kept %d messages, since %v", kept, logs[0].Since)
+	}
 }

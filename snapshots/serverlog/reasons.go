@@ -68,10 +68,9 @@ func reasonOf(message string) Reason {
 
 // reasonIn is what an error message says itself behind the parts that only say what failed. Addresses and paths are left out.
 func reasonIn(message string) Reason {
-	message, _, _ = strings.Cut(message, "\n")
-	message, _, _ = strings.Cut(message, `","`)
-	message, _, _ = strings.Cut(message, " restate.error.code")
-	message, _, _ = strings.Cut(message, `\n`)
+	for _, end := range []string{"\n", `","`, `"}`, " restate.error.code", `\n`} {
+		message, _, _ = strings.Cut(message, end)
+	}
 	if scheme, _, found := strings.Cut(message, "://"); found {
 		message = scheme + "://…"
 	}

@@ -1,6 +1,8 @@
 package serverlog
 
 import (
+	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -9,125 +11,182 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A record is a known message with its fields, as they stand in the log.
-type record struct {
-	text                string
-	before, behind, end string // the name of a field, and what ends its value
-}
+// A record is a known message with its fields, as they stand in a log of any format.
+type record string
 
-// field returns the first value of a field, up to a space; empty where it is missing.
-func (r *record) field(name string) string {
-	name = r.before + name + r.behind
-	_, value, _ := strings.Cut(r.text, name)
-	value = strings.TrimPrefix(value, `"`)
-	value = value[:min(len(value), 200)]
-	if end := strings.IndexAny(value, r.end); end >= 0 {
-		return value[:end]
+// behind returns what follows a part of the message or, for one word, the name of a field; empty without it.
+func (r record) behind(part string) string {
+	isField := !strings.ContainsAny(part, " ([=")
+	for before, rest, found := strings.Cut(string(r), part); found && part != ""; before, rest, found = strings.Cut(rest, part) {
+		value := rest[:min(len(rest), 4<<10)]
+		if !isField {
+			return value
+		}
+		for _, around := range [...][2]string{{" ", "="}, {".", "="}, {`"`, `":`}, {"\n", ": "}} {
+			if strings.HasSuffix(before, around[0]) && strings.HasPrefix(value, around[1]) {
+				return strings.TrimLeft(value[len(around[1]):], ` "`)
+			}
+		}
 	}
-	return value
+	return ""
 }
 
-// behindText returns what follows a part of the message; empty without it.
-func (r *record) behindText(part string) string {
-	_, rest, _ := strings.Cut(r.text, part)
-	return rest[:min(len(rest), 4<<10)]
+// name is the value of a field as it may be printed.
+func (r record) name(field string) string { return shown(upTo(r.behind(field), " \"\n")) }
+
+// upTo is a text up to the first of some characters.
+func upTo(text, ends string) string {
+	if end := strings.IndexAny(text, ends); end >= 0 {
+		return text[:end]
+	}
+	return text
+}
+
+// shown is a name as it may be printed.
+func shown(name string) string {
+	return strings.Clone(text.Untrusted(name[:min(len(name), longestName)]).String())
+}
+
+// invocation matches the id of an invocation.
+var invocation = text.Pattern(`\binv_[0-9A-Za-z]{1,64}\b`)
+
+// read hands out what a record tells: nothing, or a message for each partition or log that it is about.
+func (r record) read(f *form, m Message, keep func(Message)) {
+	m.Kind, m.Peer = f.kind, nodeIn(r.behind(f.peer))
+	m.Wait, m.Number = waitIn(r.behind(f.wait)), number(r.behind(f.number))
+	if m.Kind >= Led && m.Kind <= SnapshotMade {
+		m.ID = uint32(number(r.behind("partition_id")))
+	} else if m.Kind >= WriteFailed && m.Kind <= FewServers {
+		m.ID = uint32(number(cmp.Or(r.behind("log_id"), r.behind("loglet_id")))) // 1_0 is of log 1
+	}
+	tells := true
+	switch m.Kind {
+	case Starting:
+		m.By = &Process{Name: r.name("node_name"), Config: r.name("config_source")}
+		m.By.Release, _ = cluster.ParseRelease(upTo(r.behind(f.begins), " "))
+	case Joined:
+		m.By = &Process{Node: nodeIn(r.behind("My Node ID is ")), Name: r.name("node_name"), Cluster: r.name("cluster_name")}
+		m.Number = number(r.behind("ClusterFingerprint("))
+	case Failed:
+		m.Reason = cmp.Or(reasonOf(string(r)), reasonIn(cmp.Or(r.behind(" failed with: "), r.behind("error"))))
+	case ProcessorFailed, Panicked:
+		m.Reason, m.About = reasonOf(string(r)), strings.Clone(invocation().FindString(string(r)))
+	case Ending, StoreClosed, NotExtended:
+		m.Reason = reasonOf(string(r))
+		if m.Reason == OtherWasQuicker {
+			m.Kind = Extended
+		}
+	case Died:
+		tells = r.transition(&m)
+	case ServiceFailed: // the host and port of a URL: all else in it may be secret
+		_, address, _ := strings.Cut(r.behind("error when calling '"), "://")
+		address = upTo(address, "/?#' \"")
+		m.About = shown(address[strings.LastIndexByte(address, '@')+1:])
+		tells = m.About != "" // else it answered
+	case MembersChanged:
+		m.Nodes = nodesIn(cmp.Or(r.behind("new_configuration"), r.behind("configuration")), "")
+		tells = m.Nodes != nil // else it does not know them yet
+	case ProcessorStarted:
+		if r.behind(f.wait) != "" {
+			m.Kind = CaughtUp
+		}
+	case WriteFailed:
+		m.Nodes = nodesIn(r.behind("Status is "), "(ERROR")
+	case Moved:
+		m.Nodes = nodesIn(r.behind("old_replica_set"), "")
+		tells = m.Nodes != nil
+		for part := range strings.SplitSeq(r.behind("transitions: ["), "), ") {
+			if before, _, moved := strings.Cut(part, "-> v"); moved {
+				m.ID, m.Nodes = uint32(number(part)), nodesIn(before, "")
+				keep(m)
+			}
+		}
+	case Improving:
+		tells = false
+		for id := range strings.SplitSeq(upTo(r.behind("logs=["), "]"), ",") {
+			m.ID = uint32(number(id))
+			keep(m)
+		}
+	case Sealed:
+		_, segment, _ := strings.Cut(r.behind("loglet_id"), "_")
+		m.Number = number(segment)
+		tells = r.behind("log_id") == "" && r.behind("otel.name") != "" // else a leader does it, or a server that starts
+	}
+	if tells {
+		keep(m)
+	}
+}
+
+// transition reads what the writer thinks of another node, and reports whether that tells something.
+func (r record) transition(m *Message) bool {
+	m.Peer = nodeIn(string(r))
+	from, to, _ := strings.Cut(r.behind(" transitioned from "), " to ")
+	switch {
+	case strings.HasPrefix(to, "Alive"):
+		m.Kind, m.Wait = Returned, waitIn(strings.TrimPrefix(from, "Suspect(since "))
+	case !strings.HasPrefix(to, "Dead"):
+		return false
+	case strings.HasPrefix(from, "FailingOver"):
+		m.Kind = Left
+	case strings.HasPrefix(from, "Suspect"):
+		m.Number = 1
+		fallthrough
+	default:
+		m.Wait = Time(min(number(r.behind("gossip-age=")), 1<<28)) * 100 * Millisecond
+	}
+	return m.Peer.ID != 0
 }
 
 // number reads the digits at the start of a text, behind a letter such as that of "v12".
 func number(text string) uint64 {
-	text = strings.TrimLeft(text, "vepP")
-	end := strings.IndexFunc(text, func(r rune) bool { return r < '0' || r > '9' })
-	if end < 0 {
-		end = len(text)
-	}
-	n, _ := strconv.ParseUint(text[:end], 10, 64)
+	text = strings.TrimLeft(text, " vepP")
+	n, _ := strconv.ParseUint("0"+text[:len(text)-len(strings.TrimLeft(text, "0123456789"))], 10, 64)
 	return n
 }
 
 // nodeIn reads the node that a text starts with, such as N2:1.
-func nodeIn(text string) (node cluster.GenerationalNodeID) {
-	if len(text) == 0 || text[0] != 'N' {
-		return node
+func nodeIn(text string) cluster.GenerationalNodeID {
+	id, isNode := strings.CutPrefix(text, "N")
+	if !isNode {
+		return cluster.GenerationalNodeID{}
 	}
-	var numbers [2]uint64
-	part := 0
-	for _, c := range []byte(text[1:]) {
-		if c == ':' && part == 0 {
-			part = 1
-		} else if c < '0' || c > '9' || numbers[part] > 1<<28 {
-			break
-		} else {
-			numbers[part] = 10*numbers[part] + uint64(c-'0')
-		}
+	node := cluster.GenerationalNodeID{ID: cluster.NodeID(number(id))}
+	if generation, found := strings.CutPrefix(strings.TrimLeft(id, "0123456789"), ":"); found {
+		node.Generation = uint32(number(generation))
 	}
-	return cluster.GenerationalNodeID{ID: cluster.NodeID(numbers[0]), Generation: uint32(numbers[1])}
+	return node
 }
 
 // mostNodes bounds the nodes that one message lists.
 const mostNodes = 64
 
-// nodesIn reads the first list such as "v2; [N1, N2]", in its order.
-func nodesIn(text string) (nodes []cluster.NodeID) {
+// nodesIn reads the first list such as "v2; [N1, N2]", in its order. With a state, it reads those nodes that have it: "[N1(COMMITTED), N2(ERROR(…".
+func nodesIn(text, state string) (nodes []cluster.NodeID) {
 	_, text, _ = strings.Cut(text, "[")
-	text, _, _ = strings.Cut(text, "]")
-	for name := range strings.SplitSeq(text, ",") {
-		if node := nodeIn(strings.TrimSpace(name)); node.ID != 0 && len(nodes) < mostNodes {
-			nodes = append(nodes, node.ID)
+	if state == "" {
+		text = upTo(text, "]")
+	}
+	for item := range strings.SplitSeq(text, "N") {
+		id := cluster.NodeID(number(item))
+		if id != 0 && strings.HasPrefix(strings.TrimLeft(item, "0123456789"), state) && len(nodes) < mostNodes && !slices.Contains(nodes, id) {
+			nodes = append(nodes, id)
 		}
 	}
 	return nodes
 }
 
-// units are those that durations are printed with.
-var units = map[string]time.Duration{
-	"ns": 1, "µs": time.Microsecond, "ms": time.Millisecond, "s": time.Second, "m": time.Minute, "h": time.Hour,
-	"day": 24 * time.Hour, "days": 24 * time.Hour,
-}
-
 // waitIn reads the duration that a text starts with: "4s 706ms 459µs" or "4.331068731s".
-func waitIn(text string) (sum time.Duration) {
-	for {
-		end := strings.IndexFunc(text, func(r rune) bool { return r != '.' && (r < '0' || r > '9') })
-		if end < 1 {
-			return sum
+func waitIn(text string) (sum Time) {
+	for part := range strings.FieldsSeq(upTo(text, ")\"\n")) {
+		hours, isDays := strings.CutSuffix(strings.TrimSuffix(part, "s"), "day")
+		wait, err := time.ParseDuration(strings.TrimRight(part, ".,;:!"))
+		if isDays {
+			wait, err = time.Duration(number(hours))*24*time.Hour, nil
 		}
-		n, err := strconv.ParseFloat(text[:end], 64)
-		text = text[end:]
-		end = strings.IndexFunc(text, func(r rune) bool { return !strings.ContainsRune("nµmshday", r) })
-		if end < 0 {
-			end = len(text)
+		if err != nil || wait < 0 || Time(wait) > 10_000*Hour-sum {
+			break
 		}
-		unit := units[text[:end]]
-		if err != nil || unit == 0 || n > 1e9 || sum > 1000*time.Hour {
-			return sum
-		}
-		sum += time.Duration(n * float64(unit))
-		text = strings.TrimPrefix(text[end:], " ")
+		sum += Time(wait)
 	}
+	return sum
 }
-
-// failing returns the nodes that have ERROR in "N1(COMMITTED), N2(ERROR(…".
-func failing(status string) (nodes []cluster.NodeID) {
-	for {
-		before, rest, found := strings.Cut(status, "(ERROR")
-		if !found || len(nodes) == mostNodes {
-			return nodes
-		}
-		if at := strings.LastIndexByte(before, 'N'); at >= 0 {
-			nodes = append(nodes, nodeIn(before[at:]).ID)
-		}
-		status = rest
-	}
-}
-
-// addressIn reads the host and port of the URL that a text starts with; empty if it has none. It leaves out all that may be secret.
-func addressIn(text string) string {
-	_, text, _ = strings.Cut(text, "://")
-	if end := strings.IndexAny(text, "/?#' \""); end >= 0 {
-		text = text[:end]
-	}
-	return shown(text[strings.LastIndexByte(text, '@')+1:])
-}
-
-// shown is a name as it may be printed.
-func shown(name string) string { return strings.Clone(text.Untrusted(name).String()) }

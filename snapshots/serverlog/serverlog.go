@@ -2,7 +2,7 @@
 package serverlog
 
 import (
-	"time"
+	"slices"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -20,8 +20,8 @@ type Log struct {
 	Fingerprint cluster.Fingerprint
 	// Lines counts the messages of all kinds, and Warnings those that are warnings or errors.
 	Lines, Warnings int
-	// First and Last are when the log has its first and last message, since 1970 in UTC.
-	First, Last time.Duration
+	// First and Last are when the log has its first and last message.
+	First, Last Time
 	// Exact is true if the times have fractions of a second.
 	Exact bool
 	// Processes are in their order, after Join. The first one may have begun before the log.
@@ -29,9 +29,62 @@ type Log struct {
 	// Messages are the known ones that tell something. After Join they are in their order. Of very many, the newest are kept, and Since is when
 	// they begin.
 	Messages []Message
-	Since    time.Duration
+	Since    Time
 	// Ahead is how far the clock was ahead of the others. Join corrects all times.
-	Ahead time.Duration
+	Ahead Time
+	// Mixed is true if several servers wrote it, and nothing tells their lines apart. Join leaves their nodes unknown.
+	Mixed bool
+
+	repeated map[repetition]int // the place of the last message that may be repeated
+	start    int                // the place of the last message that begins a process
+}
+
+// A repetition is what messages have in common of which one stands for all.
+type repetition struct {
+	kind   Kind
+	id     uint32
+	peer   cluster.NodeID
+	reason Reason
+	about  string
+}
+
+// OnlyWarns reports whether the log is standard error alone. That says neither who wrote it nor what it led.
+func (l *Log) OnlyWarns() bool { return l.Warnings == l.Lines }
+
+// mostMessages is about how many messages are kept of all logs together. An incident has some hundred.
+const mostMessages = 40_000
+
+// Forget drops the oldest messages if logs have too many, but for what they say of the processes that go on. It is for logs before Join.
+func Forget(logs []*Log) {
+	total := 0
+	for _, log := range logs {
+		total += len(log.Messages)
+	}
+	if total < 2*mostMessages {
+		return
+	}
+	times := make([]Time, 0, total)
+	for _, log := range logs {
+		for i := range log.Messages {
+			times = append(times, log.Messages[i].At)
+		}
+	}
+	slices.Sort(times)
+	since := times[total-mostMessages] + 1
+	for _, log := range logs {
+		last := make(map[Kind]Time)
+		for i := range log.Messages {
+			if m := &log.Messages[i]; m.At < since && (m.Kind == Starting || m.Kind == Joined) {
+				last[m.Kind] = max(last[m.Kind], m.At)
+			}
+		}
+		log.Messages = slices.DeleteFunc(log.Messages, func(m Message) bool { return m.At < since && m.At != last[m.Kind] })
+		if len(log.Messages) < cap(log.Messages)/4 {
+			log.Messages = slices.Clone(log.Messages)
+		}
+		log.Since, log.start = max(log.Since, since), len(log.Messages)
+		clear(log.repeated)
+	}
 }
 
 // A Process is one run of a server.
@@ -41,25 +94,25 @@ type Process struct {
 	// Name is that of the node, and Cluster that of its cluster.
 	Name, Cluster string
 	// Config is the path of the configuration file that the process read when it started; empty if the log does not have it.
-	Config string
-	// Fingerprint tells clusters of the same name apart; 0 if the log does not have it.
-	Fingerprint cluster.Fingerprint
-	Release     cluster.Release
-	// First and Last are when the log has its first and last message of the process, since 1970 in UTC.
-	First, Last time.Duration
+	Config  string
+	Release cluster.Release
+	// First and Last are when the log has its first and last message of the process.
+	First, Last Time
 	// Begins is true if the log has the process from its start on.
 	Begins bool
+
+	works, looks bool // it did all its work at some time; it still looks for its cluster
 }
 
 // A Message tells something. Which fields it has depends on its kind.
 type Message struct {
-	// At is when it was written, since 1970 in UTC. A message that was repeated stands for all Count of them, up to Last.
-	At, Last time.Duration
+	// At is when it was written. A message that was repeated stands for all Count of them, up to Last.
+	At, Last Time
 	// By is the writer, and Peer another node.
 	By    *Process
 	Peer  cluster.GenerationalNodeID
 	Nodes []cluster.NodeID
-	Wait  time.Duration
+	Wait  Time
 	// Number is a version, an epoch or an LSN.
 	Number uint64
 	// Offset is the place of the message in the file, in bytes.

@@ -3,7 +3,6 @@ package serverlog
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -21,8 +20,8 @@ type Trouble struct {
 	Node cluster.NodeID // 0 if it is not known
 	Name string         // of the node
 	ID   uint32
-	// Since and Last are when the logs have it first and last, since 1970 in UTC, and Count how often.
-	Since, Last time.Duration
+	// Since and Last are when the logs have it first and last, and Count how often.
+	Since, Last Time
 	Count       int
 	Reason      Reason
 	// Invocation is what ends partition ID again and again; empty if the logs do not name one.
@@ -30,126 +29,93 @@ type Trouble struct {
 	// At is the last message about it.
 	At text.Position
 
-	over bool // unless it comes back
+	over  bool // unless it comes back
+	until Time // the end of the log of its server
 }
 
 // comesBack is how soon an invocation ends its partition again, at most: Restate starts the partition anew after up to half a minute.
-const comesBack = 5 * time.Minute
+const comesBack = 5 * Minute
 
 // Troubles lists what was wrong when the logs end, causes before their effects and then by time.
 func Troubles(logs []*Log) (troubles []Trouble) {
-	type server struct {
+	type key struct {
 		node cluster.NodeID
 		name string
+		kind Kind
+		id   uint32
 	}
-	last := make(map[server]*Process)
-	up := make(map[*Process]bool)
-	key := func(p *Process) server {
+	keyOf := func(p *Process, kind Kind, id uint32) key {
 		if p.Node.ID != 0 {
-			return server{node: p.Node.ID}
+			return key{p.Node.ID, "", kind, id}
 		}
-		return server{name: p.Name}
+		return key{0, p.Name, kind, id}
 	}
+	last := make(map[key]*Process)
 	for _, log := range logs {
 		for _, p := range log.Processes {
-			if known := last[key(p)]; known == nil || known.First < p.First {
-				last[key(p)] = p
-			}
-		}
-		for i := range log.Messages {
-			if m := &log.Messages[i]; m.Kind == Up {
-				up[m.By] = true
+			if known := last[keyOf(p, 0, 0)]; known == nil || known.First < p.First {
+				last[keyOf(p, 0, 0)] = p
 			}
 		}
 	}
+	places := make(map[key]int)
 	for _, log := range logs {
-		started := 0 // the messages up to there are of processes that worked
-		for i := range log.Messages {
-			if up[log.Messages[i].By] {
-				started = i + 1
-			}
-		}
-		for i := range log.Messages {
-			m := &log.Messages[i]
-			final := last[key(m.By)]
+		for _, m := range log.Messages {
 			for _, over := range solves[m.Kind] {
-				for k := range troubles {
-					t := &troubles[k]
-					t.over = t.over || t.Kind == over && t.Node == m.By.Node.ID && t.ID == m.ID
+				if i, known := places[keyOf(m.By, over, m.ID)]; known {
+					troubles[i].over = true
 				}
 			}
-			switch m.Kind {
-			case Failed:
-				if i < started || up[final] {
-					continue
-				}
-			case NotJoined:
-				if m.By != final || final.Node.ID != 0 {
-					continue
-				}
-			case ProcessorFailed, NotExtended, StoreClosed:
-				if m.By != final {
-					continue
-				}
-			default:
+			final := last[keyOf(m.By, 0, 0)]
+			if !m.troubles(final) {
 				continue
 			}
-			t := Trouble{Kind: m.Kind, Node: m.By.Node.ID, Name: m.By.Name, ID: m.ID, Since: m.At, Last: m.Last, Count: int(m.Count), Reason: m.Reason, At: m.Source.At(m.Offset, "")}
-			if m.Kind == ProcessorFailed {
-				t.Invocation = m.About
+			i, known := places[keyOf(m.By, m.Kind, m.ID)]
+			if !known {
+				i, troubles = len(troubles), append(troubles, Trouble{over: true})
+				places[keyOf(m.By, m.Kind, m.ID)] = i
 			}
-			k := slices.IndexFunc(troubles, func(o Trouble) bool { return o.Kind == t.Kind && o.Node == t.Node && o.Name == t.Name && o.ID == t.ID })
-			if k < 0 {
-				troubles = append(troubles, t)
-				continue
+			t := &troubles[i]
+			if t.over && (m.About == "" || m.About != t.Invocation) {
+				*t = Trouble{Kind: m.Kind, Node: m.By.Node.ID, Name: m.By.Name, ID: m.ID, Since: m.At, until: final.Last}
 			}
-			known := &troubles[k]
-			if known.over && (t.Invocation == "" || t.Invocation != known.Invocation) {
-				*known = t
-				continue
-			}
-			known.Since, known.Last, known.At, known.Count = min(known.Since, t.Since), max(known.Last, t.Last), t.At, known.Count+t.Count
-			known.Invocation = cmp.Or(t.Invocation, known.Invocation)
-			known.over = false
-			if known.Reason == "" || known.Reason == NoLog {
-				known.Reason = t.Reason
+			t.Since, t.Last = min(t.Since, m.At), max(t.Last, m.Last)
+			t.At, t.Count = m.Source.At(m.Offset, ""), t.Count+int(m.Count)
+			t.Invocation, t.over = cmp.Or(m.About, t.Invocation), false
+			if t.Reason == "" || t.Reason == NoLog {
+				t.Reason = m.Reason
 			}
 		}
 	}
 	troubles = slices.DeleteFunc(troubles, func(t Trouble) bool {
-		by := server{node: t.Node}
-		if t.Node == 0 {
-			by.name = t.Name
-		}
-		return t.over && (t.Invocation == "" || t.Count < 2 || last[by].Last-t.Last > comesBack)
+		return t.over && (t.Invocation == "" || t.Count < 2 || t.until-t.Last > comesBack)
 	})
+	isEffect := map[Reason]int{NoLog: 1}
 	slices.SortStableFunc(troubles, func(a, b Trouble) int {
-		effect := func(t Trouble) int {
-			if t.Reason == NoLog {
-				return 1
-			}
-			return 0
-		}
-		return cmp.Or(effect(a)-effect(b), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Since, b.Since))
+		return cmp.Or(isEffect[a.Reason]-isEffect[b.Reason], cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Since, b.Since))
 	})
 	return troubles
 }
 
+// troubles reports whether a message tells of something that may still be wrong with the last process of its server.
+func (m *Message) troubles(final *Process) bool {
+	switch m.Kind {
+	case Failed:
+		return !m.By.works && !final.works
+	case NotJoined:
+		return m.By == final && final.Node.ID == 0
+	}
+	return m.By == final && (m.Kind == ProcessorFailed || m.Kind == NotExtended || m.Kind == StoreClosed)
+}
+
 // Alone are the names of the servers that look for a cluster and have not joined one; "The server" for one without a name.
 func Alone(logs []*Log) (names []string) {
-	looking := make(map[*Process]bool)
 	for _, log := range logs {
-		for i := range log.Messages {
-			switch m := &log.Messages[i]; m.Kind {
-			case NotJoined, Unprovisioned:
-				looking[m.By] = true
-			case Joined, Up:
-				delete(looking, m.By)
+		for _, p := range log.Processes {
+			if p.looks {
+				names = append(names, cmp.Or(p.Name, "The server"))
 			}
 		}
-	}
-	for p := range looking {
-		names = append(names, cmp.Or(p.Name, "The server"))
 	}
 	slices.Sort(names)
 	return slices.Compact(names)

@@ -4,99 +4,79 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
+	"strings"
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverlog"
 )
 
-// An adder adds an event. The result counts up to the next call.
-type adder func(at, last time.Duration, node cluster.NodeID, count int, kind, format string, arguments ...any) *Event
+// event is something that happened once to a node, or to none.
+func (n *node) event(at Time, kind, format string, arguments ...any) Event {
+	return Event{Time: at, Last: at, Count: 1, Node: n.ID, Name: n.called, Kind: kind, What: fmt.Sprintf(format, arguments...)}.entitled()
+}
 
-// events tells what happened, in the order of time.
+// events tells what happened.
 func (v *view) events(partitions []Partition) []Event {
 	list := []Event{}
-	add := func(at, last time.Duration, node cluster.NodeID, count int, kind, format string, arguments ...any) *Event {
-		e := Event{Time: Time(at), Last: Time(last), Kind: kind, What: fmt.Sprintf(format, arguments...), Count: count}
-		e.Title = e.What
-		if node != 0 {
-			e.Node, e.Name = node.String(), v.name(node)
-			e.Title = e.Name + " " + e.What
-		}
+	for _, n := range v.all {
+		list = append(list, v.eventsOf(n)...)
+	}
+	list = append(append(list, v.episodes()...), v.links()...)
+	waited := slices.DeleteFunc(silencesOf(partitions), func(s silence) bool { return s.Why != waits || !s.AtLeast })
+	for _, group := range groups(waited, Interval.end, sameMoment) {
+		logs := idsOf(group)
+		e := new(node).event(group[0].To, written, "%s %s written again", wording.Numbered("log", logs), wording.Agree(len(logs), "is", "are"))
+		e.Partitions = logs
 		list = append(list, e)
-		return &list[len(list)-1]
 	}
-	for _, id := range v.ids {
-		n := v.nodes[id]
-		for i := range n.away {
-			away := &n.away[i]
-			from, to := time.Duration(away.From), time.Duration(away.To)
-			what, length := verbs[away.Cause], Length(to-from)
-			switch {
-			case away.Starts > 0:
-				add(time.Duration(away.Failed), max(to, time.Duration(away.Failed)), id, away.Starts, notStarting, "%s%s",
-					wording.Agree(away.Starts, "ended at its start", "ended at each start"), because(away.Reason))
-				away.Reason = ""
-			case away.Cause.Paused() && to != 0:
-				what += " for " + length
-			case away.AtLeast:
-				what = "started after a crash that nobody saw"
-			case to == 0 && v.to-from > time.Minute:
-				what += ", and did not come back"
-			case to == 0:
-			case to-from <= briefly:
-				what += ", back after " + length + v.changed(n, to)
-			}
-			add(from, from, id, 1, string(away.Cause), "%s%s", what, because(away.Reason))
-			if to-from > briefly && !away.Cause.Paused() {
-				add(to, to, id, 1, started, "started%s", v.changed(n, to))
-			}
-		}
-		if n.ahead != 0 && len(n.processes) > 0 {
-			at, side := n.processes[0].First, "ahead of"
-			if n.ahead < 0 {
-				side = "behind"
-			}
-			add(at, at, id, 1, "clock", "had a clock %s %s the others: its times are corrected", Length(n.ahead.Abs()), side)
-		}
-		if first := n.processes; len(first) > 0 && first[0].Begins && first[0].First > v.from+time.Minute && first[0].Node.Generation == 1 {
-			add(first[0].First, first[0].First, id, 1, joined, "joined as a new node")
-		}
-	}
-	v.episodes(add)
-	v.links(add)
-	var waited []attempt
-	for _, p := range partitions {
-		for _, s := range p.Silent {
-			if s.Why == waits && s.AtLeast {
-				waited = append(waited, attempt{time.Duration(s.To), p.ID})
+	changed := v.kinds[serverlog.MembersChanged]
+	for i := 1; i < len(changed); i++ {
+		for _, id := range changed[i-1].Nodes {
+			if !slices.Contains(changed[i].Nodes, id) {
+				list = append(list, v.node(id).event(changed[i].At, left, "left the metadata store"))
 			}
 		}
 	}
-	slices.SortStableFunc(waited, func(a, b attempt) int { return cmp.Compare(a.at, b.at) })
-	for len(waited) > 0 {
-		at, logs := waited[0].at, []cluster.PartitionID{}
-		for ; len(waited) > 0 && waited[0].at < at+sameMoment; waited = waited[1:] {
-			logs = append(logs, waited[0].log)
-		}
-		slices.Sort(logs)
-		add(at, at, 0, 1, written, "%s %s written again", wording.Numbered("log", logs), wording.Agree(len(logs), "is", "are")).Partitions = logs
-	}
-	slices.SortStableFunc(list, func(a, b Event) int { return cmp.Compare(a.Time, b.Time) })
 	return list
 }
 
-// An attempt is when a log is written again that had waited for it.
-type attempt struct {
-	at  time.Duration
-	log cluster.PartitionID
+// eventsOf tells how a node came and went.
+func (v *view) eventsOf(n *node) (list []Event) {
+	for _, away := range n.Away {
+		what := verbs[away.Cause]
+		switch {
+		case away.Starts > 0:
+			e := n.event(away.Failed, notStarting, "ended at %s start%s", wording.Agree(away.Starts, "its", "each"), because(away.Reason))
+			e.Last, e.Count = max(away.To, away.Failed), away.Starts
+			list = append(list, e)
+		case away.Cause.Paused() && away.To != 0:
+			what += " for " + Length(away.length())
+		case away.AtLeast:
+			what = "started after a crash that nobody saw"
+		case away.To == 0 && v.To-away.From > minute:
+			what += ", and did not come back"
+		case away.length() <= briefly:
+			what += ", back after " + Length(away.length()) + n.changed(away.To)
+		}
+		list = append(list, n.event(away.From, string(away.Cause), "%s%s", what, away.because()))
+		if away.To-away.From > briefly && !away.Cause.Paused() {
+			list = append(list, n.event(away.To, started, "started%s", n.changed(away.To)))
+		}
+	}
+	if side := map[bool]string{true: "ahead of", false: "behind"}[n.ahead > 0]; n.Log && n.ahead != 0 {
+		list = append(list, n.event(n.processes[0].First, "clock", "had a clock %s %s the others: its times are corrected", Length(n.ahead.Abs()), side))
+	}
+	if n.speaks() == 0 && n.processes[0].First > v.From+minute {
+		list = append(list, n.event(n.processes[0].First, joined, "joined as a new node"))
+	}
+	return list
 }
 
 // changed is what is new about a node that started.
-func (v *view) changed(n *node, at time.Duration) string {
-	i, found := slices.BinarySearchFunc(n.processes, at, compareStarts)
-	if !found || i == 0 {
+func (n *node) changed(at Time) string {
+	i := before(n.processes, at)
+	if i == 0 || i == len(n.processes) || n.processes[i].First != at {
 		return ""
 	}
 	was, is := n.processes[i-1].Release, n.processes[i].Release
@@ -106,210 +86,170 @@ func (v *view) changed(n *node, at time.Duration) string {
 	return fmt.Sprintf(" with Restate %v instead of %v", is, was)
 }
 
-// An episode is messages of one kind and reason about several logs or partitions.
-type episode struct {
-	*serverlog.Message
-	last  time.Duration
-	ids   []uint32
-	count int
+// A telling says what messages mean for logs or partitions or, without a noun, for a node. The reason follows.
+type telling struct{ kind, noun, one, several string }
+
+var tellings = map[serverlog.Kind]telling{
+	serverlog.TrimAsked:       {"trimmed", "log", "trimmed by hand beyond the newest snapshot", ""},
+	serverlog.Sealed:          {reconfigured, "log", "reconfigured by hand", ""},
+	serverlog.SealAsked:       {"sealed", "log", "sealed by hand", ""},
+	serverlog.SnapshotAsked:   {savedByHand, "snapshot of partition", "made by hand", ""},
+	serverlog.NotExtended:     {"not extended", "log", "gets no new segment", "get no new segment"},
+	serverlog.ProcessorFailed: {notStarting, "partition", "does not start", "do not start"},
+	serverlog.FewServers:      {fewServers, "log", "has no log server in reserve", "have no log server in reserve"},
+	serverlog.WriteFailed:     {"not written", "log", "cannot be written: too few log servers answer", ""},
+	serverlog.NotLed:          {"no leader", "partition", "gets no new leader: the metadata store does not answer", "get no new leader: the metadata store does not answer"},
+	serverlog.ClockAhead:      {"clock", "", "had a clock ahead of the others", ""},
+	serverlog.DiskReplaced:    {"disk lost", "", "came back without its disk", ""},
+	serverlog.StoreClosed:     {"takes no records", "", "takes no records until somebody restarts it", ""},
+	serverlog.MemoryExceeded:  {"memory", "", "may use more memory than it has", ""},
+	serverlog.Failed:          {notStarting, "", "ended at its start", "ended at each start"},
+	serverlog.ServiceFailed:   {serviceDown, "", "did not answer", ""},
 }
 
 // apart is how much time lies between episodes.
-const apart = 30 * time.Second
+const apart = 30 * second
 
-// episodes tells what happened to logs and partitions, and what somebody did to them.
-func (v *view) episodes(add adder) {
-	type key struct {
-		kind   serverlog.Kind
+// episodes tells what happened to logs and partitions, and what somebody did to them. Messages that say the same at one time are one event.
+func (v *view) episodes() (list []Event) {
+	type subject struct {
+		serverlog.Kind
 		reason serverlog.Reason
 		node   cluster.NodeID
-		about  string
+		name   string // of what is no node
 	}
-	open := make(map[key]*episode)
-	var all []*episode
-	saved, sealed := make(map[uint32]uint64), make(map[uint32]uint64) // the newest snapshot and segment
-	var members []cluster.NodeID
-	for i := range v.messages {
-		m := v.messages[i]
-		k := key{m.Kind, m.Reason, 0, m.About}
-		switch m.Kind {
-		case serverlog.SnapshotMade:
-			saved[m.ID] = max(saved[m.ID], m.Number)
-			continue
-		case serverlog.TrimAsked:
-			if newest, known := saved[m.ID]; !known || m.Number <= newest || m.At < v.complete {
-				continue
-			}
-		case serverlog.Sealed:
-			if last, known := sealed[m.ID]; known && m.Number <= last {
-				continue // a node makes up for what it missed
-			}
-			sealed[m.ID] = m.Number
-			if m.At-briefly < v.complete || !v.byHand(m) {
-				continue
-			}
-		case serverlog.NotExtended:
-			if m.Last-m.At+m.Wait < briefly/3 {
-				continue
-			}
-		case serverlog.ProcessorFailed:
-			if m.Reason == serverlog.Continues {
-				continue
-			}
-		case serverlog.MembersChanged:
-			v.membersChanged(members, m, add)
-			members = m.Nodes
-			continue
-		case serverlog.ClockAhead:
-			if away := v.absenceBefore(m.By.Node.ID, m.At); away != nil && away.Cause == Frozen && m.At < time.Duration(away.To)+afterLag {
-				continue // it stood still, and the others did not
-			}
-			k.node = m.Peer.ID
-		case serverlog.DiskReplaced:
-			k.node = m.Peer.ID
-		case serverlog.Failed:
-			if m.By.Node.ID != 0 {
-				continue // it is away
-			}
-			k.about = m.By.Name
-		case serverlog.StoreClosed, serverlog.MemoryExceeded:
-			k.node = m.By.Node.ID
-		case serverlog.FewServers, serverlog.SealAsked, serverlog.SnapshotAsked, serverlog.ServiceFailed:
-		case serverlog.WriteFailed, serverlog.NotLed: // else the partitions tell it
-			if v.strangers == 0 {
-				continue
-			}
-		default:
+	var subjects []subject
+	open := make(map[subject]int)
+	saved, sealed := make(map[uint32]uint64), make(map[uint32]uint64)
+	for _, m := range v.messages {
+		if !v.tells(m, saved, sealed) {
 			continue
 		}
-		e := open[k]
-		if e == nil || m.At > e.last+apart {
-			e = &episode{Message: m}
-			open[k] = e
-			all = append(all, e)
+		s := subject{Kind: m.Kind, reason: m.Reason}
+		if m.Kind == serverlog.ServiceFailed {
+			s.name = "service at " + m.About
+		} else if tellings[m.Kind].noun == "" {
+			s.node = cmp.Or(m.Peer.ID, m.By.Node.ID)
+			if s.node == 0 {
+				s.name = cmp.Or(m.By.Name, "The server")
+			}
 		}
-		e.last, e.count, e.ids = max(e.last, m.Last), e.count+int(m.Count), append(e.ids, m.ID)
+		i, known := open[s]
+		if !known || m.At > list[i].Last+apart {
+			i, open[s] = len(list), len(list)
+			list, subjects = append(list, Event{Time: m.At}), append(subjects, s)
+		}
+		list[i].Last, list[i].Count = max(list[i].Last, m.Last), list[i].Count+int(m.Count)
+		list[i].Partitions = append(list[i].Partitions, cluster.PartitionID(m.ID))
 	}
-	for _, e := range all {
-		if e.Kind == serverlog.ServiceFailed {
-			if e.last-e.At > sameMoment {
-				add(e.At, e.last, 0, e.count, serviceDown, "service at %s did not answer", e.About)
-			}
-			continue
-		} else if e.Kind == serverlog.Failed {
-			add(e.At, e.last, 0, e.count, notStarting, "%s %s%s", cmp.Or(e.By.Name, "The server"), wording.Agree(e.count, "ended at its start", "ended at each start"), because(e.Reason))
-			continue
+	for i, s := range subjects {
+		e, how, n := &list[i], tellings[s.Kind], v.node(s.node)
+		count := e.Count
+		slices.Sort(e.Partitions)
+		e.Partitions = slices.Compact(e.Partitions)
+		if how.noun == "" {
+			e.Partitions = nil
+		} else {
+			s.name, count = wording.Numbered(how.noun, e.Partitions), len(e.Partitions)
 		}
-		slices.Sort(e.ids)
-		e.ids = slices.Compact(e.ids)
-		logs := wording.Numbered("log", e.ids)
-		partitions := wording.Numbered("partition", e.ids)
-		several := len(e.ids)
-		tell := func(node cluster.NodeID, kind, format string, arguments ...any) {
-			told := add(e.At, e.last, node, e.count, kind, format, arguments...)
-			for _, id := range e.ids {
-				if node == 0 {
-					told.Partitions = append(told.Partitions, cluster.PartitionID(id))
-				}
-			}
-		}
-		switch e.Kind {
-		case serverlog.TrimAsked:
-			tell(0, "trimmed", "%s trimmed by hand beyond the newest snapshot", logs)
-		case serverlog.Sealed:
-			tell(0, reconfigured, "%s reconfigured by hand", logs)
-		case serverlog.SealAsked:
-			tell(0, "sealed", "%s sealed by hand", logs)
-		case serverlog.SnapshotAsked:
-			tell(0, savedByHand, "snapshot of %s made by hand", partitions)
-		case serverlog.NotExtended:
-			tell(0, "not extended", "%s %s no new segment%s", logs, wording.Agree(several, "gets", "get"), because(e.Reason))
-		case serverlog.ProcessorFailed:
-			tell(0, notStarting, "%s %s not start%s", partitions, wording.Agree(several, "does", "do"), because(e.Reason))
-		case serverlog.FewServers:
-			tell(0, fewServers, "%s %s no log server in reserve", logs, wording.Agree(several, "has", "have"))
-		case serverlog.WriteFailed:
-			tell(0, "not written", "%s cannot be written: too few log servers answer", logs)
-		case serverlog.NotLed:
-			tell(0, "no leader", "%s %s no new leader: the metadata store does not answer", partitions, wording.Agree(several, "gets", "get"))
-		case serverlog.ClockAhead:
-			tell(e.Peer.ID, "clock", "had a clock ahead of the others")
-		case serverlog.DiskReplaced:
-			tell(e.Peer.ID, "disk lost", "came back without its disk")
-		case serverlog.StoreClosed:
-			tell(e.By.Node.ID, "takes no records", "takes no records until somebody restarts it%s", because(e.Reason))
-		case serverlog.MemoryExceeded:
-			tell(e.By.Node.ID, "memory", "may use more memory than it has")
-		}
+		e.Node, e.Name = n.ID, n.called
+		e.Kind, e.What = how.kind, strings.TrimSpace(s.name+" "+wording.Agree(count, how.one, cmp.Or(how.several, how.one))+because(s.reason))
+		*e = e.entitled()
 	}
+	return slices.DeleteFunc(list, func(e Event) bool { return e.Kind == serviceDown && e.Last-e.Time <= sameMoment })
 }
 
-// byHand reports whether somebody sealed a log. Servers say why they do so by themselves, some milliseconds before or after it.
-func (v *view) byHand(sealed *serverlog.Message) bool {
-	for _, id := range v.ids {
-		if away := v.absenceBefore(id, sealed.At); away != nil && sealed.At < time.Duration(away.To)+briefly {
-			return false // nodes look after what somebody missed
+// tells reports whether a message belongs to an episode. It keeps track of the newest snapshot and the newest sealed segment of each log.
+func (v *view) tells(m message, saved, sealed map[uint32]uint64) bool {
+	switch m.Kind {
+	case serverlog.SnapshotMade:
+		saved[m.ID] = max(saved[m.ID], m.Number)
+	case serverlog.TrimAsked:
+		newest, known := saved[m.ID]
+		return known && m.Number > newest && m.At >= v.complete
+	case serverlog.Sealed:
+		isNew := m.Number >= sealed[m.ID] // else a node makes up for what it missed
+		sealed[m.ID] = max(sealed[m.ID], m.Number+1)
+		return isNew && v.byHand(m)
+	case serverlog.NotExtended:
+		return m.Last-m.At+m.Wait >= briefly/3
+	case serverlog.ProcessorFailed:
+		return m.Reason != serverlog.Continues
+	case serverlog.ClockAhead: // unless the writer stood still, and the others did not
+		by := v.node(m.By.Node.ID)
+		return !by.isAway(m.At, sameMoment) || by.lastAway(m.At).Cause != Frozen
+	case serverlog.Failed: // else it is away
+		return m.By.Node.ID == 0
+	case serverlog.WriteFailed, serverlog.NotLed: // else the partitions tell it
+		return v.strangers > 0
+	}
+	return tellings[m.Kind].kind != ""
+}
+
+// byHand reports whether somebody sealed a log. Servers do so by themselves where anything else happens, and say why some milliseconds before or
+// after it. Without all logs, nobody knows.
+func (v *view) byHand(sealed message) bool {
+	at := sealed.At
+	if at-briefly < v.complete || firstOverlap(v.gaps, Interval{From: at - apart, To: at + sameMoment}) != nil {
+		return false
+	}
+	for _, kind := range []serverlog.Kind{serverlog.WriteFailed, serverlog.AppendFailed, serverlog.Died, serverlog.Lagged, serverlog.Ending, serverlog.PeerStopping} {
+		if len(within(v.kinds[kind], at-2*second, at+second)) > 0 {
+			return false
 		}
 	}
-	return !slices.ContainsFunc(between(v.messages, sealed.At-apart, sealed.At+2*time.Second), func(m *serverlog.Message) bool {
-		just, before := m.At > sealed.At-2*time.Second, m.At < sealed.At
+	// Nodes look after what somebody missed.
+	returned := slices.ContainsFunc(v.all, func(n *node) bool { return n.isAway(at, briefly) && n.lastAway(at).To != 0 })
+	return !returned && !slices.ContainsFunc(slices.Concat(some(v.about[sealed.ID], at-apart, at+2*second), some(v.kinds[serverlog.Sealed], at-2*second, at)), func(m message) bool {
+		just := m.At > at-2*second && m.ID == sealed.ID
 		switch m.Kind {
-		case serverlog.WriteFailed:
-			return m.ID == sealed.ID
-		case serverlog.Improving, serverlog.AppendFailed:
-			return just && m.ID == sealed.ID
+		case serverlog.Improving, serverlog.Led:
+			return just
 		case serverlog.Extended, serverlog.Sealed:
-			return just && before && m.ID == sealed.ID
-		case serverlog.Ending, serverlog.Stopping, serverlog.PeerStopping:
-			return just && before
+			return just && m.At < at
 		}
-		return false
+		return m.Kind == serverlog.WriteFailed
 	})
 }
 
 // links tells which nodes did not reach each other, though both ran: each says that the other one takes no records, or lost the connection.
-func (v *view) links(add adder) {
-	type link struct{ from, to cluster.NodeID }
-	blames := make(map[link]*Interval)
-	note := func(m *serverlog.Message, to cluster.NodeID, from, until time.Duration) {
-		by := m.By.Node.ID
-		if away := v.absenceBefore(to, m.At+sameMoment); to == 0 || to == by || v.awayAt(by, m.At) != nil || away != nil && (away.To == 0 || m.At < time.Duration(away.To)+briefly) {
-			return
-		}
-		known := blames[link{by, to}]
-		if known == nil {
-			known = &Interval{From: Time(from)}
-			blames[link{by, to}] = known
-		}
-		known.To = max(known.To, Time(until))
-		known.AtLeast = known.AtLeast || m.Kind == serverlog.WriteFailed
+func (v *view) links() (list []Event) {
+	type cut struct {
+		Interval
+		a, b            *node
+		byA, byB, harms bool
 	}
+	var cuts []*cut
+	open := make(map[[2]cluster.NodeID]*cut)
 	for _, m := range v.messages {
-		switch m.Kind {
-		case serverlog.Disconnected:
-			note(m, m.Peer.ID, m.At, m.Last)
-		case serverlog.WriteFailed:
-			for _, id := range m.Nodes {
-				note(m, id, m.At-firstWave, m.Last)
+		blamed, from := m.Nodes, m.At-firstWave
+		if m.Kind == serverlog.Disconnected {
+			blamed, from = []cluster.NodeID{m.Peer.ID}, m.At
+		} else if m.Kind != serverlog.WriteFailed {
+			continue
+		}
+		for _, id := range blamed {
+			by, to := v.node(m.By.Node.ID), v.node(id)
+			if by.id == 0 || to.id == 0 || by == to || by.isAway(m.At, 0) || to.isAway(m.At+sameMoment, sameMoment+briefly) {
+				continue
 			}
-		}
-	}
-	for _, a := range v.ids {
-		for _, b := range v.ids {
-			one, other := blames[link{a, b}], blames[link{b, a}]
-			if a < b && one != nil && other != nil && (one.AtLeast || other.AtLeast) && one.From < other.To+Time(apart) && other.From < one.To+Time(apart) {
-				from, to := time.Duration(min(one.From, other.From)), time.Duration(max(one.To, other.To))
-				add(from, to, 0, 1, cutLink, "%s and %s did not reach each other for %s", v.name(a), v.name(b), Length(to-from))
+			ends := [2]cluster.NodeID{min(by.id, id), max(by.id, id)}
+			if open[ends] == nil || from > open[ends].To+2*apart {
+				open[ends] = &cut{Interval: Interval{From: from}, a: v.node(ends[0]), b: v.node(ends[1])}
+				cuts = append(cuts, open[ends])
 			}
+			c := open[ends]
+			c.From, c.To = min(c.From, from), max(c.To, m.Last)
+			c.byA, c.byB = c.byA || by == c.a, c.byB || by == c.b
+			c.harms = c.harms || m.Kind == serverlog.WriteFailed
 		}
 	}
-}
-
-// membersChanged tells who left the metadata servers.
-func (v *view) membersChanged(before []cluster.NodeID, m *serverlog.Message, add adder) {
-	for _, id := range before {
-		if !slices.Contains(m.Nodes, id) {
-			add(m.At, m.At, id, 1, left, "left the metadata store")
+	for _, c := range cuts {
+		if c.byA && c.byB && c.harms {
+			e := new(node).event(c.From, cutLink, "%s and %s did not reach each other for %s", c.a.called, c.b.called, Length(c.length()))
+			e.Last = c.To
+			list = append(list, e)
 		}
 	}
+	return list
 }

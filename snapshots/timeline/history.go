@@ -19,7 +19,7 @@ import (
 // A historian compares each version of a document with the one before.
 type historian struct {
 	known   map[string]*snapshots.Snapshot // the newest version of each document, by key
-	logged  map[version]time.Duration
+	logged  map[version]Time
 	changes []Event
 }
 
@@ -33,7 +33,7 @@ type version struct {
 // history tells what changed between captures, and what metadata stores remember: each change of nodes, segments and replicas in its order. A
 // change has a time if the metadata says it, or a log line that names the same version.
 func (v *view) history(captures []*snapshots.Snapshot) []Event {
-	h := &historian{known: make(map[string]*snapshots.Snapshot), logged: make(map[version]time.Duration)}
+	h := &historian{known: make(map[string]*snapshots.Snapshot), logged: make(map[version]Time)}
 	for _, m := range v.messages {
 		switch {
 		case m.Kind == serverlog.Extended && m.Reason == "": // else it names the version before
@@ -124,15 +124,12 @@ func (h *historian) add(now *snapshots.Snapshot) {
 		switch {
 		case e.Time != 0:
 		case now.Logs != nil:
-			e.Time = Time(h.logged[version{serverlog.Extended, 0, uint64(d.Version)}])
+			e.Time = h.logged[version{serverlog.Extended, 0, uint64(d.Version)}]
 		case len(now.Epochs) == 1:
-			e.Time = Time(h.logged[version{serverlog.Led, uint32(now.Epochs[0].Partition), uint64(now.Epochs[0].Epoch)}])
+			e.Time = h.logged[version{serverlog.Led, uint32(now.Epochs[0].Partition), uint64(now.Epochs[0].Epoch)}]
 		}
-		e.Last, e.Count, e.Title = e.Time, 1, e.What
-		if e.Name != "" {
-			e.Title = e.Name + " " + e.What
-		}
-		h.changes = append(h.changes, e)
+		e.Last, e.Count = e.Time, 1
+		h.changes = append(h.changes, e.entitled())
 	}
 }
 

@@ -3,367 +3,282 @@ package timeline
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverlog"
 )
 
-const (
-	// afterLag is how long a node that stood still believes wrong things of the others.
-	afterLag = 3 * time.Second
-	// overdue is how long a node cannot have heard nothing of another one without noticing, unless it stood still itself: by default nodes notice after
-	// a second.
-	overdue = 2500 * time.Millisecond
-)
+// By default, nodes notice after a second that they hear nothing of another one. One that takes longer was slow itself, or stood still.
+const late, overdue = 1600 * millisecond, 2500 * millisecond
 
 // findAbsences finds out when nodes did not work. A node says best itself when it stops and starts; the others say when it died.
 func (v *view) findAbsences() {
-	lagged, ending := make(map[cluster.NodeID]time.Duration), make(map[*serverlog.Process]bool)
-	disconnected := make(map[cluster.NodeID][]time.Duration)
-	for i := range v.messages {
-		m := v.messages[i]
-		by := m.By.Node.ID
+	lagged, ending := make(map[cluster.NodeID]Time), make(map[*serverlog.Process]bool)
+	for _, m := range v.messages {
+		by, peer := v.node(m.By.Node.ID), v.node(m.Peer.ID)
 		switch m.Kind {
 		case serverlog.Stopping:
-			v.leaves(by, m.At, Stopped)
+			by.leaves(m.At, Stopped)
 		case serverlog.PeerStopping:
-			if m.Peer.ID != by {
-				v.leaves(m.Peer.ID, m.At, Stopped)
+			if peer != by {
+				peer.leaves(m.At, Stopped)
 			}
-		case serverlog.Ending:
-			ending[m.By] = true
-			fallthrough
-		case serverlog.Failed:
-			v.leaves(by, m.At, Ended)
-			if away := v.lastAbsence(by); away != nil && away.Reason == "" {
-				away.Reason = m.Reason
+		case serverlog.Ending, serverlog.Failed:
+			ending[m.By] = ending[m.By] || m.Kind == serverlog.Ending
+			away := by.leaves(m.At, Ended)
+			away.Reason = cmp.Or(away.Reason, m.Reason)
+			if m.Reason == serverlog.Replaced && away.To == 0 { // the second process runs already
+				away.To = min(m.By.Last, m.At+sameMoment) + 1
+				away.Up = away.To
 			}
-		case serverlog.Lagged:
-			lagged[by] = m.At
-			v.froze(by, m)
-		case serverlog.Died:
-			if at, known := lagged[by]; known && m.At-at < afterLag || ending[m.By] {
+		case serverlog.Lagged, serverlog.Died:
+			if m.Kind == serverlog.Died && (m.At-lagged[m.By.Node.ID] < sameMoment || ending[m.By]) {
 				continue // it stood still, or stops: the others live
 			}
-			if m.Wait > overdue {
-				lagged[by] = m.At
-				v.froze(by, m)
+			if m.Kind == serverlog.Lagged || m.Wait > overdue {
+				lagged[m.By.Node.ID] = m.At
+				by.froze(m)
 				continue
 			}
-			v.died(m, i, disconnected[m.Peer.ID])
-			for _, id := range []cluster.NodeID{by, m.Peer.ID} { // it was heard of in between
-				if away := v.awayAt(id, m.At); away != nil && m.Number > 0 && (away.Cause == CutOff || away.Cause == Unreached) {
-					away.Cause = Slow
-				}
-			}
-		case serverlog.Disconnected:
-			disconnected[m.Peer.ID] = append(disconnected[m.Peer.ID], m.At)
+			v.died(m, by, peer)
+			by.wasSlow(m, m.Wait > late)
+			peer.wasSlow(m, false)
 		case serverlog.Starting:
 			v.starts(by, m.At)
 		case serverlog.Up:
-			if away := v.lastAbsence(by); away != nil && away.To != 0 && away.Up == 0 {
-				away.Up = Time(m.At)
+			if away := by.lastAway(never); away != nil && away.To != 0 {
+				away.Up = cmp.Or(away.Up, m.At)
 			}
-		case serverlog.Returned:
-			v.returned(m)
+		case serverlog.Returned: // for a node without a log of its start
+			if away := peer.lastAway(never); away != nil && away.To == 0 && away.From <= m.At-m.Wait+sameMoment {
+				away.To = max(m.At-m.Wait, away.From+1)
+				away.Up = away.To
+			}
 		}
 	}
 }
 
-func (v *view) lastAbsence(id cluster.NodeID) *Absence {
-	if n := v.nodes[id]; n != nil && len(n.away) > 0 {
-		return &n.away[len(n.away)-1]
+// leaves begins an absence, unless the node is away already, and returns it. One that never did its work again is still away.
+func (n *node) leaves(at Time, cause Cause) *Absence {
+	last := n.lastAway(never)
+	switch {
+	case last == nil || last.Up != 0 && at >= last.Up || cause == Stopped && at > last.end()+briefly:
+		n.Away = append(n.Away, Absence{Interval: Interval{From: at}, Cause: cause})
+	case at >= last.end():
+		last.To, last.Failed = 0, cmp.Or(last.Failed, at)
+		last.Starts++
+	case last.AtLeast && at < last.From:
+		last.From, last.AtLeast = at, false
 	}
-	return nil
+	return &n.Away[len(n.Away)-1]
 }
 
-// leaves begins an absence, unless the node is away already. One that never did its work again is still away.
-func (v *view) leaves(id cluster.NodeID, at time.Duration, cause Cause) {
-	n := v.nodes[id]
-	if n == nil {
-		return
+// froze is an absence that the node noticed itself.
+func (n *node) froze(m message) {
+	away := Absence{Interval: Interval{From: m.At - m.Wait, To: m.At}, Up: m.At, Cause: Frozen}
+	if last := n.lastAway(never); last != nil && last.end() > away.From { // the others noticed it before
+		n.Away = n.Away[:len(n.Away)-1]
+		if last.To != 0 && last.Cause == Frozen {
+			away.From = min(away.From, last.From)
+		}
 	}
-	last := v.lastAbsence(id)
-	switch {
-	case last == nil || last.Up != 0 && at >= time.Duration(last.Up):
-		n.away = append(n.away, Absence{From: Time(at), Cause: cause})
-	case last.To != 0 && at >= time.Duration(last.To):
-		last.To, last.Failed = 0, cmp.Or(last.Failed, Time(at))
-		last.Starts++
-	case last.AtLeast && at < time.Duration(last.From):
-		last.From, last.AtLeast = Time(at), false
+	n.Away = append(n.Away, away)
+}
+
+// wasSlow finds out that a node was not cut off: it is late itself, or was heard of in between. At first that proves nothing, since others pass on
+// what they heard of it last.
+func (n *node) wasSlow(died message, isLate bool) {
+	away := n.lastAway(died.At)
+	if n.isAway(died.At, 0) && (away.Cause == CutOff || away.Cause == Unreached) && (isLate || died.Number > 0 && died.At > away.From+overdue) {
+		away.Cause = Slow
 	}
 }
 
 // starts ends an absence. Where nothing tells of its begin, the node crashed after its last message.
-func (v *view) starts(id cluster.NodeID, at time.Duration) {
-	n := v.nodes[id]
-	if n == nil {
+func (v *view) starts(n *node, at Time) {
+	if last := n.lastAway(never); last != nil && last.To == 0 {
+		last.To = at
 		return
 	}
-	last := v.lastAbsence(id)
-	if last == nil || last.To != 0 {
-		before, _ := slices.BinarySearchFunc(n.processes, at, compareStarts)
-		if before == 0 || slices.ContainsFunc(between(v.messages, at, at+time.Minute), func(m *serverlog.Message) bool {
-			return m.Reason == serverlog.Replaced && m.By.Node.ID == id
-		}) {
-			return // the first start, or a second process while the first one runs
-		}
-		away := Absence{From: Time(at), Cause: Crashed, AtLeast: true}
-		if crash := v.crashOf(n.processes[before-1], at); crash != 0 {
-			away.From, away.AtLeast = Time(crash), false
-		}
-		n.away = append(n.away, away)
-		last = v.lastAbsence(id)
+	i := before(n.processes, at)
+	isReplaced := func(m message) bool { return m.Reason == serverlog.Replaced }
+	if i == 0 || slices.ContainsFunc(some(n.wrote[serverlog.Ending], at, at+minute), isReplaced) || slices.ContainsFunc(some(n.wrote[serverlog.Failed], at, at+minute), isReplaced) {
+		return // the first start, or a second process while the first one runs
 	}
-	last.To = Time(at)
+	away, p := Absence{Interval: Interval{From: at, To: at, AtLeast: true}, Cause: Crashed}, n.processes[i-1].Process
+	// If all crashed at almost the same time, the last thing that they wrote is that they lost each other.
+	for _, m := range some(v.kinds[serverlog.Disconnected], p.Last-second, at) {
+		if away.AtLeast && (m.By == p || m.Peer.ID == n.id) && m.By.Last < m.At+second {
+			away.From, away.AtLeast = m.At, false
+		}
+	}
+	n.Away = append(n.Away, away)
 }
 
-// crashOf finds out when a process crashed of whose node nobody says that it died, as all crashed at almost the same time: the last thing that
-// they wrote is that they lost each other. It is 0 if they did not.
-func (v *view) crashOf(p *serverlog.Process, restarted time.Duration) time.Duration {
-	for _, m := range between(v.messages, p.Last-time.Second, restarted) {
-		if m.Kind == serverlog.Disconnected && (m.By == p || m.Peer.ID == p.Node.ID) && m.By.Last < m.At+time.Second {
-			return m.At
-		}
-	}
-	return 0
+// mostWitnesses is how many messages are asked about one thing.
+const mostWitnesses = 64
+
+// some are the first messages within a time.
+func some(messages []message, from, to Time) []message {
+	messages = within(messages, from, to)
+	return messages[:min(len(messages), mostWitnesses)]
 }
 
-// froze is an absence that the node noticed itself.
-func (v *view) froze(id cluster.NodeID, m *serverlog.Message) {
-	n := v.nodes[id]
-	if n == nil {
-		return
-	}
-	if last := v.lastAbsence(id); last != nil && last.To == 0 {
-		last.From = Time(m.At - m.Wait)
-		last.To = Time(m.At)
-		last.Up = Time(m.At)
-		last.Cause = Frozen
-		return
-	}
-	n.away = append(n.away, Absence{From: Time(m.At - m.Wait), To: Time(m.At), Up: Time(m.At), Cause: Frozen})
-}
-
-// died takes over that a node is dead for another one, if most of those agree that can tell. Connections to it broke before.
-func (v *view) died(m *serverlog.Message, i int, disconnected []time.Duration) {
-	if v.nodes[m.Peer.ID] == nil {
-		return // no node has this id
-	}
-	if last := v.lastAbsence(m.Peer.ID); last != nil && last.To == 0 && last.Up == 0 && !last.AtLeast {
-		return // it is away already
-	}
-	cause := Crashed
-	witnesses := 0
-	unheard := false
-	for _, id := range v.ids {
-		p := v.processAt(id, m.At)
-		switch {
-		case p != nil && p.Last > m.At && id == m.Peer.ID:
-			cause = CutOff
-		case v.awayAt(id, m.At) != nil:
-		case p == nil || p.Last <= m.At:
-			unheard = true
-		case p.Begins && m.At-p.First < briefly/2: // it has not heard of everybody yet
-		default:
-			witnesses++
+// pairs counts how many different nodes wrote messages about one node, or the other way round.
+func pairs(messages []message) int {
+	var seen [][2]cluster.NodeID
+	for _, m := range messages {
+		if pair := [2]cluster.NodeID{m.By.Node.ID, m.Peer.ID}; !slices.Contains(seen, pair) {
+			seen = append(seen, pair)
 		}
 	}
-	claims := map[cluster.NodeID]bool{m.By.Node.ID: true}
-	for k := i; 2*len(claims) <= witnesses && k < len(v.messages) && v.messages[k].At < m.At+sameMoment; k++ {
-		if other := v.messages[k]; other.Kind == serverlog.Died && other.Peer.ID == m.Peer.ID {
-			claims[other.By.Node.ID] = true
-		}
-	}
-	more := v.lost(m.By.Node.ID, m.At) - v.lost(m.Peer.ID, m.At)
-	if 2*len(claims) <= witnesses || cause == CutOff && (!v.complains(m.Peer.ID, m.At) || more > 0 || more == 0 && unheard) {
-		return
-	}
-	at := m.At - m.Wait
-	if cause == CutOff { // others pass on for a while what they heard of it last
-		at -= 200 * time.Millisecond
-	}
-	for _, broke := range slices.Backward(disconnected) { // a connection that breaks tells it more exactly
-		if broke <= at-time.Second {
-			break
-		} else if broke < at+time.Second/2 {
-			at = min(at, broke)
-		}
-	}
-	if by := m.By.Node.ID; 2*v.lost(by, m.At) > len(v.ids) {
-		if again := v.reachedAgain(m); again != 0 { // it was the writer that was cut off
-			v.leaves(by, at, CutOff)
-			if away := v.lastAbsence(by); away != nil && away.To == 0 {
-				away.To, away.Up = Time(again), Time(again)
-			}
-			return
-		}
-	}
-	if peer := v.nodes[m.Peer.ID]; len(peer.processes) == 0 && !v.restarted(m) {
-		cause = Unreached
-	}
-	v.leaves(m.Peer.ID, at, cause)
-}
-
-// restarted reports whether a node came back as a new process after another one took it for dead.
-func (v *view) restarted(died *serverlog.Message) bool {
-	for _, m := range between(v.messages, died.At, never) {
-		if m.Kind == serverlog.Returned && m.Peer.ID == died.Peer.ID {
-			return m.Peer.Generation > died.Peer.Generation
-		}
-	}
-	return false
-}
-
-// reachedAgain returns when the writer reached a node again that it took for dead and that had never stopped; 0 if it had, or did not return.
-func (v *view) reachedAgain(died *serverlog.Message) time.Duration {
-	for _, m := range between(v.messages, died.At, never) {
-		if m.Kind == serverlog.Returned && m.By == died.By && m.Peer.ID == died.Peer.ID {
-			if m.Peer == died.Peer {
-				return m.At - m.Wait
-			}
-			break
-		}
-	}
-	return 0
-}
-
-// complains reports whether a node that others take for dead noticed something as well. Otherwise it is they who stood still.
-func (v *view) complains(id cluster.NodeID, at time.Duration) bool {
-	for _, m := range between(v.messages, at-sameMoment, at+time.Minute) {
-		if m.By.Node.ID == id && (m.Kind == serverlog.Died || m.Kind == serverlog.Lagged) {
-			return true
-		}
-	}
-	return false
+	return len(seen)
 }
 
 // lost counts the nodes that one takes for dead at about the same time. Of two that do not reach each other, the one that is cut off lost more.
-func (v *view) lost(id cluster.NodeID, at time.Duration) int {
-	peers := make(map[cluster.NodeID]bool)
-	for _, m := range between(v.messages, at-sameMoment, at+sameMoment) {
-		if m.Kind == serverlog.Died && m.By.Node.ID == id {
-			peers[m.Peer.ID] = true
-		}
-	}
-	return len(peers)
+func (n *node) lost(at Time) int {
+	return pairs(some(n.wrote[serverlog.Died], at-sameMoment, at+sameMoment))
 }
 
-// processAt returns the process of a node at a time, nil if no log has it.
-func (v *view) processAt(id cluster.NodeID, at time.Duration) *serverlog.Process {
-	processes := v.nodes[id].processes
-	next, _ := slices.BinarySearchFunc(processes, at+1, compareStarts)
-	for _, p := range slices.Backward(processes[:next]) {
-		if at <= p.Last {
-			return p
-		} else if p.Begins { // those before had ended
-			break
+// witnesses counts the nodes that would notice that one died, and reports whether there are more whose logs do not have that time.
+func (v *view) witnesses(dead *node, at Time) (count int, more bool) {
+	for _, n := range v.all {
+		switch p := n.processAt(at); {
+		case p != nil && n == dead, n.isAway(at, 0):
+		case p == nil:
+			more = true
+		case !p.Begins || at-p.First >= briefly/2: // else it has not heard of everybody yet
+			count++
 		}
 	}
-	return nil
+	return min(count, mostWitnesses), more
 }
 
-// returned ends the absence of a node without a log of its start.
-func (v *view) returned(m *serverlog.Message) {
-	last := v.lastAbsence(m.Peer.ID)
-	if last == nil || last.To != 0 || time.Duration(last.From) > m.At-m.Wait+sameMoment {
+// died takes over that a node is dead for another one, if most of those agree that can tell.
+func (v *view) died(m message, by, peer *node) {
+	if last := peer.lastAway(never); peer.id == 0 || last != nil && last.To == 0 && last.Up == 0 && !last.AtLeast {
+		return // it is away already
+	}
+	var back message // when the writer heard of it again
+	restarted, returns := false, some(peer.heard[serverlog.Returned], m.At, never)
+	if i := slices.IndexFunc(returns, func(r message) bool { return r.By == m.By }); i >= 0 {
+		back = returns[i]
+	}
+	if len(returns) > 0 {
+		restarted = returns[0].Peer.Generation > m.Peer.Generation
+	}
+	runs := peer.processAt(m.At) != nil
+	complains := len(some(peer.wrote[serverlog.Died], m.At-sameMoment, m.At+minute))+len(some(peer.wrote[serverlog.Lagged], m.At-sameMoment, m.At+minute)) > 0
+	witnesses, unheard := v.witnesses(peer, m.At)
+	// It needs no witnesses that a node is back as another process, whether its log has that start or lacks it.
+	crashed := restarted && peer.Log && (!runs || !complains && peer.processAt(m.At) == peer.processAt(returns[0].At))
+	if !crashed && 2*max(pairs(some(peer.heard[serverlog.Died], m.At, m.At+sameMoment)), 1) <= witnesses {
 		return
 	}
-	last.To, last.Up = Time(m.At-m.Wait), Time(m.At-m.Wait)
+	cause, at := Crashed, m.At-m.Wait
+	switch more := by.lost(m.At) - peer.lost(m.At); {
+	case !peer.Log && !restarted:
+		cause = Unreached
+	case !runs || crashed:
+	case !complains: // the others stood still, or its log has a gap
+		peer.expect(Interval{From: m.At - sameMoment, To: m.At + minute})
+		return
+	case more > 0 || more == 0 && unheard:
+		return
+	default: // others pass on for a while what they heard of it last
+		cause, at = CutOff, at-200*millisecond
+	}
+	if broke := within(peer.heard[serverlog.Disconnected], at-second, at); len(broke) > 0 { // a connection that breaks tells it more exactly
+		at = broke[0].At
+	}
+	if 2*by.lost(m.At) <= len(v.all) || back.Message == nil || back.Peer != m.Peer {
+		peer.leaves(at, cause)
+	} else if away := by.leaves(at, CutOff); away.To == 0 { // it lost most, and they had never stopped
+		away.To, away.Up = back.At-back.Wait, back.At-back.Wait
+	}
 }
 
-// absenceBefore returns the last absence of a node that began before a time or at it, nil if there is none.
-func (v *view) absenceBefore(id cluster.NodeID, at time.Duration) *Absence {
-	if n := v.nodes[id]; n != nil {
-		i, _ := slices.BinarySearchFunc(n.away, at, func(a Absence, at time.Duration) int { return cmp.Compare(time.Duration(a.From), at+1) })
-		if i > 0 {
-			return &n.away[i-1]
+// expect notes a gap in the log of a node if it has no message in a time in which the node must have written one.
+func (n *node) expect(in Interval) {
+	i := before(n.messages, in.From)
+	if !n.Log || in.From < n.processes[0].First || i < len(n.messages) && (n.messages[i].At < in.To || n.messages[i].Kind == serverlog.Starting) {
+		return
+	}
+	gap := Interval{From: n.processes[0].First}
+	if i > 0 {
+		gap.From = n.messages[i-1].At
+	}
+	if last := n.processes[len(n.processes)-1].Last; i < len(n.messages) {
+		gap.To = n.messages[i].At
+	} else if last > in.To {
+		gap.To = last
+	} else {
+		gap.From = last
+	}
+	if len(n.gaps) == 0 || n.gaps[len(n.gaps)-1] != gap {
+		n.gaps = append(n.gaps, gap)
+	}
+}
+
+// findGaps finds out where logs lack lines, in the middle or at their end: a node that runs writes when one leaves, and when it is back.
+func (v *view) findGaps() {
+	var noticed []Interval
+	for _, n := range v.all {
+		for _, a := range n.Away {
+			if a.Cause == Frozen && len(within(n.heard[serverlog.Died], a.From, a.To)) == 0 {
+				continue // nobody noticed
+			}
+			if !a.AtLeast {
+				noticed = append(noticed, Interval{From: a.From - sameMoment, To: a.From + 2*sameMoment})
+			}
+			if a.Up != 0 {
+				noticed = append(noticed, Interval{From: a.To - sameMoment, To: a.Up + briefly})
+			}
+			starts := within(n.wrote[serverlog.Starting], a.From, a.To+sameMoment)
+			if a.To != 0 && !a.Cause.Paused() && a.Reason != serverlog.Replaced && len(starts) == 0 { // only others tell of its start
+				n.expect(Interval{From: a.To, To: a.To})
+			}
 		}
 	}
-	return nil
-}
-
-// awayAt returns the absence of a node at a time, nil if there is none.
-func (v *view) awayAt(id cluster.NodeID, at time.Duration) *Absence {
-	if away := v.absenceBefore(id, at); away != nil && (away.To == 0 || time.Duration(away.To) > at) {
-		return away
+	slices.SortFunc(noticed, byBegin)
+	noticed = slices.CompactFunc(noticed, func(a, b Interval) bool { return a.From/second == b.From/second })
+	for _, n := range v.all {
+		for _, in := range noticed {
+			if n.Log && in.From+2*sameMoment < v.To && !n.isAway(in.To, 0) && !n.isAway(in.From+sameMoment, 0) {
+				n.expect(in)
+			}
+		}
+		n.gaps = merged(n.gaps)
+		v.gaps = append(v.gaps, n.gaps...)
 	}
-	return nil
+	v.gaps = merged(v.gaps)
 }
 
 // noMajority finds out when too few metadata servers ran to change anything.
-func (v *view) noMajority() []Interval {
-	lost := []Interval{}
-	var members []cluster.NodeID
-	var changes []time.Duration // when nodes left or came back
-	for _, n := range v.nodes {
-		for _, away := range n.away {
-			changes = append(changes, time.Duration(away.From), time.Duration(away.To))
-		}
-	}
-	slices.Sort(changes)
-	next := 0 // of the messages
-	for _, at := range slices.Compact(changes) {
-		if at == 0 {
+func (v *view) noMajority(away []Absence) []Interval {
+	var lost []Interval
+	changed := v.kinds[serverlog.MembersChanged]
+	for _, a := range away {
+		i := before(changed, a.From+1)
+		if i == 0 {
 			continue
 		}
-		for ; next < len(v.messages) && v.messages[next].At <= at; next++ {
-			if v.messages[next].Kind == serverlog.MembersChanged {
-				members = v.messages[next].Nodes
+		var returns []Time // of the members that are away
+		for _, id := range changed[i-1].Nodes {
+			if n := v.node(id); n.isAway(a.From, 0) {
+				returns = append(returns, n.lastAway(a.From).end())
 			}
 		}
-		alive := 0
-		for _, id := range members {
-			if v.awayAt(id, at) == nil {
-				alive++
-			}
+		slices.Sort(returns)
+		if tooMany := len(returns) - (len(changed[i-1].Nodes)-1)/2; tooMany > 0 {
+			lost = append(lost, Interval{From: a.From, To: returns[tooMany-1] % never})
 		}
-		enough, lasts := 2*alive > len(members), len(lost) > 0 && lost[len(lost)-1].To == 0
-		switch {
-		case len(members) == 0 || enough != lasts:
-		case !enough:
-			lost = append(lost, Interval{From: Time(at)})
-		default:
-			lost[len(lost)-1].To = Time(at)
-			for i := next; i < len(v.messages) && v.messages[i].At < at+briefly; i++ {
-				if v.messages[i].Kind == serverlog.MajorityWon {
-					lost[len(lost)-1].To = Time(v.messages[i].At)
-					break
-				}
-			}
+	}
+	lost = merged(lost)
+	for i, l := range lost {
+		if won := within(v.kinds[serverlog.MajorityWon], l.end(), l.end()+briefly); len(won) > 0 {
+			lost[i].To = won[0].At
 		}
 	}
 	return lost
-}
-
-// because is a reason behind a message; empty if it is not known.
-func because(reason serverlog.Reason) string {
-	if reason == "" {
-		return ""
-	}
-	return ": " + string(reason)
-}
-
-// findEnds finds out which logs end early: a node that runs would have written that another one was gone.
-func (v *view) findEnds() {
-	for _, id := range v.ids {
-		n := v.nodes[id]
-		if len(n.processes) == 0 {
-			continue
-		}
-		last := n.processes[len(n.processes)-1].Last
-		if slices.ContainsFunc(n.away, func(away Absence) bool { return time.Duration(away.To) > last+sameMoment }) { // it was back, and wrote nothing here
-			n.ends, v.ends = last, min(v.ends, last)
-		}
-		for _, other := range v.ids {
-			if other != id && slices.ContainsFunc(v.nodes[other].away, func(away Absence) bool {
-				left := time.Duration(away.From)
-				return left > last+briefly && v.awayAt(id, left+sameMoment) == nil
-			}) {
-				n.ends, v.ends = last, min(v.ends, last)
-			}
-		}
-	}
 }

@@ -2,10 +2,7 @@ package timeline
 
 import (
 	"cmp"
-	"maps"
-	"math"
 	"slices"
-	"time"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverlog"
@@ -16,224 +13,167 @@ const waits = "its log waited for its next attempt"
 
 const (
 	// shortest is the shortest silence that logs can show: in a shorter one, most requests only wait.
-	shortest = 1100 * time.Millisecond
+	shortest = 1100 * millisecond
 	// firstWave is how long records have waited for their copies when a server first says so.
-	firstWave = 4300 * time.Millisecond
+	firstWave = 4300 * millisecond
 	// slowExtension is how long a new segment may take without being noticed.
-	slowExtension = 500 * time.Millisecond
+	slowExtension = 500 * millisecond
 )
 
-// A Partition is when a partition answered.
-type Partition struct {
-	ID cluster.PartitionID `json:"partition"`
-	// Since is when the logs have its first leader.
-	Since Time `json:"since"`
-	// Silent is when it did not answer, and Unknown when no log says who led it.
-	Silent  []Interval `json:"silent"`
-	Unknown []Interval `json:"unknown,omitempty"`
-}
-
-// A reign is the time in which one node leads a partition.
+// A reign is the time in which one node leads a partition. It begins at From at the latest, unless the node says it itself.
 type reign struct {
-	from  time.Duration // at the latest, unless the node says it itself
-	epoch cluster.LeaderEpoch
-	node  cluster.NodeID
-	heard bool // only from the leader before
+	Interval
+	*node
+	epoch uint64 // 0 where servers do not name leaders
+	heard bool   // only from the leader before
 }
 
-// partitions finds out when each partition did not answer.
-func (v *view) partitions() []Partition {
-	about := make(map[uint32][]*serverlog.Message)
-	for i := range v.messages {
-		switch m := v.messages[i]; m.Kind {
-		case serverlog.Led, serverlog.Conceded, serverlog.ProcessorStopped, serverlog.ProcessorFailed, serverlog.WriteFailed, serverlog.Extended,
-			serverlog.NotExtended, serverlog.Improving, serverlog.AppendFailed, serverlog.NotLed, serverlog.Moved, serverlog.CaughtUp:
-			about[m.ID] = append(about[m.ID], m)
-		}
-	}
-	list := make([]Partition, 0, len(about))
-	for _, id := range slices.Sorted(maps.Keys(about)) {
-		list = append(list, v.partition(cluster.PartitionID(id), about[id]))
-	}
-	return list
-}
-
-func (v *view) partition(id cluster.PartitionID, about []*serverlog.Message) Partition {
-	p := Partition{ID: id, Silent: []Interval{}}
-	reigns := reignsOf(about)
-	if len(reigns) == 0 && v.whole() && v.ends == never && v.namesLeaders() {
-		if i := slices.IndexFunc(about, func(m *serverlog.Message) bool {
-			return m.Kind == serverlog.ProcessorFailed && m.Reason != serverlog.Continues
-		}); i >= 0 {
-			p.Silent = append(p.Silent, Interval{From: Time(about[i].At), Why: "it does not start" + because(about[i].Reason)})
-			return p
-		}
-	}
-	named, all := len(reigns) > 0, about
-	if !named { // as with releases up to 1.7.2
+// partition finds out when a partition did not answer.
+func (v *view) partition(id uint32) Partition {
+	p := Partition{ID: cluster.PartitionID(id)}
+	about := v.about[id]
+	reigns := v.namedReigns(about)
+	failed := slices.IndexFunc(about, func(m message) bool { return m.Kind == serverlog.ProcessorFailed && m.Reason != serverlog.Continues })
+	switch {
+	case len(reigns) > 0:
+	case failed >= 0 && v.whole() && len(v.gaps) == 0 && v.namesLeaders():
+		p.Silent = []Interval{{From: about[failed].At, Why: "it does not start" + because(about[failed].Reason)}}
+		return p
+	default: // as with releases up to 1.7.2
 		if !v.whole() {
-			p.Unknown = []Interval{{From: Time(v.from), To: Time(v.complete)}}
+			p.Unknown = []Interval{{From: v.From, To: v.complete % never}}
 		}
-		if v.complete > v.to {
-			p.Unknown = []Interval{{From: Time(v.from)}}
-			return p
-		}
-		about = slices.DeleteFunc(slices.Clone(about), func(m *serverlog.Message) bool {
-			return m.Kind == serverlog.ProcessorStopped || m.At < v.complete // it may have followed
-		})
-		reigns = v.reignsOfLog(about)
-		for i := range reigns {
-			reigns[i].from = max(reigns[i].from, v.complete)
-		}
+		reigns = v.shownReigns(within(about, v.complete, never))
 	}
-	if len(reigns) > 0 {
-		p.Since = Time(reigns[0].from)
-	}
-	var silences []silence
+	var silences []Interval
 	for i, r := range reigns {
-		until := time.Duration(0)
-		known := r.from >= v.complete
-		next := false
+		var next reign
 		if i+1 < len(reigns) {
-			until, next = reigns[i+1].from, reigns[i+1].epoch == r.epoch+1
-			known = known || next
+			next = reigns[i+1]
 		}
-		if !known {
-			p.Unknown = append(p.Unknown, Interval{From: Time(r.from), To: Time(until)})
-			continue
+		r.To = next.From
+		p.Since = reigns[0].From
+		follows := r.epoch != 0 && next.epoch == r.epoch+1 // nobody led in between
+		known := never
+		if gap := firstOverlap(v.gaps, r.Interval); !follows && r.From < v.complete {
+			known = r.From
+		} else if !follows && gap != nil {
+			known = max(r.From, gap.From)
 		}
-		for _, s := range v.leaderless(r, until, about, all) {
-			replaced := s.to == until && i+1 < len(reigns)
-			exact := named && next && replaced && !reigns[i+1].heard // by the word of the next leader
-			if replaced && reigns[i+1].heard || !exact && (!v.whole() && s.from < v.complete+sameMoment || v.mayHide(s, r.node)) {
-				p.Unknown = append(p.Unknown, Interval{From: Time(s.from), To: Time(until)})
-			} else {
+		if known != never {
+			p.Unknown = append(p.Unknown, Interval{From: known, To: r.To})
+		}
+		for _, s := range v.leaderless(r, about) {
+			replaced := s.To == r.To && r.To != 0
+			exact := follows && replaced // by the word of the next leader
+			if replaced && next.heard || !exact && (!v.whole() && s.From < v.complete+sameMoment || v.mayHide(s, r.node)) {
+				p.Unknown = append(p.Unknown, Interval{From: s.From, To: r.To})
+			} else if s.From < known {
 				silences = append(silences, s)
 			}
 		}
-	}
-	for _, m := range about {
-		if m.Kind == serverlog.Led || m.Kind == serverlog.Conceded {
-			continue // there may be as many as reigns
-		}
-		leader := leaderAt(reigns, m.At)
-		if leader == nil || leader.node == 0 || leader.node != m.By.Node.ID || v.awayAt(leader.node, m.At) != nil { // others replace a node that is cut off
-			continue
-		}
-		switch m.Kind {
-		case serverlog.WriteFailed:
-			if s := v.unwritten(m); s.to == 0 && s.from < v.complete || v.mayHide(s, leader.node) {
-				p.Unknown = append(p.Unknown, Interval{From: Time(s.from), To: Time(s.to)})
-			} else {
-				silences = append(silences, s)
-			}
-		case serverlog.Extended, serverlog.NotExtended:
-			if m.Wait > slowExtension {
-				silences = append(silences, silence{from: m.Last - m.Wait, to: m.Last, why: "its log got no new segment"})
+		for _, m := range within(about, r.From, r.end()) {
+			switch {
+			case r.id == 0 || r.id != m.By.Node.ID || r.isAway(m.At, 0): // others replace a node that is cut off
+			case m.Kind == serverlog.WriteFailed:
+				if s := v.unwritten(m, reigns); s.To == 0 && s.From < v.complete || v.mayHide(s, r.node) {
+					p.Unknown = append(p.Unknown, Interval{From: s.From, To: s.To})
+				} else {
+					silences = append(silences, s)
+				}
+			case (m.Kind == serverlog.Extended || m.Kind == serverlog.NotExtended) && m.Wait > slowExtension:
+				silences = append(silences, Interval{From: m.Last - m.Wait, To: m.Last, Why: "its log got no new segment"})
 			}
 		}
 	}
-	for _, s := range join(silences, reigns) {
-		if s.to == 0 || s.to-s.from >= shortest {
-			p.Silent = append(p.Silent, Interval{From: Time(s.from), To: Time(s.to), Why: s.why, AtLeast: s.atLeast})
-		}
-	}
+	p.Silent = slices.DeleteFunc(merged(silences), func(s Interval) bool { return s.length() < shortest })
+	p.Unknown = merged(p.Unknown)
 	return p
 }
 
 // namesLeaders reports whether the servers write who leads a partition.
 func (v *view) namesLeaders() bool {
-	for _, n := range v.nodes {
-		for _, p := range n.processes {
-			if !p.Release.AtLeast(1, 7, 4) {
-				return false
-			}
-		}
-	}
-	return true
+	return !slices.ContainsFunc(v.all, func(n *node) bool {
+		return slices.ContainsFunc(n.processes, func(p process) bool { return !p.Release.AtLeast(1, 7, 4) })
+	})
 }
 
-// A silence is a time without answers. To is 0 while it lasts.
-type silence struct {
-	from, to time.Duration
-	why      string
-	atLeast  bool
-}
-
-// reignsOf are the leaders that logs name, each epoch once.
-func reignsOf(about []*serverlog.Message) (reigns []reign) {
+// namedReigns are the leaders that logs name, each epoch once.
+func (v *view) namedReigns(about []message) (reigns []reign) {
 	for _, m := range about {
-		switch m.Kind {
-		case serverlog.Led:
-			reigns = append(reigns, reign{m.At, cluster.LeaderEpoch(m.Number), m.By.Node.ID, false})
-		case serverlog.Conceded:
-			if cluster.LeaderEpoch(m.Number) != 0 && m.Peer.ID != 0 {
-				reigns = append(reigns, reign{m.At, cluster.LeaderEpoch(m.Number), m.Peer.ID, true})
-			}
+		if m.Kind == serverlog.Led {
+			reigns = append(reigns, reign{Interval{From: m.At}, v.node(m.By.Node.ID), m.Number, false})
+		} else if m.Kind == serverlog.Conceded && m.Number != 0 && m.Peer.ID != 0 {
+			reigns = append(reigns, reign{Interval{From: m.At}, v.node(m.Peer.ID), m.Number, true})
 		}
 	}
-	slices.SortStableFunc(reigns, func(a, b reign) int { return cmp.Or(cmp.Compare(a.epoch, b.epoch), cmp.Compare(a.from, b.from)) })
-	return slices.CompactFunc(reigns, func(a, b reign) bool { return a.epoch == b.epoch })
+	slices.SortStableFunc(reigns, func(a, b reign) int { return cmp.Compare(a.epoch, b.epoch) })
+	reigns = slices.CompactFunc(reigns, func(a, b reign) bool { return a.epoch == b.epoch })
+	for i := len(reigns) - 2; i >= 0; i-- { // a node that stood still hears late of the one behind it
+		reigns[i].From = min(reigns[i].From, reigns[i+1].From)
+	}
+	return reigns
 }
 
-// reignsOfLog are the leaders that the log of a partition shows: only a leader writes about it. Whoever gives the log a new segment leads from
+// shownReigns are the leaders that the log of a partition shows: only a leader writes about it. Whoever gives the log a new segment leads from
 // then on.
-func (v *view) reignsOfLog(about []*serverlog.Message) (reigns []reign) {
-	add := func(from time.Duration, node cluster.NodeID) {
-		reigns = append(reigns, reign{from, cluster.LeaderEpoch(len(reigns) + 1), node, false})
-	}
-	// The writer replaces the one that just left.
-	replaced := func(m *serverlog.Message, last *reign) {
-		for _, id := range v.ids {
-			away := v.absenceBefore(id, m.At)
-			if away != nil && id != m.By.Node.ID && m.At-time.Duration(away.From) < sameMoment && (last == nil || last.node != id && v.awayAt(last.node, m.At) == nil) {
-				add(time.Duration(away.From), id)
-			}
-		}
+func (v *view) shownReigns(about []message) (reigns []reign) {
+	add := func(from Time, n *node) {
+		reigns = append(reigns, reign{Interval: Interval{From: max(from, v.complete)}, node: n})
 	}
 	var replicas []cluster.NodeID // those that ran the partition before any log says that it moved
-	if i := slices.IndexFunc(about, func(m *serverlog.Message) bool { return m.Kind == serverlog.Moved }); i >= 0 {
+	if i := slices.IndexFunc(about, func(m message) bool { return m.Kind == serverlog.Moved }); i >= 0 {
 		replicas = about[i].Nodes
-		leader := preferred(about[i])
-		if away := v.absenceBefore(leader, about[i].At); away != nil && time.Duration(away.From) >= v.complete { // it moved because its leader left
-			add(v.from, leader)
+		leader := v.node(preferred(about[i]))
+		if away := leader.lastAway(about[i].At); away != nil && away.From >= v.complete { // it moved because its leader left
+			add(v.From, leader)
 		}
 	}
 	for _, m := range about {
-		if v.awayAt(m.By.Node.ID, m.At) != nil {
+		by := v.node(m.By.Node.ID)
+		if by.isAway(m.At, 0) {
 			continue // it is cut off, and knows nothing of the others
 		}
-		last := leaderAt(reigns, m.At)
-		switch m.Kind {
-		case serverlog.Extended:
-			if last == nil {
-				if id, from := v.lastToLeave(replicas, m.At); id != 0 {
-					add(from, id)
-				} else if m.Wait > 0 {
-					replaced(m, last)
-				}
+		var leader *node
+		for i := len(reigns) - 1; i >= 0 && leader == nil; i-- {
+			if reigns[i].From <= m.At {
+				leader = reigns[i].node
 			}
-			add(caughtUp(about, m), m.By.Node.ID)
-		case serverlog.WriteFailed, serverlog.Improving:
-			if last == nil { // it may have led since it is there
-				from := max(m.By.First, v.from)
-				if away := v.absenceBefore(m.By.Node.ID, m.At); away != nil {
-					from = max(from, time.Duration(away.To))
-				}
-				add(from, m.By.Node.ID)
-			} else if last.node != m.By.Node.ID && v.awayAt(last.node, m.At) == nil {
-				add(m.At, m.By.Node.ID)
+		}
+		replaces := m.Kind == serverlog.AppendFailed || m.Kind == serverlog.NotLed
+		if m.Kind == serverlog.Extended && leader == nil {
+			if n := v.lastToLeave(replicas, m.At); n != nil {
+				add(n.lastAway(m.At).From, n)
+			} else {
+				replaces = m.Wait > 0
 			}
-		case serverlog.AppendFailed, serverlog.NotLed:
-			replaced(m, last)
+		}
+		for _, n := range v.all { // the writer replaces the one that just left
+			if !replaces || leader != nil && leader.isAway(m.At, 0) {
+				break
+			}
+			if away := n.lastAway(m.At); away != nil && n != by && n != leader && m.At-away.From < sameMoment {
+				add(away.From, n)
+			}
+		}
+		switch {
+		case m.Kind == serverlog.Extended:
+			add(caughtUp(about, m), by)
+		case m.Kind != serverlog.WriteFailed && m.Kind != serverlog.Improving:
+		case leader == nil && by.lastAway(m.At) != nil: // it may have led since it is there
+			add(max(m.By.First, by.lastAway(m.At).To), by)
+		case leader == nil:
+			add(max(m.By.First, v.From), by)
+		case leader.id != by.id && !leader.isAway(m.At, 0):
+			add(m.At, by)
 		}
 	}
 	return reigns
 }
 
 // caughtUp is when a node serves that just gave a log a new segment: it may still have to read the log.
-func caughtUp(about []*serverlog.Message, extended *serverlog.Message) time.Duration {
-	for _, m := range between(about, extended.At, extended.At+time.Minute) {
+func caughtUp(about []message, extended message) Time {
+	for _, m := range some(about, extended.At, extended.At+minute) {
 		if m.Kind == serverlog.CaughtUp && m.By == extended.By && m.At-m.Wait <= extended.At {
 			return m.At
 		}
@@ -243,7 +183,7 @@ func caughtUp(about []*serverlog.Message, extended *serverlog.Message) time.Dura
 
 // preferred is the replica that leads a partition while all of them run: up to Restate 1.6 the first one, then the last one. It is 0 if the
 // message does not tell it: servers newer than 1.7.2 write replicas in the order of their ids.
-func preferred(moved *serverlog.Message) cluster.NodeID {
+func preferred(moved message) cluster.NodeID {
 	switch release, replicas := moved.By.Release, moved.Nodes; {
 	case len(replicas) == 0, release.IsZero(), release.AtLeast(1, 7, 3):
 		return 0
@@ -254,118 +194,77 @@ func preferred(moved *serverlog.Message) cluster.NodeID {
 	}
 }
 
-// lastToLeave returns which of some nodes left last before all of them were away, up to shortly before a time; 0 if one of them ran.
-func (v *view) lastToLeave(nodes []cluster.NodeID, at time.Duration) (last cluster.NodeID, from time.Duration) {
-	until := at
+// lastToLeave returns which of some nodes left last before all of them were away, up to shortly before a time; nil if one of them ran.
+func (v *view) lastToLeave(nodes []cluster.NodeID, at Time) (last *node) {
+	from, until := Time(0), at
 	for _, id := range nodes {
-		away := v.absenceBefore(id, at)
+		away := v.node(id).lastAway(at)
 		if away == nil {
-			return 0, 0
+			return nil
 		}
-		if left := time.Duration(away.From); left >= from {
-			last, from = id, left
+		if away.From >= from {
+			last, from = v.node(id), away.From
 		}
-		if away.To != 0 {
-			until = min(until, time.Duration(away.To))
-		}
+		until = min(until, away.end())
 	}
 	if from >= until || until < at-briefly {
-		return 0, 0
+		return nil
 	}
-	return last, from
-}
-
-func leaderAt(reigns []reign, at time.Duration) *reign {
-	for i := len(reigns) - 1; i >= 0; i-- {
-		if reigns[i].from <= at {
-			return &reigns[i]
-		}
-	}
-	return nil
+	return last
 }
 
 // leaderless finds the silences of a reign. It ends with one if its node went away, or does not run the partition any more. A node that only
-// stood still goes on leading, unless it was replaced. One that stops leads until it ends its processor, of which all messages tell.
-func (v *view) leaderless(r reign, until time.Duration, about, all []*serverlog.Message) (silences []silence) {
-	if v.nodes[r.node] == nil {
-		return nil // nobody knows who wrote the log
+// stood still goes on leading, unless it was replaced. One that stops leads until it ends its processor.
+func (v *view) leaderless(r reign, about []message) (silences []Interval) {
+	stopped := func(messages []message) int {
+		return slices.IndexFunc(messages, func(m message) bool { return m.Kind == serverlog.ProcessorStopped && m.By.Node.ID == r.id })
 	}
-	during := func(at time.Duration) bool { return at >= r.from && (until == 0 || at < until) }
-	for _, away := range v.nodes[r.node].away {
-		if !during(time.Duration(away.From)) || time.Duration(away.To) == r.from {
+	for _, away := range within(r.Away, r.From, r.end()) {
+		if away.To == r.From {
 			continue
 		}
-		s := silence{from: time.Duration(away.From), to: until, why: v.name(r.node) + " " + verbs[away.Cause], atLeast: away.AtLeast}
-		for _, m := range between(all, s.from, s.from+briefly) {
-			if away.Cause == Stopped && m.Kind == serverlog.ProcessorStopped && m.By.Node.ID == r.node {
-				s.from = m.At
-				break
-			}
+		s := Interval{From: away.From, To: r.To, Why: r.called + " " + verbs[away.Cause], AtLeast: away.AtLeast}
+		if soon := within(about, s.From, s.From+briefly); away.Cause == Stopped && stopped(soon) >= 0 {
+			s.From = soon[stopped(soon)].At
 		}
-		if back := time.Duration(away.To); away.Cause.Paused() && back != 0 && during(back+sameMoment) {
-			s.to = back
+		if away.Cause.Paused() && r.has(away.end()+sameMoment) {
+			s.To = away.To
 		}
 		silences = append(silences, s)
-		if s.to == until {
+		if s.To == r.To {
 			break
 		}
 	}
-	for _, m := range between(about, r.from+1, cmp.Or(until, math.MaxInt64)) {
-		if justNow := until == 0 && v.to-m.At < briefly; m.Kind == serverlog.ProcessorStopped && m.By.Node.ID == r.node && !justNow {
-			return append(silences, silence{from: m.At, to: until, why: v.name(r.node) + " gave it up"})
-		}
+	// Where servers do not name leaders, it may have followed by then.
+	if during := within(about, r.From+1, cmp.Or(r.To, v.To-briefly)); r.id != 0 && r.epoch != 0 && stopped(during) >= 0 {
+		silences = append(silences, Interval{From: during[stopped(during)].At, To: r.To, Why: r.called + " gave it up"})
 	}
 	return silences
 }
 
-// unwritten is the silence of a log whose records have too few copies. It ends with the next attempt, which no message tells of.
-func (v *view) unwritten(m *serverlog.Message) silence {
-	s := silence{from: m.At - firstWave, to: m.Last + m.Wait, why: waits, atLeast: true}
-	if s.to > v.to {
-		s.to, s.atLeast = 0, false // it may fail again
+// unwritten is the silence of a log whose records have too few copies. It ends with a new leader or the next attempt, which no message tells of.
+func (v *view) unwritten(m message, reigns []reign) Interval {
+	s := Interval{To: m.Last + m.Wait, Why: waits, AtLeast: true}
+	if s.To > v.To {
+		s.To, s.AtLeast = 0, false // it may fail again
 	}
-	last := time.Duration(0)
 	for _, id := range m.Nodes {
-		if away := v.awayAt(id, m.At); away != nil {
-			last = max(last, time.Duration(away.From))
+		if n := v.node(id); n.isAway(m.At, 0) {
+			s.From = max(s.From, n.lastAway(m.At).From)
 		}
 	}
-	if last > 0 {
-		s.from = last
+	s.From = cmp.Or(s.From, m.At-firstWave)
+	if others := within(reigns, s.From+1, s.end()); len(others) > 0 {
+		s.To, s.AtLeast = others[0].From, false
 	}
 	return s
 }
 
-// join puts silences together that overlap.
-func join(silences []silence, reigns []reign) (joined []silence) {
-	for i := range silences {
-		if s := &silences[i]; s.why == waits { // a new leader ends the wait
-			for _, r := range reigns {
-				if r.from > s.from && (s.to == 0 || r.from < s.to) {
-					s.to, s.atLeast = r.from, false
-				}
-			}
-		}
-	}
-	slices.SortStableFunc(silences, func(a, b silence) int { return cmp.Compare(a.from, b.from) })
-	for _, s := range silences {
-		if n := len(joined) - 1; n >= 0 && (joined[n].to == 0 || joined[n].to >= s.from) {
-			if joined[n].to != 0 && (s.to == 0 || s.to > joined[n].to) {
-				joined[n].to, joined[n].atLeast = s.to, s.atLeast
-			}
-			continue
-		}
-		joined = append(joined, s)
-	}
-	return joined
-}
-
-// mayHide reports whether another node could have led a partition unseen in a silence: it ran, and its log ends before.
-func (v *view) mayHide(s silence, leader cluster.NodeID) bool {
-	to := cmp.Or(s.to, s.from+2*sameMoment) // if it lasts, the others noticed its beginning
-	hides := to > v.ends || slices.ContainsFunc(v.ids, func(id cluster.NodeID) bool {
-		processes := v.nodes[id].processes
-		return id != leader && len(processes) > 0 && processes[len(processes)-1].Last < to-sameMoment && v.awayAt(id, to) == nil
+// mayHide reports whether another node could have led a partition unseen in a silence: it ran, and its log has a gap or ends before.
+func (v *view) mayHide(s Interval, leader *node) bool {
+	s.To = cmp.Or(s.To, s.From+2*sameMoment) // if it lasts, the others noticed its beginning
+	hides := firstOverlap(v.gaps, s) != nil || slices.ContainsFunc(v.all, func(n *node) bool {
+		return n != leader && n.Log && n.processes[len(n.processes)-1].Last < s.To-sameMoment && !n.isAway(s.To, 0)
 	})
 	v.hides = v.hides || hides
 	return hides

@@ -45,7 +45,7 @@ const (
 // A node that stood still leads again at once if nobody replaced it.
 func TestFrozenLeaderGoesOnLeading(t *testing.T) {
 	p := timeline.New(readLog(t, leads, froze, "90 INFO restate_worker: Rebalancing the memory budget")).Partitions[0]
-	if len(p.Silent) != 1 || time.Duration(p.Silent[0].To-p.Silent[0].From) != 19500*time.Millisecond {
+	if len(p.Silent) != 1 || p.Silent[0].To-p.Silent[0].From != 19500*serverlog.Millisecond {
 		t.Errorf("got %+v", p.Silent)
 	}
 }

@@ -16,28 +16,22 @@ type Selection struct {
 
 // Select leaves out what nobody asked for, and draws the conclusion again.
 func (t *Timeline) Select(s Selection) {
-	out := func(from, to Time) bool {
-		return s.Since != 0 && to != 0 && to < s.Since || s.Until != 0 && from > s.Until
-	}
-	t.Partitions = slices.DeleteFunc(t.Partitions, func(p Partition) bool { return len(s.Partitions) > 0 && !slices.Contains(s.Partitions, p.ID) })
-	interval := func(i Interval) bool { return out(i.From, i.To) }
+	window := Interval{From: s.Since, To: s.Until}
+	out := func(i Interval) bool { return !i.overlaps(window) }
+	chosen := func(id cluster.PartitionID) bool { return len(s.Partitions) == 0 || slices.Contains(s.Partitions, id) }
+	t.Partitions = slices.DeleteFunc(t.Partitions, func(p Partition) bool { return !chosen(p.ID) })
 	for i := range t.Partitions {
-		t.Partitions[i].Silent = slices.DeleteFunc(t.Partitions[i].Silent, interval)
-		t.Partitions[i].Unknown = slices.DeleteFunc(t.Partitions[i].Unknown, interval)
+		t.Partitions[i].Silent = slices.DeleteFunc(t.Partitions[i].Silent, out)
+		t.Partitions[i].Unknown = slices.DeleteFunc(t.Partitions[i].Unknown, out)
 	}
-	t.NoMajority = slices.DeleteFunc(t.NoMajority, interval)
-	if begins := t.Clock(t.From); s.Until != 0 && s.Until < t.From || s.Since > t.To {
-		t.unread = "The logs have nothing from that time: they go from " + begins + " to " + t.Clock(t.To) + "."
-	} else if t.From != 0 && s.Since != 0 && s.Since < t.From {
-		t.Holes = append(t.Holes, "The logs begin at "+begins+": what happened before is missing.")
+	t.NoMajority = slices.DeleteFunc(t.NoMajority, out)
+	if out(Interval{From: t.From, To: t.To}) {
+		t.unread = "The logs have nothing from that time: they go from " + t.Clock(t.From) + " to " + t.Clock(t.To) + "."
+	} else if s.Since != 0 && s.Since < t.From {
+		t.Holes = append(t.Holes, "The logs begin at "+t.Clock(t.From)+": what happened before is missing.")
 	}
-	t.From = max(t.From, s.Since)
-	if s.Until != 0 {
-		t.To = min(t.To, s.Until)
-	}
-	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool {
-		return len(s.Partitions) > 0 && len(e.Partitions) > 0 && !slices.ContainsFunc(e.Partitions, func(id cluster.PartitionID) bool { return slices.Contains(s.Partitions, id) })
-	})
+	t.From, t.To = max(t.From, s.Since), min(t.To, window.end())
+	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool { return len(e.Partitions) > 0 && !slices.ContainsFunc(e.Partitions, chosen) })
 	t.effects()
 	t.conclude()
 	var nodes []string
@@ -45,7 +39,7 @@ func (t *Timeline) Select(s Selection) {
 		nodes = append(nodes, t.Called(given)...)
 	}
 	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool {
-		return out(e.Time, max(e.Time, e.Last)) || len(s.Nodes) > 0 && !slices.Contains(nodes, e.Node)
+		return out(Interval{From: e.Time, To: max(e.Time, e.Last)}) || len(s.Nodes) > 0 && !slices.Contains(nodes, e.Node)
 	})
 }
 

@@ -30,15 +30,16 @@ type Timeline struct {
 	// Holes say what the logs do not show, in sentences.
 	Holes []string `json:"holes"`
 
-	total  int      // of partitions, also of those that are left out
-	whole  bool     // the logs name all partitions
-	unread string   // why the logs say nothing about the chosen time
-	alone  []string // servers that have not joined a cluster
+	total  int       // of partitions, also of those that are left out
+	whole  bool      // the logs name all partitions
+	unread string    // why the logs say nothing about the chosen time
+	alone  []string  // servers that have not joined a cluster
+	away   []Absence // of all nodes, in the order of time
 }
 
 // Clock is a time of the day in UTC, with the date if the timeline is long.
 func (t *Timeline) Clock(at Time) string {
-	if time.Duration(t.To-t.From) > 20*time.Hour {
+	if t.To-t.From > 20*hour {
 		return at.UTC().Format("2 Jan 15:04:05")
 	}
 	return at.UTC().Format(time.TimeOnly)
@@ -76,6 +77,14 @@ type Event struct {
 	Last  Time `json:"last"`
 }
 
+func (e Event) begins() Time { return e.Time }
+
+// entitled is the event with its title.
+func (e Event) entitled() Event {
+	e.Title = strings.TrimSpace(e.Name + " " + e.What)
+	return e
+}
+
 // Kinds of events. Partitions answer again after the first two.
 const (
 	started, written          = "started", "written again"
@@ -90,27 +99,25 @@ const (
 var routine = []string{savedByHand, reconfigured, fewServers, written, started, left, joined, string(Stopped)}
 
 // Length is a duration as people say it: "1.5 s", "62 s", "9 min", "3 h". It is exact to half a second below 3 s.
-func Length(d time.Duration) string {
-	number, unit := measure(d)
-	return number + " " + unit
-}
+func Length(d Time) string { return between(d, d) }
 
-func measure(d time.Duration) (number, unit string) {
-	switch seconds := d.Seconds(); {
+func measure(d Time) (number, unit string) {
+	seconds := float64(d) / float64(second)
+	switch {
 	case seconds < 2.75:
 		return strings.TrimSuffix(fmt.Sprintf("%.1f", max(math.Round(2*seconds)/2, 0.5)), ".0"), "s"
 	case seconds < 99.5:
 		return fmt.Sprintf("%.0f", seconds), "s"
-	case d < 100*time.Minute:
-		return fmt.Sprintf("%.0f", d.Minutes()), "min"
-	case d < 48*time.Hour:
-		return fmt.Sprintf("%.0f", d.Hours()), "h"
+	case d < 100*minute:
+		return fmt.Sprintf("%.0f", seconds/60), "min"
+	case d < 48*hour:
+		return fmt.Sprintf("%.0f", seconds/3600), "h"
 	}
-	return fmt.Sprintf("%.0f", d.Hours()/24), "days"
+	return fmt.Sprintf("%.0f", seconds/3600/24), "days"
 }
 
-// Between is the range of two durations: "9 to 13 min", "62 s".
-func Between(least, most time.Duration) string {
+// between is the range of two durations: "9 to 13 min", "62 s".
+func between(least, most Time) string {
 	from, unit := measure(least)
 	to, toUnit := measure(most)
 	switch {

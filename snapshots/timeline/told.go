@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"restate-lint/internal/wording"
 )
@@ -19,10 +18,10 @@ func (t *Timeline) Told(most int) []Event {
 	var told []Event
 	for _, e := range t.Events {
 		i := len(told) - 1
-		for i >= 0 && told[i].Time > e.Time-Time(time.Second) && (told[i].Kind != e.Kind || told[i].What != e.What) {
+		for i >= 0 && told[i].Time > e.Time-second && (told[i].Kind != e.Kind || told[i].What != e.What) {
 			i--
 		}
-		if i >= 0 && e.Node != "" && told[i].Time > e.Time-Time(time.Second) {
+		if i >= 0 && e.Node != "" && told[i].Time > e.Time-second {
 			told[i] = together(told[i], e)
 			continue
 		}
@@ -36,7 +35,7 @@ func (t *Timeline) Told(most int) []Event {
 	}
 	for _, harm := range []bool{false, true} {
 		for _, kind := range kinds {
-			for _, within := range []time.Duration{time.Minute, 5 * time.Minute, time.Hour, 1 << 62} {
+			for _, within := range []Time{minute, 5 * minute, hour, never} {
 				if most > 0 && len(told) > most {
 					told = folded(told, kind, harm, within)
 				}
@@ -45,17 +44,14 @@ func (t *Timeline) Told(most int) []Event {
 	}
 	for i := range told {
 		e := &told[i]
-		if e.Last > e.Time+Time(briefly) && e.Count > 1 {
+		if e.Last > e.Time+briefly && e.Count > 1 {
 			e.What += fmt.Sprintf(", %s until %s", wording.Count(e.Count, "time"), t.Clock(e.Last))
 		}
 		if rest, was := strings.CutPrefix(e.What, "was "); was && strings.Contains(e.Name, ", ") {
 			e.What = "were " + rest
 		}
 		names := strings.Split(e.Name, ", ")
-		e.Title = e.What
-		if e.Name != "" {
-			e.Title = wording.And(names) + " " + e.What
-		}
+		e.Title = strings.TrimSpace(wording.And(names) + " " + e.What)
 		if len(names) > mostNames {
 			e.Name = wording.And(names)
 		}
@@ -67,14 +63,14 @@ func (t *Timeline) Told(most int) []Event {
 func (e *Event) Routine() bool { return !e.Harm && slices.Contains(routine, e.Kind) }
 
 // folded tells events of a kind together that happened within some time of each other, and either harmed somebody or not.
-func folded(events []Event, kind string, harm bool, within time.Duration) (list []Event) {
+func folded(events []Event, kind string, harm bool, within Time) (list []Event) {
 	last := -1
 	for _, e := range events {
 		if e.Kind != kind || e.Harm != harm {
 			list = append(list, e)
 			continue
 		}
-		if last < 0 || time.Duration(e.Time-max(list[last].Time, list[last].Last)) > within {
+		if last < 0 || e.Time-max(list[last].Time, list[last].Last) > within {
 			last = len(list)
 			list = append(list, e)
 			continue

@@ -3,9 +3,8 @@ package timeline
 import (
 	"cmp"
 	"fmt"
-	"math"
+	"maps"
 	"slices"
-	"time"
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -14,128 +13,165 @@ import (
 
 // A view is the logs of all nodes side by side.
 type view struct {
+	Interval
 	cluster   string
-	from, to  time.Duration
-	since     time.Duration        // 0 if no log has more messages than are kept: else one of them begins there
-	messages  []*serverlog.Message // in the order of time, each once
+	since     Time                 // 0 if all messages were kept: else the rest begins there
+	messages  []message            // in the order of time, each once
+	kinds     byKind               // the same
+	about     map[uint32][]message // those of each partition and its log
 	nodes     map[cluster.NodeID]*node
-	ids       []cluster.NodeID
-	complete  time.Duration // from then on there is a log of every node
-	ends      time.Duration // from then on one is missing again, though its node ran; never if none is
-	hides     bool          // an outage may be missing, since some log ends before others
-	crowded   bool          // the logs name more than mostNodes: the rest is left out
-	strangers int           // logs that do not say which node wrote them
+	all       []*node    // in the order of their ids
+	complete  Time       // from then on there is a log of every node
+	gaps      []Interval // of all logs, merged
+	hides     bool       // an outage may be missing, since some log ends before others
+	crowded   bool       // the logs name more than mostNodes: the rest is left out
+	strangers int        // logs that do not say which node wrote them
 }
 
-// sameMoment is how far apart the clocks and the lines of two nodes may be about one thing.
-const sameMoment = 3 * time.Second
+type (
+	message struct{ *serverlog.Message }
+	process struct{ *serverlog.Process }
+	byKind  map[serverlog.Kind][]message
+)
+
+func (m message) begins() Time { return m.At }
+func (p process) begins() Time { return p.First }
+
+// A node is what the logs say of one.
+type node struct {
+	Node
+	id              cluster.NodeID
+	called          string    // its name, with the id if that does not tell it apart
+	processes       []process // nil if there is no log
+	messages        []message
+	wrote, heard    byKind     // its messages, and those of others about it
+	gaps            []Interval // when it ran, and its log lacks what it must have written
+	ahead           Time       // how far its clock was ahead of the others
+	lines, warnings int
+	exact           bool // its times have fractions of a second
+}
 
 // mostNodes is how many nodes a timeline has at most, those with a log first. Each message may be compared with each of them.
 const mostNodes = 1 << 10
 
-func newView(logs []*serverlog.Log) *view {
-	v := &view{ends: never, nodes: map[cluster.NodeID]*node{0: {}}} // 0 stands for unknown ones
+func newView(logs []*serverlog.Log, captures []*snapshots.Snapshot) *view {
+	v := &view{nodes: make(map[cluster.NodeID]*node), kinds: make(byKind), about: make(map[uint32][]message)}
 	for _, log := range logs {
 		v.since = max(v.since, log.Since)
+		v.To = max(v.To, log.Last)
 	}
 	for _, log := range logs {
-		for i := range log.Messages {
-			if log.Messages[i].At >= v.since {
-				v.messages = append(v.messages, &log.Messages[i])
-			}
-		}
-		for _, p := range log.Processes {
-			if p.First == 0 || p.Last < v.since {
-				continue
-			}
-			if first := max(p.First, v.since); v.from == 0 || first < v.from {
-				v.from = first
-			}
-			v.to = max(v.to, p.Last)
-			n := v.node(p.Node.ID)
-			if n == nil {
-				continue
-			}
-			if log.Warnings < log.Lines { // else it is standard error alone, which does not say what a node leads
-				n.processes = append(n.processes, p)
-			}
-			n.name, v.cluster = cmp.Or(p.Name, n.name), cmp.Or(v.cluster, p.Cluster)
-		}
+		v.addLog(log)
 	}
 	for _, log := range logs {
-		if n := v.node(log.Processes[0].Node.ID); n != nil {
-			n.ahead = cmp.Or(n.ahead, log.Ahead)
-			if log.Lines > 0 && log.Warnings == log.Lines && len(n.processes) == 0 {
-				v.strangers, v.complete = v.strangers+1, never
-			}
+		if log.Lines > 0 && log.OnlyWarns() && !v.node(log.Processes[0].Node.ID).Log {
+			v.strangers++
 		}
 	}
-	slices.SortStableFunc(v.messages, func(a, b *serverlog.Message) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(v.messages, byBegin)
 	// Captures that were taken one after another have the same messages.
-	v.messages = slices.CompactFunc(v.messages, func(a, b *serverlog.Message) bool {
+	v.messages = slices.CompactFunc(v.messages, func(a, b message) bool {
 		return a.At == b.At && a.Kind == b.Kind && a.ID == b.ID && a.Peer == b.Peer && a.By.Node.ID == b.By.Node.ID
 	})
-	v.messages = slices.DeleteFunc(v.messages, func(m *serverlog.Message) bool {
-		if m.Kind == serverlog.MembersChanged {
-			for _, id := range m.Nodes {
-				v.node(id)
+	for _, m := range v.messages {
+		v.index(m)
+	}
+	named := make(map[string]int)
+	for _, id := range slices.Sorted(maps.Keys(v.nodes)) {
+		n := v.nodes[id]
+		slices.SortFunc(n.processes, byBegin)
+		for _, capture := range captures {
+			if n.Name == "" && capture.Nodes != nil && capture.Nodes.Get(id) != nil {
+				n.Name = capture.Nodes.Get(id).Name.String()
 			}
 		}
-		return v.node(m.By.Node.ID) == nil || v.node(m.Peer.ID) == nil
-	})
-	for _, p := range v.nodes[0].processes {
-		if !p.Begins || p.Last < v.to-time.Minute { // else it has not joined a cluster, and says so all the time
-			v.strangers, v.complete = v.strangers+1, never
+		named[n.Name]++
+		v.all, v.complete = append(v.all, n), max(v.complete, n.speaks())
+	}
+	for _, n := range v.all {
+		n.called = cmp.Or(n.Name, n.ID)
+		if n.Name != "" && named[n.Name] > 1 {
+			n.called = fmt.Sprintf("%s (%s)", n.Name, n.ID)
 		}
 	}
-	delete(v.nodes, 0)
-	for id, n := range v.nodes {
-		slices.SortFunc(n.processes, func(a, b *serverlog.Process) int { return compareStarts(a, b.First) })
-		v.ids = append(v.ids, id)
-		v.complete = max(v.complete, n.speaks())
+	if v.strangers > 0 {
+		v.complete = never
 	}
-	slices.Sort(v.ids)
 	return v
 }
 
-// node adds a node if it is new; nil if there are too many.
-func (v *view) node(id cluster.NodeID) *node {
-	n := v.nodes[id]
-	if n == nil && len(v.nodes) > mostNodes {
-		v.crowded = true
-	} else if n == nil {
-		n = &node{away: []Absence{}}
-		v.nodes[id] = n
+func (v *view) addLog(log *serverlog.Log) {
+	for i := range log.Messages {
+		if log.Messages[i].At >= v.since {
+			v.messages = append(v.messages, message{&log.Messages[i]})
+		}
 	}
-	return n
+	stranger := false
+	for _, p := range log.Processes {
+		if p.First == 0 || p.Last < v.since {
+			continue
+		}
+		v.From, v.To = min(cmp.Or(v.From, never), max(p.First, v.since)), max(v.To, p.Last)
+		n := v.add(p.Node.ID)
+		n.Name, v.cluster = cmp.Or(p.Name, n.Name), cmp.Or(v.cluster, p.Cluster)
+		if !log.OnlyWarns() {
+			n.processes, n.Log = append(n.processes, process{p}), true
+			stranger = stranger || p.Node.ID == 0 && (!p.Begins || p.Last < v.To-minute) // else it has not joined a cluster, and says so
+		}
+	}
+	if stranger {
+		v.strangers++
+	}
+	n := v.node(log.Processes[0].Node.ID)
+	n.lines, n.warnings = n.lines+log.Lines, n.warnings+log.Warnings
+	n.ahead, n.exact = cmp.Or(n.ahead, log.Ahead), n.exact || log.Exact
 }
 
-// between are the messages from a time on, up to another. They are in the order of time.
-func between(messages []*serverlog.Message, from, to time.Duration) []*serverlog.Message {
-	compare := func(m *serverlog.Message, at time.Duration) int { return cmp.Compare(m.At, at) }
-	first, _ := slices.BinarySearchFunc(messages, from, compare)
-	end, _ := slices.BinarySearchFunc(messages, to, compare)
-	return messages[first:max(first, end)]
+func (v *view) index(m message) {
+	by, peer := v.add(m.By.Node.ID), v.add(m.Peer.ID)
+	if by.id != 0 {
+		by.messages, by.wrote[m.Kind] = append(by.messages, m), append(by.wrote[m.Kind], m)
+	}
+	if peer.id != 0 {
+		peer.heard[m.Kind] = append(peer.heard[m.Kind], m)
+	}
+	v.kinds[m.Kind] = append(v.kinds[m.Kind], m)
+	switch m.Kind {
+	case serverlog.MembersChanged:
+		for _, id := range m.Nodes {
+			v.add(id)
+		}
+	case serverlog.Led, serverlog.Conceded, serverlog.ProcessorStopped, serverlog.ProcessorFailed, serverlog.WriteFailed, serverlog.Extended,
+		serverlog.NotExtended, serverlog.Improving, serverlog.AppendFailed, serverlog.NotLed, serverlog.Moved, serverlog.CaughtUp:
+		v.about[m.ID] = append(v.about[m.ID], m)
+	}
 }
 
-func compareStarts(p *serverlog.Process, at time.Duration) int { return cmp.Compare(p.First, at) }
-
-// A node is what the logs say of one.
-type node struct {
-	name      string
-	processes []*serverlog.Process // nil if there is no log
-	away      []Absence
-	ends      time.Duration // when the log ends, if the node ran on
-	ahead     time.Duration // how far its clock was ahead of the others
+// add returns a node, and adds it if it is new and there is room.
+func (v *view) add(id cluster.NodeID) *node {
+	if isNew := id != 0 && v.nodes[id] == nil; isNew && len(v.nodes) == mostNodes {
+		v.crowded = true
+	} else if isNew {
+		v.nodes[id] = &node{Node: Node{ID: id.String(), Away: []Absence{}}, id: id, wrote: make(byKind), heard: make(byKind)}
+	}
+	return v.node(id)
 }
 
-// never is a time behind the end of all logs.
-const never = time.Duration(math.MaxInt64)
+// node returns a node. For one that is not known, it returns one with the id 0 that remembers nothing.
+func (v *view) node(id cluster.NodeID) *node {
+	if n := v.nodes[id]; n != nil {
+		return n
+	}
+	return new(node)
+}
+
+// whole reports whether the logs have everything from their beginning on.
+func (v *view) whole() bool { return v.complete <= v.From+sameMoment }
 
 // speaks is since when the log of a node says what it leads: 0 if it has the node from its first start on, and never if there is no log.
-func (n *node) speaks() time.Duration {
+func (n *node) speaks() Time {
 	switch {
-	case len(n.processes) == 0:
+	case !n.Log:
 		return never
 	case n.processes[0].Begins && n.processes[0].Node.Generation == 1:
 		return 0
@@ -143,31 +179,28 @@ func (n *node) speaks() time.Duration {
 	return n.processes[0].First
 }
 
-// whole reports whether the logs have everything from their beginning on.
-func (v *view) whole() bool { return v.complete <= v.from+sameMoment }
-
-// nameNodes takes the names from a capture that the logs do not have.
-func (v *view) nameNodes(captured *snapshots.Nodes) {
-	if captured == nil {
-		return
-	}
-	for _, id := range v.ids {
-		if node := captured.Get(id); node != nil && v.nodes[id].name == "" {
-			v.nodes[id].name = node.Name.String()
+// processAt returns the process of a node at a time, if its log goes on behind that; else nil.
+func (n *node) processAt(at Time) *serverlog.Process {
+	for _, p := range slices.Backward(n.processes[:before(n.processes, at+1)]) {
+		if at < p.Last {
+			return p.Process
+		} else if p.Begins { // those before had ended
+			break
 		}
 	}
+	return nil
 }
 
-// name is that of a node, with its id if others have the same name.
-func (v *view) name(id cluster.NodeID) string {
-	n := v.nodes[id]
-	if n == nil || n.name == "" {
-		return id.String()
+// lastAway returns the last absence of a node that began before a time or at it; nil if there is none.
+func (n *node) lastAway(at Time) *Absence {
+	if i := before(n.Away, at+1); i > 0 {
+		return &n.Away[i-1]
 	}
-	for other, o := range v.nodes {
-		if other != id && o.name == n.name {
-			return fmt.Sprintf("%s (%v)", n.name, id)
-		}
-	}
-	return n.name
+	return nil
+}
+
+// isAway reports whether a node is away at a time, or came back less than some time before.
+func (n *node) isAway(at, ago Time) bool {
+	away := n.lastAway(at)
+	return away != nil && away.end()+ago > at
 }

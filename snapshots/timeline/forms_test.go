@@ -1,0 +1,179 @@
+package timeline_test
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"restate-lint/internal/testincident"
+	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/timeline"
+)
+
+// A said is one message of a server, with all its lines.
+type said struct{ at, server, text string }
+
+// messagesOf are the messages of all servers of an incident, in the order of time.
+func messagesOf(t *testing.T, incident string) (all []said) {
+	t.Helper()
+	for _, f := range testincident.Files(t, incidents+incident+"/logs.tar.gz") {
+		for line := range strings.Lines(string(f.Content)) {
+			if at := stamp.FindString(line[:min(len(line), 45)]); at != "" {
+				all = append(all, said{at: at, server: strings.TrimSuffix(path.Base(f.Name), ".log")})
+			}
+			all[len(all)-1].text += line
+		}
+	}
+	slices.SortStableFunc(all, func(a, b said) int { return cmp.Compare(a.at, b.at) })
+	return all
+}
+
+// saved is the timeline of messages that were each added to some file.
+func saved(t *testing.T, messages []said, save func(i int, m said) (file, text string)) *timeline.Timeline {
+	t.Helper()
+	files := make(map[string][]byte)
+	for i, m := range messages {
+		file, text := save(i, m)
+		files[file] = append(files[file], text...)
+	}
+	var logs []*serverlog.Log
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		logs = append(logs, testincident.File{Name: name, Content: files[name]}.Read(t)...)
+	}
+	return timeline.New(logs)
+}
+
+func asWritten(_ int, m said) (file, text string) { return m.server + ".log", m.text }
+
+// eachLine saves all lines in one file. In the format, 1 is the line, 2 the same in quotes, 3 the server, 4 the time and 5 a counter.
+func eachLine(format string) func(int, said) (string, string) {
+	return func(i int, m said) (_, text string) {
+		for line := range strings.Lines(m.text) {
+			line = strings.TrimSuffix(line, "\n")
+			quoted, _ := json.Marshal(line)
+			text += fmt.Sprintf(format+"%.0[1]s\n", line, quoted, m.server, m.at, i)
+		}
+		return "all.log", text
+	}
+}
+
+func story(got *timeline.Timeline) string {
+	lines := append([]string{got.Headline, got.Cause}, got.Holes...)
+	for _, e := range got.Told(0) {
+		lines = append(lines, e.Title+": "+e.Effect)
+	}
+	return strings.Join(lines, "\n")
+}
+
+func TestTheStoryIsTheSameInAnyFormAndOrder(t *testing.T) {
+	messages := messagesOf(t, "orders")
+	messages = append(messages, said{"2026-12-22T07:24:18.0Z", "n1", "2026-12-22T07:24:18.0Z INFO restate_worker\n  Something else\n"})
+	want := story(saved(t, messages, asWritten))
+	rotated := func(format string) func(int, said) (string, string) {
+		return func(i int, m said) (string, string) {
+			return fmt.Sprintf(format, m.server, 9-7*i/len(messages)), m.text
+		}
+	}
+	for name, save := range map[string]func(int, said) (string, string){
+		"names behind the line":  eachLine(`msg=%[2]s pod=%[3]s ts=%[4]s`),
+		"lines that are counted": eachLine(`logs/%[3]s.log:%[5]d:%[1]s`),
+		"the id of a container":  eachLine(`{"container_id":"c0ffee%[3]s","log":%[2]s}`),
+		"a job":                  eachLine(`{"labels":{"job":"%[3]s"},"line":%[2]s,"timestamp":"%[4]s"}`),
+		"hits of a search":       eachLine(`{"hits":[{"_id":"x%[5]d","_source":{"log":%[2]s,"kubernetes":{"pod_name":"%[3]s"}}}]}`),
+		"pairs in lists":         eachLine(`{"records":[{"body":%[2]s}],"attributes":[{"key":"host.name","value":{"text":"%[3]s"}}]}`),
+		"indented":               eachLine("{\n  \"host\": \"%[3]s\",\n  \"message\": %[2]s\n}"),
+		"counted files":          rotated("%s/server.log.%d"),
+		"files with dates":       rotated("%s-2026122%d.log"),
+		"files with a number":    rotated("%s/restate/%d.log"),
+		"files with a stamp":     rotated("%s/@400000006%dabcdef.s"),
+		"newest first":           func(i int, _ said) (string, string) { return asWritten(i, messages[len(messages)-1-i]) },
+		"all lines newest first": func(i int, _ said) (string, string) {
+			m := messages[len(messages)-1-i]
+			lines := slices.Collect(strings.Lines(m.text))
+			slices.Reverse(lines)
+			return m.server + ".log", strings.Join(lines, "")
+		},
+	} {
+		if got := story(saved(t, messages, save)); got != want {
+			t.Errorf("%s:\n%s\nwant\n%s", name, got, want)
+		}
+	}
+}
+
+func TestServersThatNothingTellsApartAreNotOne(t *testing.T) {
+	got := saved(t, messagesOf(t, "orders"), eachLine("%[1]s"))
+	if !strings.HasPrefix(got.Headline, "Not known") || !strings.Contains(story(got), "Several servers wrote into one log") {
+		t.Error(story(got))
+	}
+}
+
+func TestClocksAreCorrected(t *testing.T) {
+	messages, truth := messagesOf(t, "orders"), truthOf(t, "orders")
+	for _, ahead := range []map[string]float64{{"n1": 1.5}, {"n2": -1.5}, {"n3": 30}, {"n1": -30}, {"n2": 3600}, {"n2": 20, "n3": -7}} {
+		got := saved(t, messages, func(_ int, m said) (string, string) {
+			at, _ := time.Parse(time.RFC3339, m.at)
+			at = at.Add(time.Duration(ahead[m.server] * float64(time.Second)))
+			return m.server + ".log", strings.Replace(m.text, m.at, at.Format("2006-01-02T15:04:05.000000Z"), 1)
+		})
+		truth.Check(t, got, true, mustFind("orders"))
+		if corrected := regexp.MustCompile(`had a clock .* corrected`).FindAllString(story(got), -1); len(corrected) != len(ahead) {
+			t.Errorf("%v: %s", ahead, story(got))
+		}
+	}
+}
+
+// Whichever minute a log lacks, no silence is made up, and what is missing is said.
+func TestAGapIsNoOutage(t *testing.T) {
+	messages, truth := messagesOf(t, "orders"), truthOf(t, "orders")
+	for _, server := range []string{"n1", "n2", "n3"} {
+		for _, gap := range [][2]string{{"07:20:50", "07:22:00"}, {"07:22:10", "07:23:50"}, {"07:23:00", "07:23:50"}} {
+			t.Run(server+" from "+gap[0], func(t *testing.T) {
+				got := saved(t, slices.DeleteFunc(slices.Clone(messages), func(m said) bool {
+					return m.server == server && m.at[11:] > gap[0] && m.at[11:] < gap[1]
+				}), asWritten)
+				truth.Check(t, got, false, mustFind("orders"))
+				if len(got.Holes) != 1 || !strings.Contains(got.Holes[0], "Lines are missing") || !strings.Contains(got.Holes[0], server) {
+					t.Errorf("%q", got.Holes)
+				}
+			})
+		}
+	}
+}
+
+// Leaders and logs move to their places after a start. That is not worth a word.
+func TestAHealthyClusterIsSilent(t *testing.T) {
+	got := saved(t, slices.DeleteFunc(messagesOf(t, "orders"), func(m said) bool { return m.at[11:] > "07:20:27" }), asWritten)
+	if story(got) != "All partitions answered.\n" {
+		t.Error(story(got))
+	}
+}
+
+func TestNothingIsClearThatWasNotRead(t *testing.T) {
+	healthy := slices.DeleteFunc(messagesOf(t, "orders"), func(m said) bool { return m.at[11:] > "07:20:27" })
+	without := func(out func(said) bool) *timeline.Timeline {
+		return saved(t, slices.DeleteFunc(slices.Clone(healthy), out), asWritten)
+	}
+	window := func(since, until timeline.Time) *timeline.Timeline {
+		got := saved(t, healthy, asWritten)
+		got.Select(timeline.Selection{Since: got.From + since, Until: got.From + until})
+		return got
+	}
+	for name, got := range map[string]*timeline.Timeline{
+		"before the logs":        window(-2*serverlog.Hour, -serverlog.Hour),
+		"partly before the logs": window(-serverlog.Hour, serverlog.Minute),
+		"a log is missing":       without(func(m said) bool { return m.server == "n2" }),
+		"no node is named":       without(func(m said) bool { return strings.Contains(m.text, "My Node ID") }),
+		"warnings alone":         without(func(m said) bool { return strings.Contains(m.text, "INFO") }),
+	} {
+		if !strings.HasPrefix(got.Headline, "Not known") {
+			t.Errorf("%s: %s", name, story(got))
+		}
+	}
+}
