@@ -25,7 +25,7 @@ func subjectText(name snapshots.Untrusted, r *analyze.Result) string {
 	}
 	text := inventoryText(name, &r.Inventory)
 	if len(r.Documents) == 0 {
-		text = "nothing captured"
+		text = "no cluster seen"
 	}
 	if slices.ContainsFunc(r.Gaps, func(gap analyze.Gap) bool { return gap.Kind == string(snapshots.SchemaRegistry) && gap.Null }) {
 		text += ", no services" // as on an empty volume

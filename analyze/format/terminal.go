@@ -3,6 +3,7 @@ package format
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 
 	"restate-lint/internal/wording"
@@ -32,9 +33,7 @@ func (s *screen) block(b *block) {
 	}
 	switch {
 	case b.Kind == tableBlock:
-		for _, line := range Align(append([][]string{b.Head}, b.Rows...)) {
-			s.line("  " + line)
-		}
+		s.table(b.Head, b.Rows)
 	case b.Kind == factsBlock:
 		s.facts(b.Facts)
 	case b.Kind == stepsBlock:
@@ -49,6 +48,35 @@ func (s *screen) block(b *block) {
 		s.line(prefix + text)
 	default:
 		s.wrapped(prefix, text)
+	}
+}
+
+// table prints rows below their names. On a terminal, the columns that do not fit stand below each row. Elsewhere a row stays a line, for programs to filter.
+func (s *screen) table(head []string, rows [][]string) {
+	all := append([][]string{head}, rows...)
+	fit, used := 0, 0
+	for ; fit < len(head); fit++ {
+		widest := slices.MaxFunc(all, func(a, b []string) int { return columns(a[fit]) - columns(b[fit]) })
+		used += 2 + columns(widest[fit])
+		if s.Width > 0 && used > s.Width && fit > 0 {
+			break
+		}
+	}
+	shown := make([][]string, len(all))
+	for i, row := range all {
+		shown[i] = row[:fit]
+	}
+	for i, line := range Align(shown) {
+		s.line("  " + line)
+		var rest []string
+		for k := fit; k < len(head) && i > 0; k++ {
+			if all[i][k] != "-" {
+				rest = append(rest, strings.ToLower(head[k])+": "+all[i][k])
+			}
+		}
+		if len(rest) > 0 {
+			s.wrapped("      ", strings.Join(rest, " · "))
+		}
 	}
 }
 

@@ -28,9 +28,9 @@ func completionCommand(env *Environment, program *cli.Command) *cli.Command {
 		ArgsUsage: strings.Join(shells, "|"),
 		Description: `Load it when the shell starts:
 
-  bash   source <(restate-lint completion bash)                   in ~/.bashrc
-  zsh    source <(restate-lint completion zsh)                    in ~/.zshrc, after compinit
-  fish   restate-lint completion fish > ~/.config/fish/completions/restate-lint.fish`,
+  bash   source <(restate-lint completion bash)    in ~/.bashrc
+  zsh    source <(restate-lint completion zsh)     in ~/.zshrc, after compinit
+  fish   restate-lint completion fish | source     in config.fish`,
 		Action: func(c *cli.Context) error {
 			words := c.Args().Slice()
 			switch {

@@ -40,6 +40,9 @@ Before anything is written, restate-lint checks both captures. It writes nothing
 			if c.String("output") == "" && isTerminal(env.Stdout) {
 				return usagef("redact writes an archive: --output shared.tar")
 			}
+			if names := c.String("names"); names != "" && resolved(names) == resolved(c.String("output")) {
+				return usagef("--names and --output are the same file: the names must not be shared")
+			}
 			return env.redacted(c, keep, func(capture reading.Capture, r *redact.Capture) error {
 				archive, err := redact.Archive(r.Files)
 				if err != nil {

@@ -176,14 +176,18 @@ func TestAReportFitsTheTerminal(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, capture := range []string{"removed-node-1.7.12/4-tombstone", "zone-aware-1.7.12/...", "impossible-replication-1.7.12/1-after-config-set"} {
-		check := runOnTerminal(t, t.TempDir(), []string{"NO_COLOR=1"}, "check", "--fail-on", "never", filepath.Join(captures, capture))
-		if code, _ := check.end(); code != 0 {
-			t.Errorf("%s: exit code %d", capture, code)
+	for _, command := range []string{
+		"check --fail-on never removed-node-1.7.12/4-tombstone", "check --fail-on never zone-aware-1.7.12/...",
+		"check --fail-on never impossible-replication-1.7.12/1-after-config-set",
+		"describe zone-aware-1.7.12/0-healthy", "removable zone-aware-1.7.12/0-healthy", "whatif --survey zone-aware-1.7.12/0-healthy",
+	} {
+		program := runOnTerminal(t, captures, []string{"NO_COLOR=1"}, strings.Fields(command)...)
+		if code, _ := program.end(); code != 0 {
+			t.Errorf("%s: exit code %d", command, code)
 		}
-		for line := range strings.Lines(check.all()) {
+		for line := range strings.Lines(program.all()) {
 			if line = strings.TrimRight(line, "\r\n"); utf8.RuneCountInString(line) > 80 {
-				t.Errorf("%s: %q", capture, line)
+				t.Errorf("%s: %q", command, line)
 			}
 		}
 	}
