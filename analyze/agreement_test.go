@@ -124,7 +124,7 @@ func stepsAgree(t *testing.T, s *snapshots.Snapshot, now *condition.Condition) {
 			if node.Verdict != analyze.Safe && slices.ContainsFunc(node.Steps, func(step condition.Step) bool { return step.Need == condition.Remove }) {
 				t.Errorf("%v is %s, and is to be removed", node.Node, node.Verdict)
 			}
-			if node.Class == cluster.Active.String() && slices.ContainsFunc(now.Steps, looks) && !looks(node.Steps[0]) {
+			if node.Class == cluster.Active && slices.ContainsFunc(now.Steps, looks) && !looks(node.Steps[0]) {
 				t.Errorf("the network may be cut, and to remove %v somebody is told first: %s", node.Node, node.Steps[0].Do)
 			}
 		}

@@ -136,7 +136,7 @@ func (w *describer) members(ids []cluster.NodeID) []MemberDescription {
 	described := make([]MemberDescription, len(ids))
 	for i, id := range ids {
 		member := w.member(id)
-		described[i] = MemberDescription{Node: id, Class: member.Class.String(), Label: member.Label(), StorageState: string(member.State)}
+		described[i] = MemberDescription{Node: id, Class: member.Class, Label: member.Label(), StorageState: member.State}
 	}
 	return described
 }
@@ -154,7 +154,7 @@ func (w *describer) nodeset(placement *snapshots.Placement) []MemberDescription 
 func (w *describer) replicas(ids []cluster.NodeID) []MemberDescription {
 	described := w.members(ids)
 	for i, id := range ids {
-		described[i].StorageState, described[i].Label = "", described[i].Class
+		described[i].StorageState, described[i].Label = "", described[i].Class.String()
 		if w.member(id).Class != cluster.Active {
 			continue
 		}

@@ -96,10 +96,10 @@ type SequencerDescription struct {
 // A MemberDescription is a node as a member of a nodeset or a replica set.
 type MemberDescription struct {
 	Node  cluster.NodeID `json:"node"`
-	Class string         `json:"class"`
+	Class cluster.Class  `json:"class"`
 	// Label is the one word that matters most: the class, or a state other than the usual one.
-	Label        string `json:"label"`
-	StorageState string `json:"storage_state,omitempty"`
+	Label        string               `json:"label"`
+	StorageState cluster.StorageState `json:"storage_state,omitempty"`
 
 	// What follows is given with a loglet only, and the booleans only if the nodes configuration was captured.
 	Name     snapshots.Untrusted `json:"name,omitempty"`

@@ -160,9 +160,9 @@ func (p *Picture) nodes(s *snapshots.Snapshot, nodes *snapshots.Nodes, c *condit
 		facts.known("name", string(described.Name))
 		facts.add("roles", strings.Join(described.Roles, " "))
 		facts.add("location", orNone(described.Location))
-		facts.known("storage", described.StorageState)
-		facts.known("worker", described.WorkerState)
-		facts.known("metadata", described.MetadataState)
+		facts.known("storage", string(described.StorageState))
+		facts.known("worker", string(described.WorkerState))
+		facts.known("metadata", string(described.MetadataState))
 		facts.add("release", cmp.Or(described.Release, "unknown")) // before 1.6, nodes did not say it
 		facts.known("address", string(described.Address))
 		if described.Generation > 0 {

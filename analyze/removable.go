@@ -43,11 +43,11 @@ type Removable struct {
 type NodeRemoval struct {
 	Node cluster.NodeID `json:"node"`
 	// What follows, up to Location, is left out of a node that is not registered.
-	Name         snapshots.Untrusted `json:"name,omitempty"`
-	Class        string              `json:"class"`
-	Roles        []string            `json:"roles,omitempty"`
-	StorageState string              `json:"storage_state,omitempty"`
-	WorkerState  string              `json:"worker_state,omitempty"`
+	Name         snapshots.Untrusted  `json:"name,omitempty"`
+	Class        cluster.Class        `json:"class"`
+	Roles        []string             `json:"roles,omitempty"`
+	StorageState cluster.StorageState `json:"storage_state,omitempty"`
+	WorkerState  cluster.WorkerState  `json:"worker_state,omitempty"`
 
 	Verdict Verdict `json:"verdict"`
 	// Blockers are everything that is in the way; of a node that was removed too early, everything that still names it.
@@ -137,8 +137,8 @@ func (r *remover) lacks() {
 
 func (r *remover) removal(id cluster.NodeID) NodeRemoval {
 	node, named := r.snapshot.Nodes.Get(id), r.references.Of(id)
-	removal := NodeRemoval{Node: id, Class: r.snapshot.Nodes.Class(id).String(), Restatectl: r.restatectl(node, named)}
-	registered := removal.Class == cluster.Active.String()
+	removal := NodeRemoval{Node: id, Class: r.snapshot.Nodes.Class(id), Restatectl: r.restatectl(node, named)}
+	registered := removal.Class == cluster.Active
 	blockers := r.inTheWay(node, named, registered)
 	if registered {
 		described := describeNode(node, cluster.Active)

@@ -335,7 +335,7 @@ func TestTombstonesAndStrangers(t *testing.T) {
 	m := drained()
 	m.nodes[3].removed = true
 	removal := removalOf(t, m.snapshot(t), 4)
-	if removal.Verdict != analyze.Safe || removal.Class != "removed" || len(lines(removal)) > 0 || !*removal.Restatectl.Accepts {
+	if removal.Verdict != analyze.Safe || removal.Class != cluster.Removed || len(lines(removal)) > 0 || !*removal.Restatectl.Accepts {
 		t.Errorf("a tombstone that nothing names: %+v", removal)
 	}
 	m.replicas[0] = []uint32{1, 4}
@@ -347,7 +347,7 @@ func TestTombstonesAndStrangers(t *testing.T) {
 		t.Errorf("a stranger: %v", err)
 	}
 	m.logs[0][0].nodeset = []uint32{1, 9}
-	if removal := removalOf(t, m.snapshot(t), 9); removal.Verdict != analyze.Blocked || removal.Class != "unknown" {
+	if removal := removalOf(t, m.snapshot(t), 9); removal.Verdict != analyze.Blocked || removal.Class != cluster.Unknown {
 		t.Errorf("an unknown member: %+v", removal)
 	}
 }

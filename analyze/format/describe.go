@@ -114,7 +114,7 @@ func (p *page) nodes(d *analyze.Description) {
 		if n.Use != nil {
 			use = []string{strconv.Itoa(n.Use.Open), strconv.Itoa(n.Use.Sealed), strconv.Itoa(n.Use.Sequencer)}
 		}
-		state := []string{n.Node.String(), n.Name.String(), n.Class, n.Liveness, positive(n.Generation), n.StorageState, n.WorkerState, n.MetadataState, n.Location, n.Release}
+		state := []string{n.Node.String(), n.Name.String(), n.Class.String(), n.Liveness, positive(n.Generation), string(n.StorageState), string(n.WorkerState), string(n.MetadataState), n.Location, n.Release}
 		return slices.Concat(state, use, []string{strings.Join(n.Roles, ","), n.Address.String()})
 	}, allShows)
 }
@@ -204,14 +204,14 @@ func (p *page) memberList(members []analyze.MemberDescription) string {
 	if members == nil {
 		return ""
 	}
-	usual := cluster.Undetermined.String()
+	usual := cluster.Undetermined
 	if slices.ContainsFunc(members, func(m analyze.MemberDescription) bool { return m.Class != usual }) {
-		usual = cluster.Active.String()
+		usual = cluster.Active
 	}
 	var list []string
 	for _, m := range members {
 		label := ""
-		if m.Label != usual {
+		if m.Label != usual.String() {
 			label = bracketed(m.Label)
 		}
 		if p.All || len(list) < membersShown && (label != "" || len(members) <= membersShown) {
@@ -280,7 +280,7 @@ func (p *page) loglet(l *analyze.LogletDescription) {
 		p.blank()
 		whole := &page{Text: Text{All: true}} // a nodeset has at most 128 members
 		table(whole, []string{"MEMBER", "CLASS", "NAME", "STORAGE", "LOCATION", "COUNTS", "MAY-WRITE", "MAY-ANSWER"}, l.Nodeset, func(m *analyze.MemberDescription) []string {
-			return []string{m.Node.String(), m.Class, m.Name.String(), m.StorageState, m.Location, known(m.Effective), known(m.AcceptsWrites), known(m.MayAnswer)}
+			return []string{m.Node.String(), m.Class.String(), m.Name.String(), string(m.StorageState), m.Location, known(m.Effective), known(m.AcceptsWrites), known(m.MayAnswer)}
 		}, "")
 		p.blocks = append(p.blocks, whole.blocks...)
 	}

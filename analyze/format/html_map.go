@@ -93,7 +93,7 @@ func mapOf(r *analyze.Result) *htmlMap {
 	for _, described := range r.Layout.Nodes {
 		node := htmlNode{NodeDescription: described}
 		node.tellState(r.Condition)
-		if described.Class != cluster.Active.String() && (described.Use == nil || described.Use.Open+described.Use.Sealed == 0) {
+		if described.Class != cluster.Active && (described.Use == nil || described.Use.Open+described.Use.Sealed == 0) {
 			continue // it left, and nothing needs it
 		}
 		forecast := forecasts[described.Node.String()]
@@ -149,13 +149,13 @@ func domainAt(location string) htmlDomain {
 
 // tellState says what is wrong with a node, and how bad it is.
 func (n *htmlNode) tellState(c *condition.Condition) {
-	n.Off = n.Class != cluster.Active.String() || slices.Contains(c.Silent, n.Node)
+	n.Off = n.Class != cluster.Active || slices.Contains(c.Silent, n.Node)
 	weak := slices.IndexFunc(c.Weak, func(w condition.WeakNode) bool { return w.Node == n.Node })
-	switch storage, worker := cluster.StorageState(n.StorageState), cluster.WorkerState(n.WorkerState); {
+	switch storage, worker := n.StorageState, n.WorkerState; {
 	case weak >= 0:
 		n.State = c.Weak[weak].Fault.Brief()
-	case n.Class != cluster.Active.String():
-		n.State = n.Class
+	case n.Class != cluster.Active:
+		n.State = n.Class.String()
 	case storage == cluster.StorageDataLoss:
 		n.State = "lost its data"
 	case slices.Contains(c.Unanswered, n.Node):
@@ -171,7 +171,7 @@ func (n *htmlNode) tellState(c *condition.Condition) {
 // stops says what a failure stops, or what works again when a silent node returns.
 func (m *htmlMap) stops(n *htmlNode, f *analyze.Forecast) (text string, hurts bool) {
 	if f == nil {
-		if n.Use != nil && n.Class != cluster.Active.String() {
+		if n.Use != nil && n.Class != cluster.Active {
 			return wording.Count(n.Use.Open+n.Use.Sealed, "log segment") + " need it", false
 		}
 		return "", false
@@ -208,7 +208,7 @@ func (m *htmlMap) stops(n *htmlNode, f *analyze.Forecast) (text string, hurts bo
 
 func (m *htmlMap) cells(n *analyze.NodeDescription) []htmlCell {
 	cells := []htmlCell{{Unit: "m", Mark: markOf(m.Metadata)}}
-	if n.MetadataState == "member" {
+	if n.MetadataState == cluster.MetadataMember {
 		cells[0].Copy, cells[0].Says = true, "metadata server"
 	}
 	for i := range m.Partitions {

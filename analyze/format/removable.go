@@ -24,7 +24,7 @@ func Removable(r *analyze.Removable, brief bool) Answer {
 		if brief {
 			p.blank()
 			table(p, []string{"NODE", "NAME", "STORAGE", "WORKER", "VERDICT", "RESTATECTL", "IN-THE-WAY"}, r.Nodes, func(n *analyze.NodeRemoval) []string {
-				return []string{n.Node.String(), n.Name.String(), n.StorageState, n.WorkerState, verdictWords(n), restatectlWord(&n.Restatectl), inTheWay(n)}
+				return []string{n.Node.String(), n.Name.String(), string(n.StorageState), string(n.WorkerState), verdictWords(n), restatectlWord(&n.Restatectl), inTheWay(n)}
 			}, allShows)
 		} else {
 			for i := range r.Nodes {
@@ -65,20 +65,20 @@ func inTheWay(n *analyze.NodeRemoval) string {
 	for _, b := range n.Blockers {
 		list = append(list, string(b.Kind)+bracketed(positive(b.Count)))
 	}
-	if len(list) == 0 && n.Class != cluster.Active.String() {
-		return "nothing: " + n.Class
+	if len(list) == 0 && n.Class != cluster.Active {
+		return "nothing: " + n.Class.String()
 	}
 	return strings.Join(list, ", ")
 }
 
 func (p *page) removal(n *analyze.NodeRemoval) {
 	p.title(wording.Node(n.Node.String(), n.Name), ": ", verdictStyles[n.Verdict].of(verdictWords(n))).Main = true
-	facts := []string{n.Class}
-	if n.Class == cluster.Undetermined.String() {
+	facts := []string{n.Class.String()}
+	if n.Class == cluster.Undetermined {
 		facts[0] = "its entry in nodes_config cannot be read"
 	}
 	if len(n.Roles) > 0 {
-		facts = append(facts, strings.Join(n.Roles, ", "), "storage "+n.StorageState, "worker "+n.WorkerState)
+		facts = append(facts, strings.Join(n.Roles, ", "), "storage "+string(n.StorageState), "worker "+string(n.WorkerState))
 	}
 	p.below(2, strings.Join(facts, " · "))
 	before, todo := "in the way:", "To remove it"
@@ -130,7 +130,7 @@ func (p *page) together(t *analyze.Together) {
 func restatectlSentence(n *analyze.NodeRemoval) string {
 	a := &n.Restatectl
 	switch {
-	case a.Accepts == nil && n.Class == cluster.Undetermined.String():
+	case a.Accepts == nil && n.Class == cluster.Undetermined:
 		return "may accept or refuse it: its entry cannot be read"
 	case a.Accepts == nil:
 		return "may accept or refuse it: some logs were not captured"

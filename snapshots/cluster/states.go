@@ -19,9 +19,18 @@ const (
 	Unknown
 )
 
+var classNames = []string{"not captured", "registered", "removed", "unknown"}
+
 // String returns the class as reports print it.
-func (class Class) String() string {
-	return [...]string{"not captured", "registered", "removed", "unknown"}[class]
+func (class Class) String() string { return classNames[class] }
+
+// MarshalText prints the class in reports.
+func (class Class) MarshalText() ([]byte, error) { return []byte(class.String()), nil }
+
+// UnmarshalText reads it from a saved report. A word that is not known is Undetermined.
+func (class *Class) UnmarshalText(text []byte) error {
+	*class = Class(max(slices.Index(classNames, string(text)), 0))
+	return nil
 }
 
 // StorageState is the state of a node's log server. A spelling that this package does not know is kept. It comes from a
