@@ -1,0 +1,25 @@
+package commands
+
+import (
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/urfave/cli/v2"
+)
+
+func TestHelpFitsEightyColumns(t *testing.T) {
+	fits := func(path []string, _ *cli.Command) {
+		_, help, _ := runQuietly(append(path, "--help"))
+		for line := range strings.SplitSeq(help, "\n") {
+			if utf8.RuneCountInString(line) > 80 {
+				t.Errorf("%q: %q", path, line)
+			}
+		}
+		if help == "" {
+			t.Errorf("%q has no help", path)
+		}
+	}
+	fits(nil, nil)
+	eachCommand(newProgram(&Environment{}).Subcommands, nil, fits)
+}
