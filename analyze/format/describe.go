@@ -130,7 +130,7 @@ func (p *page) logs(d *analyze.Description) {
 			}
 			text += ", replication " + d.Provider.Replication + ", nodeset size " + size
 		}
-		p.below(2, text).whole = true
+		p.below(2, text)
 	}
 	names := []string{"LOG", "SEGMENTS", "HEAD-LSN", "TAIL", "FROM-LSN", "STATE", "KIND", "LOGLET", "REPLICATION", "SEQUENCER", "NODESET"}
 	table(p, names, d.Logs, func(log *analyze.LogDescription) []string {
