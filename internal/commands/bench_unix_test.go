@@ -41,7 +41,7 @@ func BenchmarkCaptures(b *testing.B) {
 		}
 	}
 	hundred := filepath.Join(fleet, "0")
-	b.Run("cores=1", func(b *testing.B) { compare(b, hundred, 1, 6) })
+	b.Run("cores=1", func(b *testing.B) { compare(b, hundred, 1, 4.5) })
 	b.Run("cores=2", func(b *testing.B) {
 		if runtime.NumCPU() < 2 {
 			b.Skip("there is one core")
