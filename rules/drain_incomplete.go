@@ -33,7 +33,9 @@ var _ = register(Rule{
 		for _, node := range leaving {
 			uses := NodeReferences{Node: node.ID}
 			if of := references.Of(node.ID); workerLeaves(node) {
-				uses.Current, uses.Next, uses.PartitionAt = of.Current, of.Next, of.PartitionAt
+				uses.Current = of.Current
+				uses.Next = of.Next
+				uses.PartitionAt = of.PartitionAt
 				pass.Has(snapshots.EpochMetadata)
 				if pass.Snapshot.Partitions == nil { // nobody knows how many epochs there should be
 					pass.Lacks(snapshots.PartitionTable)

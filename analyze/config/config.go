@@ -187,7 +187,9 @@ func (c *checker) profile(i int) {
 	at, p := c.file.Profiles[i].Position, &c.file.Profiles[i].Is
 	c.required(at, "name", p.Name)
 	c.required(at, "summary", p.Summary)
-	p.Summary, p.FailOn, p.Show = oneLine(p.Summary), cmp.Or(p.FailOn, "error"), cmp.Or(p.Show, "note")
+	p.Summary = oneLine(p.Summary)
+	p.FailOn = cmp.Or(p.FailOn, "error")
+	p.Show = cmp.Or(p.Show, "note")
 	c.oneOf(at, p.FailOn, "a threshold", []string{"error", "warning", "note", "never"})
 	c.oneOf(at, p.Show, "a threshold", severities[:3])
 	for _, pattern := range slices.Concat(p.Rules, p.Skip) {

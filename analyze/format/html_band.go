@@ -85,9 +85,13 @@ type tick struct {
 
 // The sizes of the picture, in pixels; the stylesheet has the same.
 const (
-	laneHeight, headingHeight, gapHeight = 26, 34, 8
+	laneHeight    = 26
+	headingHeight = 34
+	gapHeight     = 8
 
-	lanesShown, nodesWithLane, pinsShown = 8, 6, 12
+	lanesShown    = 8
+	nodesWithLane = 6
+	pinsShown     = 12
 )
 
 // bandOf returns nil if there is nothing to draw.

@@ -48,8 +48,15 @@ func (p ndjsonPrinter) Result(r *analyze.Result) error {
 	rows := []Row{condition}
 	for i := range r.Findings {
 		f, row := &r.Findings[i], of
-		row.Row, row.Rule, row.Severity, row.Title, row.Step = "finding", f.Rule, f.Severity.String(), f.Title, firstStep(f.Steps)
-		row.Entity, row.Fingerprint, row.File, row.Line = f.Subject.Entity(), f.Fingerprint, string(f.At.File), f.At.Line
+		row.Row = "finding"
+		row.Rule = f.Rule
+		row.Severity = f.Severity.String()
+		row.Title = f.Title
+		row.Step = firstStep(f.Steps)
+		row.Entity = f.Subject.Entity()
+		row.Fingerprint = f.Fingerprint
+		row.File = string(f.At.File)
+		row.Line = f.At.Line
 		if f.Suppressed != nil {
 			row.Row = "suppressed"
 		}
@@ -63,7 +70,10 @@ func (p ndjsonPrinter) Result(r *analyze.Result) error {
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Undecided {
 			row := of
-			row.Row, row.Rule, row.Severity, row.Title = "undecided", o.Rule, o.Severity.String(), "missing: "+strings.Join(o.Missing, ", ")
+			row.Row = "undecided"
+			row.Rule = o.Rule
+			row.Severity = o.Severity.String()
+			row.Title = "missing: " + strings.Join(o.Missing, ", ")
 			rows = append(rows, row)
 		}
 	}

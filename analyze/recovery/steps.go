@@ -37,7 +37,9 @@ func (r *Plan) actions(request Request) (actions []Action) {
 	addFor(MovePartitions, r.survivors((*Copy).torn))
 	add(true, Action{Kind: ChangeSettings})
 
-	first, start, fill := Action{Kind: StartFirst}, Action{Kind: StartSurvivors, Answers: true}, Action{Kind: FillStore}
+	first := Action{Kind: StartFirst}
+	start := Action{Kind: StartSurvivors, Answers: true}
+	fill := Action{Kind: FillStore}
 	empty := Action{Kind: StartEmpty}
 	if len(r.left) > 0 {
 		first.Nodes, empty.Nodes = r.Left[:1], replaced

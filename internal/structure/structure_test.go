@@ -176,6 +176,26 @@ func TestConditionsChangeNothing(t *testing.T) {
 	}
 }
 
+// Nobody matches three names with three values at a glance. The results of one call are no such list.
+func TestNoThreeThingsAreAssignedAtOnce(t *testing.T) {
+	for _, p := range loaded(t) {
+		for _, file := range p.Syntax {
+			for node := range ast.Preorder(file) {
+				var values []ast.Expr
+				switch node := node.(type) {
+				case *ast.AssignStmt:
+					values = node.Rhs
+				case *ast.ValueSpec:
+					values = node.Values
+				}
+				if len(values) > 2 {
+					t.Errorf("%v: give each assignment a line of its own", p.Fset.Position(node.Pos()))
+				}
+			}
+		}
+	}
+}
+
 // sentences are fields with texts for people.
 var sentences = []string{"Headline", "Do", "Danger", "Proof", "Title", "Says", "Together", "Observed", "Expected", "Why"}
 

@@ -35,7 +35,10 @@ type Cluster struct {
 }
 
 func (c Cluster) filled() Cluster {
-	c.Nodes, c.Logs, c.Segments, c.Kept = cmp.Or(c.Nodes, 3), cmp.Or(c.Logs, 4), cmp.Or(c.Segments, 3), cmp.Or(c.Kept, 1)
+	c.Nodes = cmp.Or(c.Nodes, 3)
+	c.Logs = cmp.Or(c.Logs, 4)
+	c.Segments = cmp.Or(c.Segments, 3)
+	c.Kept = cmp.Or(c.Kept, 1)
 	c.Members = min(cmp.Or(c.Members, 3), c.Nodes+c.Removed)
 	return c
 }

@@ -29,7 +29,9 @@ const (
 	// Shortest is the shortest silence that a truth has. A short one may seem longer in the logs.
 	Shortest = 300 * time.Millisecond
 	// early and late bound how far off a silence may begin and end; attempt is for logs that wait for their next attempt.
-	early, late, attempt = 500 * time.Millisecond, time.Second, 4 * time.Second
+	early   = 500 * time.Millisecond
+	late    = time.Second
+	attempt = 4 * time.Second
 )
 
 // MustFind is the shortest silence that the logs of a release have to show. Up to 1.7.2 requests waited up to 2.2 s in trials where a leader was

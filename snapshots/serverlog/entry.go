@@ -97,7 +97,9 @@ func (p *parser) read(e *entry, text []byte, outer leaf, isList bool, depth int)
 		case c == '{' || c == '[':
 			rest = p.read(e, rest, field, c == '[', depth+1)
 		case (c == '}' || c == ']') && spelled != nil:
-			field.value, rest, spelled = plain(spelled), text, nil
+			field.value = plain(spelled)
+			rest = text
+			spelled = nil
 		case c == '}' || c == ']':
 			return rest
 		}
@@ -151,7 +153,9 @@ func speaks(text []byte) bool {
 func (e *entry) time(c *clock) Time {
 	var first [3]Time // with fractions of a second, without them, and as a number
 	for _, leaf := range e.leaves {
-		value, at, how := leaf.value, Time(0), 2
+		value := leaf.value
+		at := Time(0)
+		how := 2
 		if len(value) >= 10 && len(value) <= 20 && digits.span(value) == len(value) && (value[0] == '1' || value[0] == '2') {
 			at = Time(number((strings.Replace(string(value), ".", "", 1) + "000000000")[:19]))
 		} else if len(value) > 19 && timeLength(value) == len(value) {

@@ -116,7 +116,9 @@ var fillers = func() map[string]bool {
 	words := make(map[string]bool)
 	for word := range strings.FieldsSeq(`mon tue wed thu fri sat sun jan feb mar apr may jun jul aug sep oct nov dec utc gmt cet cest est edt cst cdt pst pdt
 		stdout stderr out err f p i w e info warn warning error debug trace notice crit emerg alert unknown`) {
-		words[word], words[strings.ToUpper(word)], words[strings.ToUpper(word[:1])+word[1:]] = true, true, true
+		words[word] = true
+		words[strings.ToUpper(word)] = true
+		words[strings.ToUpper(word[:1])+word[1:]] = true
 	}
 	return words
 }()

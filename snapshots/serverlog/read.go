@@ -267,7 +267,9 @@ func (r *reader) release() {
 		}
 	}
 	r.entry(&e, nil, 0)
-	r.held, r.ends, r.quotes = r.held[:0], "", 0
+	r.held = r.held[:0]
+	r.ends = ""
+	r.quotes = 0
 }
 
 // text takes a line of text. A message begins with its time and level, wherever that is; what stands before says who wrote it, besides the names
@@ -362,7 +364,9 @@ func (r *reader) goOn(line, names []byte, around *entry) {
 func (r *reader) object(text, names []byte, depth int) {
 	text = bytes.TrimLeft(text, " \t")
 	e := &r.entries[depth]
-	e.leaves, e.inner, r.values = e.leaves[:0], nil, 0
+	e.leaves = e.leaves[:0]
+	e.inner = nil
+	r.values = 0
 	r.read(e, text[1:], leaf{}, text[0] == '[', 0)
 	r.entry(e, names, depth)
 }

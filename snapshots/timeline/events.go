@@ -143,7 +143,9 @@ func (v *view) episodes() (list []Event) {
 		list[i].Partitions = append(list[i].Partitions, cluster.PartitionID(m.ID))
 	}
 	for i, s := range subjects {
-		e, how, n := &list[i], tellings[s.Kind], v.node(s.node)
+		e := &list[i]
+		how := tellings[s.Kind]
+		n := v.node(s.node)
 		count := e.Count
 		slices.Sort(e.Partitions)
 		e.Partitions = slices.Compact(e.Partitions)

@@ -13,7 +13,10 @@ import (
 type Time = serverlog.Time
 
 const (
-	millisecond, second, minute, hour = serverlog.Millisecond, serverlog.Second, serverlog.Minute, serverlog.Hour
+	millisecond = serverlog.Millisecond
+	second      = serverlog.Second
+	minute      = serverlog.Minute
+	hour        = serverlog.Hour
 	// sameMoment is how far apart the clocks and the lines of two nodes may be about one thing.
 	sameMoment = 3 * second
 	// briefly is up to how long an absence is one event with the return.

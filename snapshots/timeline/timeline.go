@@ -88,7 +88,9 @@ func (e Event) entitled() Event {
 // Kinds of events. Partitions answer again after the first two.
 const (
 	started, written          = "started", "written again"
-	joined, left, removed     = "joined", "left", "removed"
+	joined                    = "joined"
+	left                      = "left"
+	removed                   = "removed"
 	fewServers                = "few servers"
 	notStarting               = "not starting"
 	cutLink, serviceDown      = "link cut", "service down"

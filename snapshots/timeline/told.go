@@ -76,7 +76,9 @@ func folded(events []Event, kind string, harm bool, within Time) (list []Event) 
 			continue
 		}
 		first := &list[last]
-		first.Count, first.Last, first.Effect = first.Count+e.Count, max(e.Time, e.Last), ""
+		first.Count = first.Count + e.Count
+		first.Last = max(e.Time, e.Last)
+		first.Effect = ""
 		if harm {
 			first.Effect = "each time, partitions did not answer"
 		}

@@ -97,7 +97,11 @@ func isBilrost(b []byte) bool {
 		b = r.Rest()
 		return err == nil
 	}
-	const number, message, next = 1 << 2, 1<<2 | 1, 1<<2 | 1
+	const (
+		number  = 1 << 2
+		message = 1<<2 | 1
+		next    = 1<<2 | 1
+	)
 	return step(number) && step(next) && step(number) && step(message) && len(b) > 0 && b[0] >= 1 && b[0] <= lastCodec
 }
 
