@@ -9,9 +9,11 @@ import (
 )
 
 // standIn stands for restatectl and a metadata store, which is the folder $STORE. It fails once, when it is called for the $FAIL-th time.
+// Its server ends when it reads of a higher generation.
 const standIn = `#!/bin/sh
 echo >> "$STORE/calls"
 [ "$(wc -l < "$STORE/calls")" -ne "$FAIL" ] || exit 1
+! grep -qs generation "$STORE/nodes_config" || exit 1
 case "$*" in
 "--yes provision "*)
   [ ! -e "$STORE/nodes_config" ] || exit 0
@@ -30,7 +32,7 @@ func TestPut(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil {
 		t.Skip("there is no shell")
 	}
-	const nodes = `"cluster_fingerprint": 42`
+	const nodes = `"cluster_fingerprint": 42, "current_generation": [1, 7]`
 	for _, test := range []struct {
 		name, fail string
 		store      map[string]string
@@ -39,8 +41,8 @@ func TestPut(t *testing.T) {
 		{"twice", "0", nil, []string{"logs: version 3\ndone\n", "filled before: go on with the next step.\ndone\n"}},
 		{"provision fails", "2", nil, []string{"FAILED", "done\n"}},
 		{"a document fails", "6", nil, []string{"FAILED", "done\n"}},
-		{"the last write fails", "10", nil, []string{"FAILED", "done\n"}},
-		{"the old store answers", "0", map[string]string{"nodes_config": nodes}, []string{"NOTHING WAS PUT", "NOTHING WAS PUT"}},
+		{"the last write fails", "11", nil, []string{"FAILED", "done\n"}},
+		{"the old store answers", "0", map[string]string{"nodes_config": `"cluster_fingerprint": 42`}, []string{"NOTHING WAS PUT", "NOTHING WAS PUT"}},
 		{"another cluster answers", "0", map[string]string{"nodes_config": `"cluster_fingerprint": 8`, "partition_table": `"num_partitions": 4,`}, []string{"NOTHING WAS PUT"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {

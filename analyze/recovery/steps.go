@@ -142,7 +142,7 @@ func (r *Plan) step(a Action, request Request) (step condition.Step) {
 	case StartSurvivors:
 		step.Do = "Stop the first server, and start it as always."
 		if len(r.left) > 0 {
-			step.Do = "Stop " + first + ", and move .cluster-marker back. Start " + wording.And(nodes) + " as always."
+			step.Do = "Stop " + first + ", unless it has ended by itself, and move .cluster-marker back. Start " + wording.And(nodes) + " as always."
 		}
 	case SavePartitions:
 		step = condition.Step{Do: "Save all partitions: new nodes begin with that.", Command: "restatectl snapshots create", Proof: `It prints "Snapshot created" for each partition, and no ERROR.`}

@@ -263,6 +263,7 @@ func (r *rescuer) callLater() {
 
 // recoverOnce gives a cluster that has its metadata elsewhere.
 func (r *rescuer) recoverOnce() {
+	r.save()
 	r.lose()
 	r.follow()
 	r.requests.send(5)
@@ -279,6 +280,7 @@ func (r *rescuer) copy(id int) {
 // lose ends all nodes, and copies what is left.
 func (r *rescuer) lose() {
 	r.gone = nil
+	time.Sleep(time.Second) // two nodes answer a request: the third gets it a moment later
 	for id := 1; id <= len(r.nodes); id++ {
 		left := slices.Contains(r.day.left, id)
 		if left && r.day.stopped {
@@ -345,7 +347,10 @@ func (r *rescuer) follow() (plan *recovery.Plan) {
 			})
 		}
 		if a.Kind == recovery.FillStore {
-			r.shell("%s | grep 'filled before'", step.Command)
+			if r.rounds > 1 { // a server that was restarted before ends by itself meanwhile
+				time.Sleep(12 * time.Second)
+			}
+			r.shell("RESTATECTL_ADDRESS=%s %s | grep 'filled before'", r.node(1).address(), step.Command)
 		}
 		if shows == nil {
 			r.Eventually("see this: "+step.Proof, func() error { return r.proven(step.Proof, nil) })

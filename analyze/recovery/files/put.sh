@@ -25,6 +25,10 @@ put() {
 
 fingerprint=$(cat fingerprint)
 new=$(found)
+if [ -z "$new" ] && [ -e filled ]; then # the server ended by itself afterwards
+  echo "To begin again with another store, remove the file $PWD/filled."
+  new=$fingerprint
+fi
 if [ -z "$new" ]; then
   restatectl --yes provision --num-partitions 0 --log-provider replicated --log-replication 1 --partition-replication 1 "$@"
   for _ in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15; do
@@ -51,10 +55,11 @@ if [ "$(cat store 2> /dev/null)" != "$new" ]; then
   echo "$new" > store
 fi
 
-# The old nodes keep the fingerprint of the new cluster until the last write. Without them, the server stays that made the store.
+# The old nodes and their fingerprint come with the last write: a server ends when it finds that it had a higher generation before.
+# Without them, the server stays that made the store.
 while read -r key old; do
   if [ "$key" = nodes_config ]; then
-    sed "s/\"cluster_fingerprint\": *[0-9]*/\"cluster_fingerprint\": $new/" nodes_config.json > nodes_config.new
+    restatectl metadata get --key nodes_config > nodes_config.new
     version=0
     while [ "$version" -lt "$old" ]; do once nodes_config.new nodes_config; done
   else
@@ -67,4 +72,5 @@ if [ ! -e nodes_config.json ]; then
   mv nodes_config.new nodes_config.json
 fi
 once nodes_config.json nodes_config
+: > filled
 echo done
