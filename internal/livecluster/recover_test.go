@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -67,6 +68,16 @@ var worstDays = []worstDay{
 		r.miss(1)
 		r.Kill(2)
 		r.must("logs", "reconfigure", "--log-id", "0-3")
+	}},
+	{name: "two of five, and their stores are newer than the snapshots", nodes: 5, left: []int{1, 2}, settings: []string{`"1s"`, `"1h"`}, before: func(r *rescuer) {
+		r.bucket.lock.Lock()
+		old := maps.Clone(r.bucket.objects)
+		r.bucket.lock.Unlock()
+		r.save() // the leaders write their stores to disk
+		r.requests.send(3)
+		r.bucket.lock.Lock()
+		r.bucket.objects = old
+		r.bucket.lock.Unlock()
 	}},
 	{name: "one was stopped, and there are rules", left: []int{1}, stopped: true, before: func(r *rescuer) { r.limit(3); r.limit(4); r.limit(5) }, then: func(r *rescuer) {
 		r.Eventually("see that the rules count", func() error { return r.none("applied_rule_book_version = 3") })
