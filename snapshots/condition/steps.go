@@ -2,6 +2,7 @@ package condition
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -172,7 +173,7 @@ var (
 	joinMetadata = Step{Do: "Let {nodes} keep the metadata again.", Command: "restatectl metadata-server add-node {ids}"}
 )
 
-// steps are what people do to heal a cluster and to change its nodes. About.words has what stands for {nodes} and the like. A danger that names nodes is none
+// steps are what people do to heal a cluster and to change its nodes. Needs.word has what stands for {nodes} and the like. A danger that names nodes is none
 // if there are none.
 var steps = [...]Step{
 	OneCluster: {Do: "Capture each cluster by itself, into an empty folder."},
@@ -416,58 +417,71 @@ type Needs map[Need]About
 
 // Steps are what to do, in the order of doing it. The snapshot has the names of the nodes, since people look for machines by their names.
 func (n Needs) Steps(s *snapshots.Snapshot) (list []Step) {
-	running := ""
-	if needed := s.InUse().Nodes.Names(n[Needed].Nodes); len(needed) > 0 {
-		running = "Until then " + wording.And(needed) + " must keep running."
-	}
-	dangers := strings.NewReplacer(untilThen, running, whileDown, n[Restarting].whileDown(s))
-	for need, step := range steps {
-		about, wanted := n[Need(need)]
-		if !wanted {
-			continue
+	for _, need := range slices.Sorted(maps.Keys(n)) {
+		if int(need) >= len(steps) {
+			break
 		}
-		if len(about.Nodes) == 0 && slices.Contains([]Need{SeeBack, RepositoryFirst, SetRepository}, Need(need)) { // its danger is one for these nodes
+		step, about := steps[need], n[need]
+		if len(about.Nodes) == 0 && slices.Contains([]Need{SeeBack, RepositoryFirst, SetRepository}, need) { // its danger is one for these nodes
 			step.Danger = ""
 		}
-		words := about.words(s)
-		step.Do, step.Command = words.Replace(step.Do), words.Replace(step.Command)
-		step.Danger = strings.TrimSpace(dangers.Replace(words.Replace(step.Danger)))
-		step.Need, step.About = Need(need), about
+		for _, text := range []*string{&step.Do, &step.Command, &step.Danger} {
+			*text = strings.TrimSpace(placeholder().ReplaceAllStringFunc(*text, func(name string) string { return n.word(name, about, s) }))
+		}
+		step.Need, step.About = need, about
 		list = append(list, step)
 	}
 	return list
 }
 
-// words are what stands for the placeholders of a step.
-func (a About) words(s *snapshots.Snapshot) *strings.Replacer {
+var placeholder = text.Pattern(`\{[a-z ]*\}`)
+
+// word is what stands for a placeholder of a step.
+func (n Needs) word(placeholder string, a About, s *snapshots.Snapshot) string {
 	nodes := s.InUse().Nodes
-	names, ask := nodes.Names(a.Nodes), ""
-	if len(a.Nodes) > 0 {
-		if node := nodes.Get(a.Nodes[0]); node != nil && askable().MatchString(string(node.Address)) {
-			ask = "restatectl --address " + string(node.Address) + " status"
+	switch placeholder {
+	case "{nodes}":
+		if len(a.Then) > 0 {
+			return wording.And(nodes.Names(a.Nodes)) + " first, then " + wording.And(nodes.Names(a.Then))
 		}
+		return wording.And(nodes.Names(a.Nodes))
+	case "{}":
+		return a.Text
+	case "{any}":
+		return wording.Or(nodes.Names(a.Nodes))
+	case "{then}":
+		return wording.And(nodes.Names(a.Then))
+	case "{ids}":
+		return wording.Joined(a.Nodes, ",")
+	case "{question}":
+		return wording.Agree(len(a.Nodes), "Does ", "Do ") + wording.And(nodes.Names(a.Nodes)) + " run? Ask " + wording.Agree(len(a.Nodes), "it", "them")
+	case "{ask}":
+		if node := nodes.Get(a.Nodes[0]); node != nil && askable().MatchString(string(node.Address)) {
+			return "restatectl --address " + string(node.Address) + " status"
+		}
+	case "{logs}":
+		return Arguments(" --log-id ", a.Logs)
+	case "{log ids}":
+		return Arguments(" ", a.Logs)
+	case "{log names}":
+		return wording.Numbered("log", a.Logs)
+	case "{partitions}":
+		return Arguments(" ", a.Partitions)
+	case "{exactly}": // others may be frozen on purpose
+		ranges := cluster.Ranges(a.Partitions)
+		return " " + strings.Join(ranges[:min(len(ranges), mostRanges)], " ")
+	case "{partition}":
+		return wording.Numbered("partition", a.Partitions)
+	case "{leadership}":
+		return leadership(s)
+	case untilThen:
+		if needed := nodes.Names(n[Needed].Nodes); len(needed) > 0 {
+			return "Until then " + wording.And(needed) + " must keep running."
+		}
+	case whileDown:
+		return n[Restarting].whileDown(s)
 	}
-	exactly := cluster.Ranges(a.Partitions)
-	all := wording.And(names)
-	if len(a.Then) > 0 {
-		all += " first, then " + wording.And(nodes.Names(a.Then))
-	}
-	return strings.NewReplacer(
-		"{nodes}", all,
-		"{any}", wording.Or(names),
-		"{then}", wording.And(nodes.Names(a.Then)),
-		"{ids}", wording.Joined(a.Nodes, ","),
-		"{question}", wording.Agree(len(names), "Does ", "Do ")+all+" run? Ask "+wording.Agree(len(names), "it", "them"),
-		"{ask}", ask,
-		"{logs}", Arguments(" --log-id ", a.Logs),
-		"{log ids}", Arguments(" ", a.Logs),
-		"{log names}", wording.Numbered("log", a.Logs),
-		"{partitions}", Arguments(" ", a.Partitions),
-		"{exactly}", " "+strings.Join(exactly[:min(len(exactly), mostRanges)], " "), // others may be frozen on purpose
-		"{partition}", wording.Numbered("partition", a.Partitions),
-		"{leadership}", leadership(s),
-		"{}", a.Text,
-	)
+	return ""
 }
 
 // whileDown says which partitions stop while nodes restart one by one; empty if none does.
