@@ -151,8 +151,8 @@ func speaks(text []byte) bool {
 // time is when the entry was written; 0 if it does not say so. Of several times, the later ones are when a tool received it. One may be written
 // as a number: the seconds since 1970, or thousands, millions or billions of it.
 func (e *entry) time(c *clock) Time {
-	var first [3]Time // with fractions of a second, without them, and as a number
-	for _, leaf := range e.leaves {
+	var first [3]Time                                         // with fractions of a second, without them, and as a number
+	for _, leaf := range e.leaves[:min(len(e.leaves), 256)] { // it may be asked for each line in the entry
 		value := leaf.value
 		at := Time(0)
 		how := 2

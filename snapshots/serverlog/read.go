@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/csv"
+	"errors"
 	"io"
 	"slices"
 	"strings"
@@ -173,6 +174,9 @@ func (r *reader) find(log io.Reader) error {
 		r.line(plain(bytes.TrimPrefix(lines.Bytes(), []byte("\ufeff")))) // some editors and shells begin a file with it
 	}
 	r.release()
+	if errors.Is(lines.Err(), bufio.ErrTooLong) {
+		return errors.New("a line is longer than 16 MB: the rest was not read")
+	}
 	return lines.Err()
 }
 

@@ -301,3 +301,11 @@ func TestManyLogsKeepFewMessages(t *testing.T) {
 		t.Errorf("kept %d messages, since %v", kept, logs[0].Since)
 	}
 }
+
+func TestALineThatIsTooLongIsSaid(t *testing.T) {
+	const message = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:2\n"
+	logs, err := Read(text.Held("n1.log", []byte(message+strings.Repeat("x", longestLine+1))))
+	if len(logs) != 1 || err == nil || !strings.Contains(err.Error(), "the rest was not read") {
+		t.Errorf("%d logs, %v", len(logs), err)
+	}
+}
