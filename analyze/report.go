@@ -33,7 +33,9 @@ type Report struct {
 // A Failure is a snapshot that could not be checked: nothing of it could be read, or the program stopped on it.
 type Failure struct {
 	Snapshot snapshots.Untrusted `json:"snapshot"`
-	Reason   string              `json:"reason"`
+	// Path is as that of a Result.
+	Path   string `json:"path,omitempty"`
+	Reason string `json:"reason"`
 	// Crashed is true when it is a mistake of this program.
 	Crashed bool `json:"crashed"`
 }

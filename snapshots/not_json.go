@@ -91,6 +91,23 @@ func printedKind(name string) Kind {
 	return ""
 }
 
+// TableIn is the table that a file is called after, as `restate-lint capture` calls them; empty for any other file.
+func TableIn(name string) Kind {
+	for i := range tables {
+		if table, _ := tables[i].kind.Table(); path.Base(name) == "sql-"+table+".json" {
+			return tables[i].kind
+		}
+	}
+	return ""
+}
+
+// lacksRows reports whether a file in which nothing was found should have rows. A table may be empty, but a node that answers knows itself.
+func (f *file) lacksRows() bool {
+	kind := TableIn(string(f.Name))
+	empty := string(bytes.Join(bytes.Fields(f.Head(64)), nil)) == "[]"
+	return kind == LiveNodes || kind != "" && !empty || printedKind(string(f.Name)) == nodeTables
+}
+
 // cutOff reports whether a text that was printed ends within a line.
 func (f *file) cutOff() bool {
 	if printedKind(string(f.Name)) == "" || f.Size == 0 {

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/tidwall/gjson"
+
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/documents"
@@ -80,6 +82,9 @@ func (r *Reader) File(source *Source, key string, alone bool) {
 			r.snapshot.Sights = append(r.snapshot.Sights, sights...)
 			r.snapshot.Gaps = append(r.snapshot.Gaps, m.gaps(source.Name)...)
 			return
+		} else if path.Base(string(source.Name)) == "capture.json" && !gjson.ValidBytes(w.Ahead(int(source.Size))) {
+			r.fileGap(f, notJSON)
+			return
 		}
 	}
 	if key == "" && (serverlog.IsLog(w.Ahead(manifestHead)) || path.Ext(string(source.Name)) == ".log" && serverlog.HasLog(source)) {
@@ -108,6 +113,8 @@ func (r *Reader) File(source *Source, key string, alone bool) {
 		r.fileGap(f, notADocument(f))
 	case alone || documents.NamesDocument(string(source.Name)) || key != "":
 		r.fileGap(f, "not a document of Restate's metadata")
+	case f.lacksRows():
+		r.fileGap(f, "not what restatectl prints")
 	}
 }
 

@@ -1,6 +1,7 @@
 package format
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -46,7 +47,7 @@ func githubCommand(name, place, title string, lines ...string) string {
 
 func annotation(r *analyze.Result, severity rules.Severity, urgency int, at snapshots.Position, title string, lines ...string) githubLine {
 	place := ""
-	if at.File != "" {
+	if at.File != "" || r.Archive != "" {
 		place = "file=" + githubValues.Replace(filePath(r, at.File)) + ","
 	}
 	line, column := lineOf(r, at)
@@ -61,18 +62,22 @@ func githubNote(r *analyze.Result, n note) githubLine {
 	if n.severity == 0 {
 		return githubLine{text: "snapshot " + text + "\n"}
 	}
-	return annotation(r, n.severity, 2, snapshots.Position{File: n.file}, n.title(), text)
+	urgency := 1
+	if n.check == "condition" { // one archive that was cut off may have ten gaps
+		urgency = 3
+	}
+	return annotation(r, n.severity, urgency, snapshots.Position{File: n.file}, n.title(), text)
 }
 
 func (p *githubPrinter) Result(r *analyze.Result) error {
-	var written []githubLine
+	var written []githubLine // after a panic, nothing of the snapshot is left
 	for _, n := range notesOf(r) {
 		written = append(written, githubNote(r, n))
 	}
 	for _, problem := range p.text.problems(r) {
 		f, urgency := problem.Causes[0], 0
 		if problem.Outage {
-			urgency = 1
+			urgency = 2
 		}
 		lines := []string{together(problem.Causes) + within(r, f)}
 		for _, detail := range details(f) {
@@ -93,7 +98,7 @@ func (p *githubPrinter) End(total *Tally) error {
 		p.lines = append(p.lines, githubNote(failed(f)))
 	}
 	slices.SortStableFunc(p.lines, func(a, b githubLine) int {
-		return 4*int(b.severity) + b.urgency - 4*int(a.severity) - a.urgency
+		return cmp.Or(cmp.Compare(b.severity, a.severity), cmp.Compare(b.urgency, a.urgency))
 	})
 	var b strings.Builder
 	for _, line := range p.lines {

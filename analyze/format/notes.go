@@ -67,7 +67,7 @@ func notesOf(r *analyze.Result) []note {
 
 // failed is the note on a snapshot of which nothing could be read.
 func failed(f analyze.Failure) (*analyze.Result, note) {
-	return &analyze.Result{Name: f.Snapshot}, note{check: "not-checked", about: "not-checked", severity: rules.Error, text: f.Reason}
+	return &analyze.Result{Name: f.Snapshot, Archive: f.Path}, note{check: "not-checked", about: "not-checked", severity: rules.Error, text: f.Reason}
 }
 
 // withStep is a text with what to do first.

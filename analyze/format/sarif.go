@@ -34,8 +34,9 @@ type sarifPrinter struct {
 }
 
 type sarifRun struct {
-	name                 snapshots.Untrusted
-	results, invocations []sarif
+	name                   snapshots.Untrusted
+	results, notifications []sarif
+	failed                 bool
 }
 
 // sarifRuns is how many runs of a file code scanning takes. Of more snapshots, some share one.
@@ -70,7 +71,7 @@ func (p *sarifPrinter) Result(r *analyze.Result) error {
 func (p *sarifPrinter) add(r *analyze.Result, notes ...note) {
 	results := []sarif{}
 	notifications := []sarif{}
-	whole := true
+	failed := false
 	for _, n := range notes {
 		level, isResult := "none", n.severity > 0
 		if isResult {
@@ -82,7 +83,7 @@ func (p *sarifPrinter) add(r *analyze.Result, notes ...note) {
 		if isResult {
 			results = append(results, sarifResult(r, n.check, n.about, level, sarifMessage(n.text), snapshots.Position{File: n.file}))
 		}
-		whole = whole && (n.severity < rules.Error || n.check == "condition")
+		failed = failed || n.severity == rules.Error && n.check != "condition"
 		notifications = append(notifications, sarif{"descriptor": sarif{"id": n.check}, "level": level, "message": sarifText(sarifMessage(r.Name.String() + ": " + n.text))})
 	}
 	for i := range r.Findings {
@@ -90,7 +91,7 @@ func (p *sarifPrinter) add(r *analyze.Result, notes ...note) {
 			results = append(results, sarifFinding(r, f))
 		}
 	}
-	p.runs = append(p.runs, sarifRun{r.Name, results, []sarif{{"executionSuccessful": whole, "toolExecutionNotifications": notifications}}})
+	p.runs = append(p.runs, sarifRun{r.Name, results, notifications, failed})
 }
 
 func sarifResult(r *analyze.Result, rule, fingerprint, level, message string, at snapshots.Position) sarif {
@@ -129,8 +130,7 @@ func sarifFinding(r *analyze.Result, f *rules.Finding) sarif {
 		places = append(places, place)
 		message += fmt.Sprintf("; [%s](%d)", sarifPlaceholder().ReplaceAllString(sarifBrackets.Replace(related.Message), "{$0}"), i+1)
 	}
-	step := firstStep(f.Steps)
-	if step != "" {
+	if step := firstStep(f.Steps); step != "" {
 		message = strings.TrimSuffix(message, ".") + ". " + sarifMessage(step)
 	}
 	result := sarifResult(r, f.Rule, f.Fingerprint, f.Severity.String(), message, placeOf(r, f))
@@ -206,7 +206,9 @@ func (p *sarifPrinter) End(total *Tally) error {
 			id = fmt.Sprintf("restate-lint/%d/", crc32.ChecksumIEEE([]byte(run.name))%sarifRuns)
 		}
 		if shared := byID[id]; shared != nil {
-			shared.results, shared.invocations = append(shared.results, run.results...), append(shared.invocations, run.invocations...)
+			shared.results = append(shared.results, run.results...)
+			shared.notifications = append(shared.notifications, run.notifications...)
+			shared.failed = shared.failed || run.failed
 		} else {
 			byID[id] = run
 		}
@@ -215,11 +217,13 @@ func (p *sarifPrinter) End(total *Tally) error {
 	for _, remark := range total.Remarks {
 		remarks = append(remarks, sarif{"descriptor": sarif{"id": "suppression"}, "level": "note", "message": sarifText(sarifMessage(remark.String()))})
 	}
-	if len(remarks) > 0 {
-		p.runs[0].invocations[0]["toolConfigurationNotifications"] = remarks
-	}
 	for _, id := range slices.Sorted(maps.Keys(byID)) {
-		run := sarif{"tool": sarif{"driver": p.driver(byID[id].results)}, "results": byID[id].results, "invocations": byID[id].invocations}
+		of := byID[id]
+		invocation := sarif{"executionSuccessful": !of.failed, "toolExecutionNotifications": of.notifications}
+		if len(remarks) > 0 && len(runs) == 0 {
+			invocation["toolConfigurationNotifications"] = remarks
+		}
+		run := sarif{"tool": sarif{"driver": p.driver(of.results)}, "results": of.results, "invocations": []sarif{invocation}}
 		if len(p.runs) > 1 {
 			run["automationDetails"] = sarif{"id": id}
 		}

@@ -7,6 +7,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"testing"
 
 	"golang.org/x/tools/txtar"
@@ -76,6 +77,9 @@ func TestLostEvidenceIsNoRepair(t *testing.T) {
 		func(whole []byte) []byte { return whole[:len(whole)*2/3] },
 		func([]byte) []byte { return nil },
 		func(whole []byte) []byte { return bytes.Repeat([]byte("\x93garbled"), len(whole)/8+1) },
+		func(whole []byte) []byte {
+			return slices.Concat(whole[:len(whole)/2], make([]byte, 8), whole[len(whole)/2:])
+		},
 	}
 	met, tried := 0, 0
 	for _, dir := range failingCaptures(t) {

@@ -149,6 +149,16 @@ func locate(result *analyze.Result, root string, capture reading.Capture) {
 	}
 }
 
+// locateFailure does the same for what could not be checked, if it exists.
+func locateFailure(failure analyze.Failure, root, path string) analyze.Failure {
+	var located analyze.Result
+	if _, err := os.Stat(path); err == nil {
+		locate(&located, root, reading.Capture{Path: resolved(path)})
+	}
+	failure.Path = located.Path
+	return failure
+}
+
 // optionsFor keeps the colours and the width of a terminal out of files.
 func (env *Environment) optionsFor(o output, options format.Options) format.Options {
 	if o.file != "" && isTerminal(env.Stdout) {

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strings"
 
 	multierror "github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
@@ -40,13 +39,13 @@ func (env *Environment) searchCaptures(arguments []string) ([]reading.Capture, [
 	return captures, failures, unreadable
 }
 
-// notFound is the failure behind a problem of finding. Of a path, it has the last element only.
+// notFound is the failure behind a problem of finding. Its path is as it was given: locateFailure makes it fit for a report.
 func notFound(problem error) analyze.Failure {
 	of := &reading.PathError{}
 	if !errors.As(problem, &of) {
 		return analyze.Failure{Snapshot: ".", Reason: problem.Error()}
 	}
-	return analyze.Failure{Snapshot: snapshots.Untrusted(filepath.Base(strings.TrimSuffix(of.Path, "..."))), Reason: of.Err.Error()}
+	return analyze.Failure{Snapshot: snapshots.Untrusted(of.Name()), Path: of.Path, Reason: of.Err.Error()}
 }
 
 // readCapture reads one capture and calls do with it. If the capture cannot be read, it complains, and returns the failure with its code.

@@ -190,8 +190,13 @@ func unpackedName(name string) string {
 // Stem is the name of an archive without what says that it is one: "metadata" of "metadata.tar.gz".
 func Stem(name string) string {
 	name = unpackedName(name)
-	if extension := path.Ext(name); slices.Contains([]string{".tar", ".zip", ".tgz", ".tzst"}, strings.ToLower(extension)) {
-		return strings.TrimSuffix(name, extension)
+	if NamesArchive(name) {
+		return strings.TrimSuffix(name, path.Ext(name))
 	}
 	return name
+}
+
+// NamesArchive reports whether a file is called like an archive.
+func NamesArchive(name string) bool {
+	return slices.Contains([]string{".tar", ".zip", ".tgz", ".tzst"}, strings.ToLower(path.Ext(unpackedName(name))))
 }

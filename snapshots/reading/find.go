@@ -278,6 +278,9 @@ type found struct {
 func (f *finder) walk(at folder, depth int) (all []found) {
 	files, folders := f.list(at)
 	all = f.apart(at, files, depth)
+	if len(files) == 0 && at.file == "" {
+		f.lostArchives(at, depth)
+	}
 	for _, name := range folders {
 		sub := at.sub(name)
 		switch {
@@ -285,7 +288,7 @@ func (f *finder) walk(at folder, depth int) (all []found) {
 		case isArchive(sub):
 			inside := f.inArchive(sub, depth+1)
 			if err := problemOf(sub); len(inside) == 0 && err != nil {
-				f.problem(sub.shown, err)
+				f.problem(sub.shown, &PathError{Err: err, Depth: depth + 1})
 			}
 			all = append(all, inside...)
 		default:
@@ -293,6 +296,16 @@ func (f *finder) walk(at folder, depth int) (all []found) {
 		}
 	}
 	return all
+}
+
+// lostArchives reports the files of a directory that are called like archives, and are none. A capture that was emptied must not just vanish.
+func (f *finder) lostArchives(at folder, depth int) {
+	files, _ := f.entries(at)
+	for _, name := range files {
+		if archives.NamesArchive(name) {
+			f.problem(at.sub(name).shown, &PathError{Err: errors.New("called like an archive, but empty or damaged"), Depth: depth + 1})
+		}
+	}
 }
 
 // apart returns the snapshots that the files of a directory are: one, unless several of them are dumps of a whole cluster. Then each dump is one, and
@@ -364,7 +377,7 @@ func (f *finder) shared(files []string) []string {
 // holdsDocument reports whether a file is a document, or was meant to be one.
 func (f *finder) holdsDocument(fsys fs.FS, files []string) bool {
 	return slices.ContainsFunc(files, func(file string) bool {
-		return documents.NamesDocument(file) && (path.Ext(file) == ".json" || path.Ext(file) == "")
+		return documents.NamesDocument(file) && (path.Ext(file) == ".json" || path.Ext(file) == "") || snapshots.TableIn(file) == snapshots.LiveNodes
 	}) ||
 		slices.ContainsFunc(files, func(file string) bool { return f.holds(fsys, file) })
 }

@@ -1,6 +1,7 @@
 package reading
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -22,6 +23,8 @@ type PathError struct {
 	// Path is as it was given, or how it is called from there.
 	Path string
 	Err  error
+	// Depth is how many steps of the path lie below where the search began; 0 for a path that was given.
+	Depth int
 	// Hint says what to give instead, if that is known. It repeats paths as they were given, so it is no part of
 	// any report.
 	Hint string
@@ -33,6 +36,12 @@ func (e *PathError) Error() string {
 		text += ": " + e.Hint
 	}
 	return text
+}
+
+// Name is what a capture would be called in this place.
+func (e *PathError) Name() string {
+	steps := strings.Split(filepath.ToSlash(filepath.Clean(strings.TrimSuffix(e.Path, "..."))), "/")
+	return cmp.Or(path.Join(steps[max(len(steps)-max(e.Depth, 1), 0):]...), "/")
 }
 
 // Unwrap returns the reason.
