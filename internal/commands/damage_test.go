@@ -78,7 +78,7 @@ func TestLostEvidenceIsNoRepair(t *testing.T) {
 		func([]byte) []byte { return nil },
 		func(whole []byte) []byte { return bytes.Repeat([]byte("\x93garbled"), len(whole)/8+1) },
 		func(whole []byte) []byte {
-			return slices.Concat(whole[:len(whole)/2], make([]byte, 8), whole[len(whole)/2:])
+			return slices.Concat(whole[:len(whole)/2], []byte("\x00\"\x00"), whole[len(whole)/2:])
 		},
 	}
 	met, tried := 0, 0
