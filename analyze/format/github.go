@@ -32,6 +32,9 @@ type githubLine struct {
 	text     string
 }
 
+// urgencies put an outage before what cannot be read: one archive that was cut off may have ten gaps.
+var urgencies = map[string]int{"condition": 3, "outage": 2, "unreadable": 1, "not-checked": 1, "crashed": 1}
+
 var githubCommands = [...]string{rules.Error: "error", rules.Warning: "warning", rules.Note: "notice"}
 
 // The runner takes a command apart at these characters. Clean texts have no line breaks.
@@ -62,11 +65,7 @@ func githubNote(r *analyze.Result, n note) githubLine {
 	if n.severity == 0 {
 		return githubLine{text: "snapshot " + text + "\n"}
 	}
-	urgency := 1
-	if n.check == "condition" { // one archive that was cut off may have ten gaps
-		urgency = 3
-	}
-	return annotation(r, n.severity, urgency, snapshots.Position{File: n.file}, n.title(), text)
+	return annotation(r, n.severity, urgencies[n.check], snapshots.Position{File: n.file}, n.title(), text)
 }
 
 func (p *githubPrinter) Result(r *analyze.Result) error {
@@ -77,7 +76,7 @@ func (p *githubPrinter) Result(r *analyze.Result) error {
 	for _, problem := range p.text.problems(r) {
 		f, urgency := problem.Causes[0], 0
 		if problem.Outage {
-			urgency = 2
+			urgency = urgencies["outage"]
 		}
 		lines := []string{together(problem.Causes) + within(r, f)}
 		for _, detail := range details(f) {

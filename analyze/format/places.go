@@ -2,7 +2,7 @@ package format
 
 import (
 	"crypto/sha256"
-	"encoding/hex"
+	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -62,6 +62,5 @@ func placeOf(r *analyze.Result, f *rules.Finding) snapshots.Position {
 
 // fingerprintHash tells findings of all snapshots apart.
 func fingerprintHash(snapshot snapshots.Untrusted, fingerprint string) string {
-	hash := sha256.Sum256([]byte(string(snapshot) + "\x00" + fingerprint))
-	return hex.EncodeToString(hash[:])
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(string(snapshot)+"\x00"+fingerprint)))
 }

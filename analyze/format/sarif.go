@@ -163,13 +163,10 @@ func sarifMessage(text string) string {
 	return sarifPlaceholder().ReplaceAllString(text, "{$0}")
 }
 
-// sarifURI is a file as a relative reference (RFC 3986).
-func sarifURI(r *analyze.Result, source snapshots.Untrusted) string {
-	return (&url.URL{Path: filePath(r, source)}).String()
-}
-
+// sarifPlace has the file as a relative reference (RFC 3986).
 func sarifPlace(r *analyze.Result, at snapshots.Position) sarif {
-	place := sarif{"artifactLocation": sarif{"uri": sarifURI(r, at.File)}}
+	file := url.URL{Path: filePath(r, at.File)}
+	place := sarif{"artifactLocation": sarif{"uri": file.String()}}
 	line, column := lineOf(r, at)
 	if line > 0 {
 		place["region"] = sarif{"startLine": line, "startColumn": column}
