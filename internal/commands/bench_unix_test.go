@@ -80,19 +80,19 @@ func BenchmarkCaptures(b *testing.B) {
 }
 
 // BenchmarkLargeLogs checks 100 MB of log metadata. Chains keep a nodeset for some
-// segments, or for none. All others differ. No cluster that we know has a hundredth of this: the bounds are there to notice when
+// segments, or for none. All others differ, and some list nodes that never existed. No cluster that we know has a hundredth of this: the bounds are there to notice when
 // something begins to cost more than its size.
 func BenchmarkLargeLogs(b *testing.B) {
 	for _, kept := range []int{5, 1} {
 		b.Run(fmt.Sprint("kept=", kept), func(b *testing.B) {
-			c := testcluster.Cluster{Nodes: 24, Zones: 3, Logs: 6400, Segments: 49, Members: 9, Kept: kept}
+			c := testcluster.Cluster{Nodes: 24, Zones: 3, Logs: 6400, Segments: 49, Members: 9, Kept: kept, Unknown: 1000}
 			dir := b.TempDir()
 			for name, text := range map[string][]byte{"bifrost_config.json": c.LogsConfig(), "nodes_config.json": c.NodesConfig()} {
 				if err := os.WriteFile(filepath.Join(dir, name), text, 0o600); err != nil {
 					b.Fatal(err)
 				}
 			}
-			if peak := compare(b, dir, 1, 4); peak > 140 {
+			if peak := compare(b, dir, 1, 3); peak > 140 {
 				b.Errorf("the memory peaks at %.0f MB, and may at 140", peak)
 			}
 		})
