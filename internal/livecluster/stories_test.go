@@ -475,7 +475,7 @@ var phrases = []struct {
 		}
 		return true
 	}},
-	{regexp.MustCompile(`^See whether the process of .* still runs\. If it does, it hangs: end it`), func(h *hands, nodes []int, _ string) bool {
+	{regexp.MustCompile(`^See whether the process of .* still runs\. If it does, and another node gets no answer either, it hangs: end it`), func(h *hands, nodes []int, _ string) bool {
 		for _, id := range nodes {
 			if id <= len(h.nodes) { // else its server runs as another node again
 				h.Kill(id)
@@ -500,7 +500,7 @@ var phrases = []struct {
 		}
 		return true
 	}},
-	{regexp.MustCompile(`^See whether the snapshots at worker\.snapshots\.destination belong to another cluster`), func(h *hands, _ []int, _ string) bool {
+	{regexp.MustCompile(`^See whether worker\.snapshots\.destination answers\. If it does, and has snapshots of another cluster`), func(h *hands, _ []int, _ string) bool {
 		h.repository = strings.Replace(h.repository, "/snapshots", "/new", 1)
 		for id, n := range h.nodes {
 			n.settings = h.repository
