@@ -226,18 +226,20 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 		described.Quorums = &QuorumDescription{
 			Effective: effective, Missing: shortfallWords(checker.Missing()), WriteQuorum: checker.WriteQuorum(writes), FMajority: checker.FMajority(cluster.Member.MayAnswer).String(),
 		}
-		described.Quorums.Now = w.quorumsNow(placement, log.Open(i) && w.evidence.Waits(log.ID))
+		described.Quorums.Now = w.quorumsNow(log, i)
 	}
 	return described
 }
 
-// quorumsNow says which members of a nodeset store records now; nil where the capture does not show it. A log that waits takes no records.
-func (w *describer) quorumsNow(placement *snapshots.Placement, waits bool) *QuorumsNow {
-	now := w.evidence.Worlds()
+// quorumsNow says which members of a nodeset store records now; nil where the capture does not show it. A log that waits, or that
+// nobody can finish to seal, takes no records.
+func (w *describer) quorumsNow(log *snapshots.Log, i int) *QuorumsNow {
+	now, placement := w.evidence.Worlds(), log.Segments[i].Placement
+	stopped := log.Open(i) && now.Agree(func(w *worlds.World) worlds.Answer { return w.Log(log.ID) }) == worlds.No
 	writes := now.Agree(func(w *worlds.World) worlds.Answer { return w.Writes(placement) })
 	seals := now.Agree(func(w *worlds.World) worlds.Answer { return w.Seals(placement) })
 	if !w.evidence.Observed || w.snapshot.TwoClusters() != nil || writes == worlds.Unknown || seals == worlds.Unknown {
 		return nil
 	}
-	return &QuorumsNow{orEmpty(now[0].Storing(placement)), writes == worlds.Yes && !waits, seals == worlds.Yes}
+	return &QuorumsNow{orEmpty(now[0].Storing(placement)), writes == worlds.Yes && !stopped, seals == worlds.Yes}
 }

@@ -83,7 +83,7 @@ func pair(one *rapid.Generator[string]) *rapid.Generator[[2]string] {
 	return rapid.Custom(func(t *rapid.T) [2]string { return [2]string{one.Draw(t, "one"), one.Draw(t, "other")} })
 }
 
-var given = regexp.MustCompile(`(?i:name)\d{6}\b`)
+var given = regexp.MustCompile(`(?i:name)\d{6}`)
 
 // shared is what a file becomes, with the same name for all. A table of settings has no order.
 func shared(t *rapid.T, name, content string) string {

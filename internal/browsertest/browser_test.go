@@ -310,7 +310,7 @@ func TestNothingIsCutOffOnPhonesAndPaper(t *testing.T) {
 	} {
 		tab := open(t, pageOf(t, directory))
 		for _, media := range []string{"screen", "print"} {
-			width := map[string]int64{"screen": 390, "print": 720}[media]
+			width := map[string]int64{"screen": 320, "print": 720}[media]
 			do(t, tab, chromedp.EmulateViewport(width, 800))
 			call(t, tab, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: media})
 			if needs := do(t, tab, chromedp.Evaluate[int64]("document.documentElement.scrollWidth")); needs > width {

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -120,7 +121,7 @@ func (j *judge) aboutWeak() (sentences []string) {
 			continue
 		}
 		if node := j.Node(first(nodes)); known.fault == Clock && len(nodes) == 1 && node.Ahead > 0 {
-			sentences = append(sentences, fmt.Sprintf("The clock of %v is about %.0f s ahead: the others take it for dead.", node.Node, node.Ahead.Seconds()))
+			sentences = append(sentences, fmt.Sprintf("The clock of %v is at least %d s ahead: the others take it for dead.", node.Node, node.Ahead/time.Second))
 			continue
 		}
 		says := wording.Agree(len(nodes), known.one, known.many)

@@ -197,7 +197,7 @@ var steps = [...]Step{
 		Do: "Capture again. If {nodes} still answers late, see what keeps the process or its machine busy: disk, memory, or a debugger.", Danger: untilThen,
 	},
 	Steady: {
-		Do:     "See why requests to {nodes} fail now and then: the network may lose packets, or the machine may be overloaded.",
+		Do:     "See why requests to {nodes} fail now and then: the network may lose packets, perhaps only large ones, or the machine may be overloaded.",
 		Danger: untilThen,
 	},
 	ReachStore: {

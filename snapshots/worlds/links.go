@@ -15,12 +15,13 @@ const settles = 15 * time.Second
 
 // An account is what the capture says of one node.
 type account struct {
-	spoke   bool // it answered something itself
-	asked   bool // it was asked whom it reaches
-	missed  bool // some node takes it for dead, or could not connect
-	outside bool // restatectl could not connect to it
-	met     bool // some node reached it, and nothing says which one
-	vain    bool // some node could not, and nothing says which one
+	spoke   bool  // it answered something itself
+	asked   bool  // it was asked whom it reaches
+	missed  bool  // some node takes it for dead, or could not connect
+	outside bool  // restatectl could not connect to it
+	met     bool  // some node reached it, and nothing says which one
+	vain    bool  // some node could not, and nothing says which one
+	dropped []int // the nodes whose connections to it ended before the answer
 }
 
 // look finds out who runs, and who reaches whom.
@@ -59,6 +60,9 @@ func (e *Evidence) look() {
 			if sight.Reason == snapshots.OtherReason {
 				e.doubted[[2]int{by, of}] = true
 			}
+			if sight.Reason == snapshots.Closed && !slices.Contains(accounts[of].dropped, by) {
+				accounts[of].dropped = append(accounts[of].dropped, by)
+			}
 			if sight.State == snapshots.Offline && sight.Asked && sight.Reason != snapshots.Throttled && sight.Reason != snapshots.TimedOut {
 				recent[[2]int{by, of}] = true
 			}
@@ -68,6 +72,7 @@ func (e *Evidence) look() {
 	for i := range e.Nodes {
 		e.conclude(&e.Nodes[i], &accounts[i], local || replaced[e.Nodes[i].ID])
 	}
+	e.blameDrops(accounts)
 	e.complete(accounts, recent)
 	e.spread()
 	e.compareClocks()
@@ -197,6 +202,21 @@ func (e *Evidence) conclude(node *Node, a *account, local bool) {
 		node.Runs = Unknown
 	case a.outside || a.vain:
 		node.Shaky, node.Hidden = a.vain || e.Manifest.SlowStore(), a.outside
+	}
+}
+
+// blameDrops finds the nodes that run, and to which most connections end before the answer. Measured with Restate 1.8.1: that is all a node shows whose network
+// loses large packets, and it is no reserve.
+func (e *Evidence) blameDrops(accounts []account) {
+	most := 1
+	for i := range e.Nodes {
+		if e.Nodes[i].Runs == Yes && !e.Nodes[i].young {
+			most = max(most, len(accounts[i].dropped))
+		}
+	}
+	for i := range e.Nodes {
+		node := &e.Nodes[i]
+		node.Shaky = node.Shaky || node.Runs == Yes && !node.young && len(accounts[i].dropped) == most
 	}
 }
 
