@@ -55,6 +55,8 @@ const (
 	// Unprovisioned is a server that has never been in a cluster. Joining is one that has, or that keeps no metadata, and finds too few of the others.
 	Unprovisioned Reason = "not provisioned"
 	Joining       Reason = "joining"
+	// Headless means that some nodes answer, and none that can tell of the cluster: no metadata server, and no node with the role admin.
+	Headless Reason = "headless"
 	// OtherReason is that of a text that is not known. It tells neither that the node runs, nor that it does not.
 	OtherReason Reason = "unknown reason"
 )

@@ -328,6 +328,9 @@ var whys = []Reason{Unprovisioned, Joining, NotReady, TLS, OtherPort, TimedOut, 
 
 // Unanswered is why no node told anything of its cluster; empty if one did, or if none was asked.
 func (s *Snapshot) Unanswered() Reason {
+	if s.Nodes != nil || slices.ContainsFunc(s.Documents, func(d *Document) bool { return d.Kind.Stored() || d.Kind.Live() }) {
+		return ""
+	}
 	said := make(map[Reason]bool)
 	for i := range s.Sights {
 		said[s.Sights[i].Reason] = s.Sights[i].Of.ID == 0 // it has no id yet
@@ -336,9 +339,12 @@ func (s *Snapshot) Unanswered() Reason {
 		maps.Copy(said, s.Manifest.failures)
 	}
 	for _, reason := range whys {
-		if said[reason] && len(s.Documents) == 0 {
+		if said[reason] {
 			return reason
 		}
+	}
+	if s.Manifest.StoreSilent() && !slices.ContainsFunc(s.Manifest.Requests, func(r Request) bool { return !r.Failed }) {
+		return Headless
 	}
 	return ""
 }

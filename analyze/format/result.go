@@ -59,7 +59,8 @@ func (p *page) result(r *analyze.Result) {
 		p.gaps(r.Gaps)
 		p.notChecked(r)
 	}
-	if len(r.Documents) == 0 && r.Condition.Basis != condition.Settings && !something {
+	unanswered := r.Condition.Service == condition.Outage && r.Inventory.Nodes <= 0
+	if (len(r.Documents) == 0 || unanswered) && r.Condition.Basis != condition.Settings && !something {
 		return // nothing was looked at
 	}
 	if something || p.All || bad {

@@ -173,9 +173,14 @@ func (b *broken) run() {
 	b.lint(capture, &report, "check")
 	now := report.Snapshots[0].Condition
 	b.say("%s: %s Undecided: %v", now.Service, now.Headline, now.Partitions.Undecided)
-	b.judge("check", now, b.truth.Answered, b.truth.Silent)
+	seen := now.Partitions.Total > 0 // not if no node with the role admin answered, and no metadata server
+	if seen {
+		b.judge("check", now, b.truth.Answered, b.truth.Silent)
+	} else if now.Service != condition.Outage {
+		b.wrong("nobody told of the cluster, and check says %s", now.Service)
+	}
 	b.seeDead(now.Headline)
-	if len(b.running()) > 2 && b.oneIn(2) {
+	if seen && len(b.running()) > 2 && b.oneIn(2) {
 		b.killOne(capture)
 		return
 	}

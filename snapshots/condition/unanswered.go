@@ -1,10 +1,12 @@
 package condition
 
 import (
+	"slices"
 	"strings"
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 )
 
 // An obstacle is why a capture has nothing of its cluster, and what to do about it. {} are the addresses that were asked.
@@ -60,6 +62,10 @@ var obstacles = map[snapshots.Reason]*obstacle{
 
 // unanswered says why no node told anything.
 func (c *Condition) unanswered(s *snapshots.Snapshot, why snapshots.Reason) {
+	if why == snapshots.Headless {
+		c.headless(s)
+		return
+	}
 	found := obstacles[why]
 	if found == nil {
 		found = down
@@ -76,4 +82,23 @@ func (c *Condition) unanswered(s *snapshots.Snapshot, why snapshots.Reason) {
 		step.Command = strings.ReplaceAll(step.Command, "{}", address)
 		c.Steps = append(c.Steps, step)
 	}
+}
+
+// headless says what is known where some nodes run, and neither a metadata server nor a node with the role admin answers: only those tell of the cluster.
+func (c *Condition) headless(s *snapshots.Snapshot) {
+	c.Service, c.Metadata.State = Outage, Stopped
+	c.Headline = "The metadata store does not answer, nor does a node with the role admin."
+	var away []cluster.NodeID
+	for i := range s.Sights {
+		if s.Sights[i].State == snapshots.Offline {
+			away = append(away, s.Sights[i].Of.ID)
+		}
+	}
+	away = slices.Compact(away)
+	if len(away) == 0 {
+		c.Steps = []Step{startAll, askThere}
+		return
+	}
+	c.Headline += " " + wording.Say(away, "is", "are") + " down, or the network is cut."
+	c.Steps = Needs{AskThem: Nodes(away...), StartEnded: Nodes(away...), NeverProvision: {}}.Steps(s)
 }

@@ -354,7 +354,7 @@ func (e *Evidence) connects(from, to int) Answer {
 		return Yes
 	case way == link{Unknown, No} && back.seen == Yes && back.tried != No: // only one of them misses the other, and no connection failed
 		return Unknown
-	case way.tried == No, way.tried == Unknown && (back.tried == No || way.seen == No):
+	case way.tried == No, way.tried == Unknown && (back.tried == No || way.seen == No), way == link{Unknown, Unknown} && back == link{Unknown, No}:
 		return No
 	case (e.Nodes[from].Runs == Unknown) != (e.Nodes[to].Runs == Unknown): // if a silent node runs, it is behind a cut: others would have reached it
 		return No
