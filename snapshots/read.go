@@ -355,6 +355,9 @@ func (r *Reader) other(f *file) bool {
 		if d, ok := repository.ReadListing(w, f.Source, s.repository); ok {
 			s.Documents = append(s.Documents, d)
 			found = true
+			if !d.Complete {
+				r.Gap(Gap{Key: d.Key(), Kind: d.Kind, Source: f.Name, Reason: "a part of the listing cannot be read"})
+			}
 		}
 	}
 	return found

@@ -183,3 +183,17 @@ func TestRegistryKeepsNoSecretAndNoMoreThanRulesNeed(t *testing.T) {
 		}
 	}
 }
+
+// The name of a file was overwritten: nobody can tell whether its snapshot is whole.
+func TestAGarbledListingIsDamage(t *testing.T) {
+	const listing = "bucket/0/latest.json\nbucket/0/lsn_00000000000000000553-snap_13Cg2CREaA8IjUzlwezvzLr/000020.sst\n"
+	for text, damaged := range map[string]bool{listing: false, strings.Replace(listing, "snap_", "sn\x93p_", 1): true} {
+		s, err := Read("c", fstest.MapFS{"bucket.txt": {Data: []byte(text)}}, "bucket.txt")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s.Damaged() != damaged {
+			t.Errorf("%q has the gaps %v", text, s.Gaps)
+		}
+	}
+}

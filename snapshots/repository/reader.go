@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -98,6 +99,7 @@ func ReadListing(w *text.Window, source *text.Source, repository func() *Reposit
 			d.Complete = false
 			return d, true
 		}
+		d.Complete = d.Complete && utf8.Valid(line) && bytes.IndexByte(line, 0) < 0
 		into.addListed(line)
 	}
 }
