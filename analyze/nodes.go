@@ -51,7 +51,7 @@ func nodeNames(ids []cluster.NodeID) []string {
 var scopeWords = map[string]cluster.Scope{"zone": cluster.ZoneScope, "region": cluster.RegionScope}
 
 // NodesOf reads the words by which a user names nodes: "N3", a name, "zone:eu.a" or "region:eu".
-func NodesOf(s *snapshots.Snapshot, words []string) (nodeList, error) {
+func NodesOf(s *snapshots.Snapshot, words []string) ([]cluster.NodeID, error) {
 	listed := false
 	if s.Nodes != nil {
 		_, listed = s.Nodes.Unreadable()

@@ -76,7 +76,7 @@ func folded(events []Event, kind string, harm bool, within Time) (list []Event) 
 			continue
 		}
 		first := &list[last]
-		first.Count = first.Count + e.Count
+		first.Count += e.Count
 		first.Last = max(e.Time, e.Last)
 		first.Effect = ""
 		if harm {
