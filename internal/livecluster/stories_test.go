@@ -372,7 +372,7 @@ func (h *hands) run(command string) (output, failure []byte, err error) {
 	shell.Env = append(os.Environ(), "CI=true", "RESTATECTL_ADDRESS="+addresses(h.running()), "RESTATE_ADMIN_URL="+h.adminURL(),
 		"PATH="+strings.Join([]string{h.dir, filepath.Dir(h.restatectl), os.Getenv("PATH")}, string(os.PathListSeparator)))
 	var printed, said bytes.Buffer
-	shell.Stdout, shell.Stderr = &printed, &said
+	shell.Dir, shell.Stdout, shell.Stderr = h.dir, &printed, &said
 	err = shell.Run()
 	return printed.Bytes(), said.Bytes(), err
 }
@@ -545,7 +545,7 @@ var phrases = []struct {
 }
 
 // Steps that people leave out: what they depend on is not so, or nobody answers.
-var leaveOut = regexp.MustCompile(`^(Look for the old disk of|No node can start partition|Do(es)? N\d.* run\?|If most disks are gone) `)
+var leaveOut = regexp.MustCompile(`^(Look for the old disk of|No node can start partitions?|Do(es)? N\d.* run\?|If most disks are gone) `)
 
 var nodeID = regexp.MustCompile(`\bN(\d+)\b`)
 
