@@ -80,12 +80,12 @@ func BenchmarkCaptures(b *testing.B) {
 }
 
 // BenchmarkLargeLogs checks 100 MB of log metadata. Chains keep a nodeset for some
-// segments, or for none. All others differ, and some list nodes that never existed. No cluster that we know has a hundredth of this: the bounds are there to notice when
+// segments, or for none. All others differ. A fault is a node that never existed. No cluster that we know has a hundredth of this: the bounds are there to notice when
 // something begins to cost more than its size.
 func BenchmarkLargeLogs(b *testing.B) {
-	for _, kept := range []int{5, 1} {
-		b.Run(fmt.Sprint("kept=", kept), func(b *testing.B) {
-			c := testcluster.Cluster{Nodes: 24, Zones: 3, Logs: 6400, Segments: 49, Members: 9, Kept: kept, Unknown: 1000}
+	for _, shape := range []struct{ kept, faults int }{{5, 0}, {1, 0}, {5, 1000}} {
+		b.Run(fmt.Sprintf("kept=%d,faults=%d", shape.kept, shape.faults), func(b *testing.B) {
+			c := testcluster.Cluster{Nodes: 24, Zones: 3, Logs: 6400, Segments: 49, Members: 9, Kept: shape.kept, Unknown: shape.faults}
 			dir := b.TempDir()
 			for name, text := range map[string][]byte{"bifrost_config.json": c.LogsConfig(), "nodes_config.json": c.NodesConfig()} {
 				if err := os.WriteFile(filepath.Join(dir, name), text, 0o600); err != nil {
