@@ -77,7 +77,7 @@ func copiesOf(s *snapshots.Snapshot, fsys fs.FS) []Copy {
 			c.readAlone(fsys)
 		case c.node != nil && !holdsData(c.node):
 			continue
-		case c.Records+c.Index == 0 && len(c.partitions) == 0 && !c.torn():
+		case c.Records+c.Index == 0 && !c.applied() && !c.torn():
 			c.Use = EmptyCopy
 		case c.node == nil:
 			c.Use = OldCopy
@@ -178,6 +178,11 @@ func (c *Copy) readPartitions(fsys fs.FS) {
 		}
 		maps.Copy(c.partitions, found)
 	}
+}
+
+// applied reports whether it has something of a partition.
+func (c *Copy) applied() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(c.partitions)), func(p datadir.Partition) bool { return p.Applied > 0 })
 }
 
 // torn reports whether its partitions are there, and damaged.

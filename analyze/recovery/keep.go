@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"io/fs"
 	"math"
@@ -267,7 +266,10 @@ func (r *Plan) catchUp(p *metadata.Partition, latest *repository.LatestSnapshot,
 	}
 	oldest := p.Older[0].BaseLSN + cluster.LSN(logs.trims[uint64(p.Older[0].Loglet)])
 	waits := func(c *Copy) bool {
-		has := cmp.Or(applied(c), saved) // an empty store loads the snapshot
+		has := saved
+		if _, made := c.partitions[uint16(p.ID)]; made { // only a new store loads the snapshot, and an empty one does not (Restate 1.8.1)
+			has = applied(c)
+		}
 		return c.node.Has(cluster.RoleWorker) && oldest <= has+1 && has < until
 	}
 	if slices.ContainsFunc(r.left, waits) {

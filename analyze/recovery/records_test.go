@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"fmt"
+	"math"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -111,6 +112,7 @@ func TestLogsThatMayGoOn(t *testing.T) {
 
 // A log has the records from 50 on, and a snapshot those up to 120. Workers that would read towards a gap get a trimmed log.
 func TestWorkersThatAreBehind(t *testing.T) {
+	const none = math.MaxUint64 // the worker has no store
 	for _, test := range []struct {
 		stores  []uint64
 		begins  uint64
@@ -120,15 +122,18 @@ func TestWorkersThatAreBehind(t *testing.T) {
 		{[]uint64{100}, 122, 0, "[] map[skip-gaps:[{0 120}]]"},
 		{[]uint64{100}, 122, 60, "[] map[]"},
 		{[]uint64{10}, 122, 0, "[] map[]"},
-		{[]uint64{0}, 122, 0, "[] map[]"},
+		{[]uint64{none}, 122, 0, "[] map[]"},
 		{[]uint64{200, 200}, 200, 0, "[N1 N2] map[]"},
 		{[]uint64{200, 150}, 200, 0, "[N1] map[trim-logs:[{0 200}]]"},
-		{[]uint64{0, 200}, 200, 0, "[N2] map[trim-logs:[{0 200}]]"},
+		{[]uint64{none, 200}, 200, 0, "[N2] map[trim-logs:[{0 200}]]"},
 	} {
 		r := &Plan{trims: make(map[Kind][]trim)}
 		for i, applied := range test.stores {
 			node := &snapshots.Node{ID: cluster.NodeID(i + 1), Roles: []cluster.Role{cluster.RoleWorker}}
 			r.left = append(r.left, &Copy{node: node, partitions: map[uint16]datadir.Partition{0: {Applied: applied}}})
+			if applied == none {
+				clear(r.left[i].partitions)
+			}
 		}
 		p := &metadata.Partition{Known: datadir.Partition{Applied: test.begins}, Older: []snapshots.Segment{{BaseLSN: 50}}}
 		latest := new(repository.LatestSnapshot)
@@ -137,5 +142,17 @@ func TestWorkersThatAreBehind(t *testing.T) {
 		if got := fmt.Sprint(p.Workers, r.trims); got != test.want {
 			t.Errorf("%+v: got %s", test, got)
 		}
+	}
+}
+
+// The node was killed before it had written anything of the partition. It read the log from its first record on, and waited at a gap for ever.
+func TestAnEmptyStoreLoadsNoSnapshot(t *testing.T) {
+	node := &snapshots.Node{ID: 1, Roles: []cluster.Role{cluster.RoleWorker}}
+	r := &Plan{trims: make(map[Kind][]trim), left: []*Copy{{node: node, partitions: map[uint16]datadir.Partition{0: {}}}}}
+	latest := new(repository.LatestSnapshot)
+	latest.MinAppliedLSN = 120
+	r.catchUp(&metadata.Partition{Known: datadir.Partition{Applied: 120}, Older: []snapshots.Segment{{BaseLSN: 1}}}, latest, new(leftover))
+	if len(r.trims[SkipGaps]) != 1 {
+		t.Errorf("the trims are %v", r.trims)
 	}
 }

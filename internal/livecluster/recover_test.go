@@ -286,6 +286,7 @@ func (r *rescuer) copy(id int) {
 	if _, said, err := r.run(fmt.Sprintf("cp -r %s/. %s", r.Dir(id), r.copies)); err != nil {
 		r.t.Logf("copied what was there: %s", said) // databases remove files
 	}
+	r.shell("mkdir -p %s/n%d/db", r.copies, id) // as the plan asks of a node that never ran a partition
 }
 
 // lose ends all nodes, and copies what is left.

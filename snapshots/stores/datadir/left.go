@@ -90,7 +90,7 @@ const (
 
 // A Partition is what a partition store says of itself.
 type Partition struct {
-	// Applied is the LSN of the last record that it has applied.
+	// Applied is the LSN of the last record that it has applied; 0 if the store was made, and nothing of it reached the disk.
 	Applied uint64
 	// Services and Rules are the service registry and the rule book, as the metadata store keeps them; nil if there are none.
 	Services, Rules []byte
@@ -114,8 +114,8 @@ func Snapshot(fsys fs.FS, name string, id uint16) (p Partition, err error) {
 	if err != nil {
 		return p, err
 	}
-	p, found := partitionsOf(db)[id]
-	if err = unread(db, path.Clean(name)); err == nil && !found {
+	p = partitionsOf(db)[id]
+	if err = unread(db, path.Clean(name)); err == nil && p.Applied == 0 {
 		err = errors.New("its tables do not have the partition")
 	}
 	return p, err
@@ -142,6 +142,7 @@ func partitionsOf(db *rocksdb.DB) map[uint16]Partition {
 		}
 		applied := values[string(first)]
 		if applied == nil {
+			partitions[uint16(id)] = Partition{}
 			continue
 		}
 		p := Partition{Applied: protobuf.Parse(applied[1:]).Varint(1), Services: values[string(variable(serviceRegistry))], Rules: values[string(variable(ruleBook))]}

@@ -18,8 +18,8 @@ import (
 // A server of Restate 1.8.1 was killed when it had written the store of one partition to disk.
 func TestPartitionsOfAKilledServer(t *testing.T) {
 	partitions, err := Partitions(os.DirFS("testdata"), "partition-store")
-	if err != nil || len(partitions) != 1 || partitions[0].Applied != 164 {
-		t.Errorf("got %v (%v), want partition 0 with everything up to LSN 164", partitions, err)
+	if err != nil || len(partitions) != 4 || partitions[0].Applied != 164 || partitions[3].Applied != 0 {
+		t.Errorf("got %v (%v), want partition 0 with everything up to LSN 164, and three empty ones", partitions, err)
 	}
 	if partitions, err := Partitions(os.DirFS("testdata"), "nowhere"); err == nil {
 		t.Errorf("no error, and %v", partitions)
