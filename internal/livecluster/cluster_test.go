@@ -171,6 +171,13 @@ func TestEveryShellCaptures(t *testing.T) {
 			everyShellCaptures(t, cluster, "healthy", "3 nodes, 4 logs", "WORKING")
 			cluster.Kill(2)
 			cluster.Kill(3)
+			cluster.Eventually("see that N1 misses the others", func() error {
+				dead, err := cluster.try("sql", "--json", "SELECT count(*) AS n FROM nodes WHERE state = 'dead'")
+				if err == nil && !strings.Contains(dead, `"n":2`) {
+					err = errors.New(dead)
+				}
+				return err
+			})
 			everyShellCaptures(t, cluster, "without majority", "3 nodes, 4 logs", "OUTAGE", "nothing can be changed")
 		})
 	}
