@@ -272,10 +272,13 @@ func (e *Evidence) spread() {
 // 5 s ahead and 10 minutes behind did no harm, 40 s ahead did.
 const mostAhead = 10 * time.Second
 
-// compareClocks finds nodes that others reach and take for dead. It forgives those whose clocks are not far ahead.
+// compareClocks finds nodes that others reach and take for dead. It forgives those whose clocks are not far ahead, and doubts those of which nothing
+// tells how far.
 func (e *Evidence) compareClocks() {
 	for i := range e.links {
 		e.Nodes[i].Clock = e.misjudged(i)
+	}
+	for i := range e.links {
 		if !e.Nodes[i].Clock {
 			continue
 		}
@@ -283,18 +286,25 @@ func (e *Evidence) compareClocks() {
 		if known && ahead >= time.Second {
 			e.Nodes[i].Ahead = ahead
 		}
-		if !known || ahead > mostAhead {
+		if ahead > mostAhead {
 			continue
 		}
 		for j := range e.links {
-			if e.links[j][i].tried == Yes {
-				e.links[j][i].seen = Yes
+			for _, pair := range [][2]int{{j, i}, {i, j}} {
+				way := &e.links[pair[0]][pair[1]]
+				if way.tried != Yes || i == j {
+					continue
+				}
+				way.seen = Yes
+				if !known {
+					way.tried, e.doubted[pair] = Unknown, true
+				}
 			}
 		}
 	}
 }
 
-// misjudged reports whether others reach a node, and all of them take it for dead, while it takes some of them for alive.
+// misjudged reports whether others reach a node, and all of them take it for dead, while it takes some of them for alive, or reaches them as well.
 func (e *Evidence) misjudged(i int) bool {
 	dead := false
 	for j := range e.links {
@@ -302,7 +312,7 @@ func (e *Evidence) misjudged(i int) bool {
 		if j != i && way == (link{Yes, Yes}) {
 			return false
 		}
-		dead = dead || way == link{tried: Yes, seen: No} && back.seen == Yes
+		dead = dead || way == link{tried: Yes, seen: No} && (back.seen == Yes || back.tried == Yes)
 	}
 	return dead
 }
@@ -323,7 +333,10 @@ func (e *Evidence) ahead(id cluster.NodeID) (by time.Duration, known bool) {
 			*latest = worker.LastRequest
 		}
 	}
-	return own.Sub(others), !own.IsZero()
+	if own.IsZero() {
+		return 0, false
+	}
+	return own.Sub(others), true
 }
 
 // loopback reports whether an address leads to the machine that it is read on.
