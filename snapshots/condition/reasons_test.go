@@ -2,11 +2,14 @@ package condition_test
 
 import (
 	"bytes"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"golang.org/x/tools/txtar"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
@@ -84,5 +87,24 @@ func TestNodesThatStopDoNotVote(t *testing.T) {
 	s := networkSample(t, "loss-everywhere", func(fstest.MapFS) {})
 	if store := condition.Of(s, 1, 2).Metadata; store.State != condition.Stopped || store.Alive != 1 {
 		t.Errorf("with one node left, the metadata store is %+v", store)
+	}
+}
+
+// N2 led three partitions whose leader election is frozen. Here it has just restarted, and says nothing of them yet. It will not lead them again.
+func TestAFrozenPartitionLosesItsLeaderByARestart(t *testing.T) {
+	const path = "testdata/gray/leadership-frozen.txtar"
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	back := strings.NewReplacer(
+		`"current_generation":[2,2]`, `"current_generation":[2,9]`, `"gen_node_id":"N2:2","state":"dead"`, `"gen_node_id":"N2:9","state":"alive"`,
+		`"replica_set":[1,3]`, `"replica_set":[1,2,3]`, `"replica_set":[3,1]`, `"replica_set":[1,2,3]`,
+	).Replace(string(data))
+	archive := txtar.Parse([]byte(back))
+	archive.Files = slices.DeleteFunc(archive.Files, func(f txtar.File) bool { return f.Name == "capture.json" || f.Name == "restatectl/status.txt" })
+	c := condition.Of(newSample(t, path, archive).read(t, false))
+	if len(c.Silent) > 0 || !slices.Equal(c.Partitions.Stopped, []cluster.PartitionID{1, 2, 3}) || c.Steps[0].Need != condition.UnfreezeLeadership {
+		t.Errorf("partitions %v stop: %s", c.Partitions.Stopped, words(c))
 	}
 }

@@ -20,6 +20,7 @@ const moving = 3 * time.Second
 
 func (e *Evidence) place(id cluster.PartitionID, log *logFacts) *Place {
 	p, claims := &Place{Leader: Nobody}, Nobody
+	restarted := false // the node that led it last
 	if epoch := e.Epoch(id); epoch != nil {
 		p.Frozen, p.Pinned = epoch.LeadershipFreeze != nil, epoch.PlacementFreeze != nil
 		if epoch.Current != nil {
@@ -27,6 +28,7 @@ func (e *Evidence) place(id cluster.PartitionID, log *logFacts) *Place {
 		}
 		if epoch.Leader != nil {
 			claims = epoch.Leader.Node.ID
+			restarted = e.Node(claims) != nil && e.Node(claims).Generation.Generation > epoch.Leader.Node.Generation
 		}
 	}
 	said := e.Live.ProcessorsOf(id)
@@ -38,6 +40,10 @@ func (e *Evidence) place(id cluster.PartitionID, log *logFacts) *Place {
 		p.hear(e, id, said)
 		stalled, _ := e.Live.Stalled(id, log.Log)
 		p.Hangs = p.Hangs || stalled != nil
+	}
+	if p.Frozen && restarted && p.Leader == Nobody && e.Observed { // nobody may choose a leader, not even the same one
+		p.Hangs = true
+		return p
 	}
 	// A node that was not asked may lead what it writes for.
 	for _, id := range []cluster.NodeID{claims, log.tail().Sequencer.ID} {
