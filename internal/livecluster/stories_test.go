@@ -220,6 +220,12 @@ var stories = []struct {
 	{"a node is taken out, and three snapshots are kept", "", 4, func(h *hands) {
 		h.repository += "worker.snapshots.num-retained = 3\n"
 		h.restartAll(h.repository)
+		h.Eventually("see that all nodes reach each other again", func() error {
+			if c := h.check().Condition; c.Service != condition.Working {
+				return errors.New(c.Headline)
+			}
+			return nil
+		})
 		h.takeOut("restate-lint capture | sh | restate-lint removable N4 -")
 	}},
 	{"a new cluster uses the snapshots of an old one", "partition-not-working", 3, func(h *hands) {
