@@ -157,7 +157,7 @@ func (e *entry) time(c *clock) Time {
 		at := Time(0)
 		how := 2
 		if len(value) >= 10 && len(value) <= 20 && digits.span(value) == len(value) && (value[0] == '1' || value[0] == '2') {
-			at = Time(number((strings.Replace(string(value), ".", "", 1) + "000000000")[:19]))
+			at = Time(number((strings.Replace(string(value), ".", "", 1) + "0000000000")[:19]))
 		} else if len(value) > 19 && timeLength(value) == len(value) {
 			at, how = c.read(value), 1
 			if value[19] == '.' {
