@@ -13,19 +13,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Summary:  "other nodes cannot reach a node at the address that it announces",
-	Doc: Doc{
-		Checks: "The addresses of the registered nodes, in a cluster of two or more. An **error** for each that leads every machine to itself: `0.0.0.0`, `127.0.0.1`, `localhost`, a unix socket, and for each with a placeholder that nobody filled in, such as `$(POD_NAME)`. " +
-			"Nothing is reported if *all* nodes announce a loopback address: they run on one machine. A **warning** for each link-local address, and for each `http` address with port 80 or none.",
-		Why:   "Nodes talk to each other at these addresses. If a node announces 127.0.0.1, the others connect to themselves and consider it dead.",
-		Legal: "Port 80 is right if a proxy listens there.",
-		Fix: "Set `advertised-address` of the node, such as `http://host:5122`, and restart it. From Restate 1.6 on a node finds out its address by itself if the option is left out. " +
-			"Kubernetes fills in `$(POD_NAME)` only if the container declares `POD_NAME` above it.",
-		Evidence: []string{
-			"restatedev/restate #2940; Restate documentation, networking",
-			"an address without a port means port 80, while nodes listen on 5122",
-		},
-	},
 	Run: func(pass *Pass) {
 		nodes := pass.Snapshot.Nodes.Registered(everyNode)
 		if len(nodes) < 2 {

@@ -16,25 +16,6 @@ var _ = register(Rule{
 	ID:       "capture-damaged",
 	Severity: Warning,
 	Category: Capture,
-	Summary:  "a part of the capture cannot be trusted",
-	Doc: Doc{
-		Checks: "One **warning** for each of these: " +
-			"a duplicate key in an object (the first value is used), a raw control character, text that is not UTF-8, or other text before a document; " +
-			"a document whose integers beyond 2^53 were rounded; a document that was captured several times with different content (the newest is used); " +
-			"epoch metadata of a partition that the partition table does not list; documents of one cluster with answers from the nodes of another; " +
-			"and each metadata key, or kind of store, of which a captured store (etcd, a bucket, the disk of a node) could not be read soundly.",
-		Why: "`restatectl metadata get` prints clean JSON with exact integers. Anything else was edited, put together, damaged, or sent through another tool: jq up to 1.6 and JavaScript round large integers. " +
-			"Then key ranges seem to overlap and fingerprints seem to differ, although the cluster is well. What was read of a damaged store may be older than what the cluster had last.",
-		Legal: "Log lines before a document, when standard error went to the same file. A document that changed between two captures. A store that was copied while a server was writing to it.",
-		Fix: "Capture again, into an empty folder, standard output alone: `restatectl metadata get -k KEY > KEY.json`. Leave the output as it is, or use jq 1.7 or newer. " +
-			"Copy a store as a whole and while nothing writes to it, or use `etcdctl snapshot save`. If it stays damaged, use the store of another member or an older backup.",
-		Evidence: []string{
-			"jq 1.6 prints 18446744073709551615 as 18446744073709552000; jq 1.7 keeps the digits of numbers that it does not change",
-			"Restate 1.2 to 1.7 write `KEY` and `KEY::version` in one etcd transaction, and take a key for missing unless both exist",
-			"`etcdctl snapshot save` puts a SHA-256 checksum behind the database; RocksDB has one for every block and record",
-			"restatedev/restate #4040, #4041: local metadata stores that are left over",
-		},
-	},
 	Run: func(pass *Pass) {
 		reportRivals(pass)
 		reportTwoClusters(pass)

@@ -14,18 +14,6 @@ var _ = register(Rule{
 	ID:       "data-not-kept",
 	Severity: Warning,
 	Category: Nodes,
-	Summary:  "a server will lose its data, or not find it again",
-	Doc: Doc{
-		Checks: "Where containers keep their data, before there is a cluster: a StatefulSet without a volume at the data directory, or with an `emptyDir` there; a volume beside it; " +
-			"a volume for a container that gets a new host name each time, without `node-name`. Also whether three nodes or more keep one copy of each record.",
-		Why:   "The data is in `base-dir/node-name`, and a node is called like its host by default. A new container with another name starts an empty cluster beside the old data.",
-		Legal: "For trying things out.",
-		Fix:   "Mount a volume at `/restate-data`, and set `RESTATE_NODE_NAME`. Set `default-replication` to 2 for three nodes.",
-		Evidence: []string{
-			"Restate 1.8.1: the data directory has a directory for each node name",
-			"Docker gives each new container its id as host name, Kubernetes a new name to each pod of a Deployment",
-		},
-	},
 	Run: func(pass *Pass) {
 		if !pass.Snapshot.OnlySettings() {
 			return

@@ -14,17 +14,6 @@ var _ = register(Rule{
 	Severity: Warning,
 	Category: Services,
 	Needs:    []snapshots.Kind{snapshots.SchemaRegistry, snapshots.NodesConfig},
-	Summary:  "a service address means another machine on every node",
-	Doc: Doc{
-		Checks: "The addresses of deployments in clusters of two or more workers. One **warning** for all that are `localhost`, a loopback address or `host.docker.internal`. Nothing is reported if all nodes run on one machine.",
-		Why:    "Each worker calls its own machine. So a request works or fails with the node that leads its partition.",
-		Legal:  "If the service runs beside every node.",
-		Fix:    "Register the service at an address that all nodes reach: `restate deployments register URI`.",
-		Evidence: []string{
-			"Restate documentation, deployments: the address must be reachable from every worker",
-			"Restate 1.7: invocations are run by the leader of their partition",
-		},
-	},
 	Run: func(pass *Pass) {
 		registry := pass.Snapshot.Registry
 		workers := pass.Snapshot.Nodes.Registered(isWorker)

@@ -21,19 +21,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Services,
 	Needs:    []snapshots.Kind{snapshots.SchemaRegistry},
-	Summary:  "new requests to a service fail: its SDK is too old",
-	Doc: Doc{
-		Checks: "The service protocols of every deployment, against the release that runs, or that an upgrade leads to. An **error** for each deployment whose new requests fail: " +
-			"Restate 1.6 and later need protocol 5, and an older release may not know a newer protocol. A **warning** for each other deployment below protocol 5, from Restate 1.5 on.",
-		Why:   "From 1.6 on, new requests to such a service fail with RT0020. Restate 1.5 still runs it, but does not register it again.",
-		Legal: "For old deployments that only finish what they have begun.",
-		Fix: "Upgrade the SDK (TypeScript 1.5, Java 2.0, Go 0.16, Python 0.6, Rust 0.4 or later), deploy it under a new address, `restate deployments register URI`, " +
-			"and remove the old deployment once it is drained: `restate deployments remove ID`.",
-		Evidence: []string{
-			"Restate release notes 1.5.0 and 1.6.0; error RT0020; restatedev/restate #3184, #3877",
-			"highest protocols: 1.0 V1, 1.1 V2, 1.2 V4, 1.3 and 1.4 V5, 1.5 and 1.6 V6, 1.7 V7; from 1.5 discovery needs V5",
-		},
-	},
 	Run: func(pass *Pass) {
 		registry := pass.Snapshot.Registry
 		release := effectiveRelease(pass)

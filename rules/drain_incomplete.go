@@ -13,20 +13,6 @@ var _ = register(Rule{
 	Severity: Warning,
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Summary:  "a node is being taken out and is still needed",
-	Doc: Doc{
-		Checks: "Registered nodes that somebody began to take out: log servers in state `read-only`, and workers in state `draining` or `disabled`. One **warning** for each that a log still writes to, or that still has a copy of a partition. " +
-			"A **note** if only old log segments list it.",
-		Why:   "If the node is removed now, copies go with it. `restatectl nodes remove` does not look at partitions, and not at log segments either once the storage of the node is `disabled`.",
-		Legal: "For some seconds after the command, while leaders and copies move. A node that only old segments list is as it should be until they are trimmed.",
-		Fix: "Give the logs new segments, `restatectl logs reconfigure --log-id L`, and trim the old ones away, `restatectl snapshots create P --trim-log`. Partitions move by themselves if enough other workers are left. " +
-			"`restate-lint removable` says when the node may go. Or take it back: `restatectl nodes set-storage-state --nodes N --storage-state read-write`, `restatectl nodes set-worker-state --nodes N --worker-state active`.",
-		Evidence: []string{
-			"Restate documentation, removing nodes and shrinking clusters; restatedev/restate #2741, #2992, #3341",
-			"Restate 1.7.12: with too few workers left, `draining` nodes keep their partitions for good",
-			"Restate 1.7.12: `nodes remove` of a live worker in a replica set was accepted",
-		},
-	},
 	Run: func(pass *Pass) {
 		leaving := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool { return node.Storage == cluster.StorageReadOnly || workerLeaves(node) })
 		references := NewReferences(pass.Snapshot, mapped(leaving, func(node *snapshots.Node) cluster.NodeID { return node.ID }))

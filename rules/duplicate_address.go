@@ -14,18 +14,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Summary:  "two nodes have the same address: only one can be reached",
-	Doc: Doc{
-		Checks: "The addresses of all registered nodes, by host and port. One **error** for each address that several have. Unix sockets are left out: each machine has its own.",
-		Why: "Only one process answers at an address. The other nodes are dead for the cluster, although logs and partitions count on them. " +
-			"Often a container came back with a new host name and registered as a new node. The old one then has no process any more.",
-		Legal: "Never.",
-		Fix:   "If both nodes run, set `advertised-address` of each to its own address and restart it. If one of them is left over, set `node-name` so that it survives a restart, and take the old node out: `restate-lint removable` says how.",
-		Evidence: []string{
-			"Restate 1.0 to 1.7: a node is found by its name and not by its address; a new name registers a new node",
-			"restatedev/restate #5303: node names from host names of containers",
-		},
-	},
 	Run: func(pass *Pass) {
 		byAddress := make(map[endpoint][]*snapshots.Node)
 		for _, node := range pass.Snapshot.Nodes.Registered(everyNode) {

@@ -13,19 +13,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Metadata,
 	Needs:    []snapshots.Kind{snapshots.ClusterMarker},
-	Summary:  "a data directory belongs to another cluster",
-	Doc: Doc{
-		Checks: "The fingerprint and the cluster name in the `.cluster-marker` of every captured data directory, against those in `nodes_config`. One **error** for each other fingerprint or name.",
-		Why: "A cluster gets its fingerprint once and never changes it. A data directory with another one belongs to another cluster, or to an earlier one of the same name. " +
-			"Restate 1.7 refuses to start with it. An older release takes it for its own.",
-		Legal: "If the files of two clusters were put into one folder.",
-		Fix: "Find out whose file it is. If it lies on a node of this cluster, do not start that server over it. Give the node its own data directory " +
-			"(`base-dir`, `node-name`, `cluster-name`), and keep the other one: it may be the only copy of its cluster.",
-		Evidence: []string{
-			"Restate 1.5 makes a fingerprint for new and for existing clusters, and rejects a nodes configuration that changes it (restatedev/restate #3727)",
-			"Restate 1.7 writes it into the cluster marker, and refuses to start when it differs; #4294 (it is going to be required)",
-		},
-	},
 	Run: func(pass *Pass) {
 		if len(pass.Snapshot.Markers) == 0 {
 			return

@@ -17,19 +17,6 @@ var _ = register(Rule{
 	Severity: Warning,
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Summary:  "a registered node was left behind by a container, or will be at its next restart",
-	Doc: Doc{
-		Checks: "One **warning** for each registered log server or worker that no log segment, no partition and no metadata store uses, and that seems to be left behind: " +
-			"it is dead, it runs an older release than all others, or every node that joined after it was started more often. One **warning** for each node that is named after a Docker container, such as `3f2a9c01b7de`.",
-		Why: "Without the option `node-name`, a node is named after its host. A new container has a new host name, and registers as a new node. " +
-			"The old entry stays. Restate still picks it for logs and partitions, and nobody answers.",
-		Legal: "For a spare machine that has never been used.",
-		Fix:   "See whether the node runs: `restatectl status`. If not, remove the entry: `restatectl nodes remove --nodes N`. Set `node-name` of every node so that it survives restarts.",
-		Evidence: []string{
-			"restatedev/restate #5303; Restate documentation: node names default to the host name",
-			"a low generation alone proves nothing, as every fresh node has one: nodes that registered later are compared with",
-		},
-	},
 	Run: func(pass *Pass) {
 		nodes := pass.Snapshot.Nodes.Registered(everyNode)
 		left := leftOver(pass, nodes)

@@ -15,20 +15,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Partitions,
 	Needs:    []snapshots.Kind{snapshots.PartitionTable},
-	Summary:  "keys belong to no partition, or to two",
-	Doc: Doc{
-		Checks: "The keys of all partitions, which together are 0 to 18446744073709551615. One **error** for each stretch of keys that no partition owns, for each that two partitions own, " +
-			"for each partition that owns none, and for each that is listed twice. If the numbers were rounded on the way, `capture-damaged` says so instead.",
-		Why: "If two partitions own a key, no server can read the table. All use the older one in their memory, and `restatectl` shows that one as if nothing had happened. A server that restarts has none. " +
-			"If nobody owns a key, requests for it fail.",
-		Legal: "Never. Somebody edited the table.",
-		Fix: "If all servers restart, the table in their memory is lost. Keep them running, and save it: `restatectl sql --json 'SELECT * FROM partitions'`. " +
-			"Have the table repaired together with Restate's developers.",
-		Evidence: []string{
-			"Restate 1.7, partition table: ranges are start_i = ceil(i·2^64/n) to ceil((i+1)·2^64/n) - 1; the builder rejects overlaps and duplicate ids, and accepts gaps",
-			"Restate 1.7.12: after partition 1 had been made to start 1,000 keys too early, all servers refused the table (\"the new partition overlaps with partition 0\") and went on with the older one from memory",
-		},
-	},
 	Run: func(pass *Pass) {
 		table := pass.Snapshot.Partitions
 		if pass.Snapshot.Inexact(table.Document) {

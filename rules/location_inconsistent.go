@@ -13,18 +13,6 @@ var _ = register(Rule{
 	Severity: Note,
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Summary:  "some nodes have a zone, others have none",
-	Doc: Doc{
-		Checks: "The locations of registered log servers and workers. One **note** for the cluster if some have a zone and others have none. " +
-			"If the log replication needs zones, `replication-unsatisfiable` reports them.",
-		Why:   "As long as replication counts nodes only, nothing happens. But once somebody asks for copies in two zones, a single log server without one keeps every log from getting a new segment. A worker without one gets no partitions.",
-		Legal: "While locations are being introduced node by node.",
-		Fix:   "Set the option `location` of the named nodes, such as `location = \"eu.a\"`, and restart them. A location can be added later, but not be taken away.",
-		Evidence: []string{
-			"Restate 1.3 to 1.7: clearing a location is refused, changing one is warned about",
-			"restatedev/restate #2498; restatedev/restate-operator #195",
-		},
-	},
 	Run: func(pass *Pass) {
 		var with, without []*snapshots.Node
 		for _, node := range pass.Snapshot.Nodes.Registered(everyNode) {

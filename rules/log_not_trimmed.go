@@ -16,20 +16,6 @@ var _ = register(Rule{
 	Severity: Warning,
 	Category: Logs,
 	Needs:    []snapshots.Kind{snapshots.BifrostConfig},
-	Summary:  "a log only grows: its old part is never removed",
-	Doc: Doc{
-		Checks: "One **warning** for the cluster if logs have more than 50 segments, with the longest ones. " +
-			"One **warning** for each partition without a new snapshot although the configured interval has passed, and where the snapshot repository was captured, for each whose newest snapshot is more than 7 days older than usual although records came since.",
-		Why: "Trimming removes what snapshots cover. If it does not, there are no snapshots, their upload fails, or nodes restart all the time. " +
-			"The disks fill up, a new copy has much to read, and nodes that old segments list cannot be removed.",
-		Legal: "For a while after many failovers.",
-		Fix: "`restatectl snapshots create P --trim-log`, then `restatectl logs describe L`; repeat if nothing happens. If the snapshot fails, the log of the partition's leader says why. " +
-			"An idle partition has to be written to before it can be trimmed.",
-		Evidence: []string{
-			"restatedev/restate #2804 (chains are trimmed from 1.2.2 on), #3116, #5377 (18 segments that were not trimmed, 1.7.8), #4188 (a metadata store of 4.3 GB)",
-			"Restate 1.7: partitions make snapshots by themselves after a number of records, or an interval; restatedev/restate #3930, #4892",
-		},
-	},
 	Options: []Option{
 		{Name: "max-segments", Default: 50, Min: 1, Max: 1_000_000, Doc: "The largest number of segments that is not reported."},
 		{Name: "max-days", Default: 7, Min: 1, Max: 3650, Doc: "How many days a snapshot may be older than usual."},

@@ -15,21 +15,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Logs,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
-	Summary:  "a log cannot be written",
-	Doc: Doc{
-		Checks: "Whether each log can be written, with the nodes that answer. An **error** for each log that cannot be written, and cannot get a new segment either. " +
-			"A **warning** for each log that is closed for the moment: its chain ends with a seal marker, and the next write opens a new segment.",
-		Why: "A record counts as written when enough log servers of the open segment have it. Without them the partition of the log stops. " +
-			"A closed log takes records again as soon as it gets a new segment. That takes a majority of the metadata store, and enough log servers for the default replication.",
-		Legal: "A log is closed for seconds with every reconfiguration, after `restatectl logs seal`, and on a single node between its shutdown and its next start.",
-		Fix: "Start the dead nodes with their existing data directories. If enough log servers live, give the log a new segment: `restatectl logs reconfigure --log-id L`. " +
-			"If the partition is ahead of its log, settle that first: the log has lost records.",
-		Evidence: []string{
-			"restatedev/restate-operator #193, #195; restatedev/restate #2786, #3529, #3578, #5106",
-			"Restate 1.7.12: after `config set` to a replication that the cluster could not meet, all logs were closed within 10 s and stayed so",
-			"Restate 1.7.12: `logs reconfigure` panics on a chain that is nothing but a seal marker; a restart of the partition's leader opens the log",
-		},
-	},
 	Run: func(pass *Pass) {
 		now := pass.Condition
 		if len(now.Logs.Undecided) > 0 {

@@ -14,22 +14,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Summary:  "a node lost its log data, whether it says so or not",
-	Doc: Doc{
-		Checks: "An **error** for each registered node in storage state `data-loss`, and a **warning** for each in `gone`. " +
-			"Where log servers were asked (`sql/loglet_workers`), also an **error** for each that says `read-write` and has no record of at least two sealed segments, where others have some, and of no other one.",
-		Why: "Every segment that lists the node has one copy fewer. With `data-loss` the node noticed it, and its log server refuses to start. " +
-			"Restate does not notice a log store that somebody emptied and put back into service: if another node stops then, records can be lost.",
-		Legal: "`gone` is a step on the way to remove a node: until no segment lists it any more.",
-		Fix: "Look for the old disk first. With it, nothing is lost: put it back, then `restatectl nodes set-storage-state --nodes N --storage-state read-write --force`. " +
-			"If the data is really lost, give logs that still write to the node a new segment, and trim: `restatectl snapshots create P --trim-log`. Then remove the node. " +
-			"Never force `disabled` while segments list the node: that switches off the check that protects them.",
-		Evidence: []string{
-			"Restate documentation, troubleshooting: a wrong node id puts the log server into data-loss state",
-			"restatedev/restate-operator #74, #193; restatedev/restate #2734, #4463",
-			"Restate 1.8.1: a node with an emptied log store, set to provisioning by force, says read-write; its local tail is 1 in every segment that was sealed before",
-		},
-	},
 	Run: func(pass *Pass) {
 		emptied, _ := pass.Snapshot.Emptied()
 		lost := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {

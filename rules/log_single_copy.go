@@ -12,21 +12,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Logs,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
-	Summary:  "records are stored on one node only, although there are more",
-	Doc: Doc{
-		Checks: "The default replication, and the replication and kind of every log segment, in a cluster of two nodes or more. One **error** for the cluster if new records have a single copy: " +
-			"by replication `{node: 1}`, or in a `local` segment on the disk of one node. One **warning** if only old segments are `local`, on a single node as well: a second one could not read them. Logs that are kept in memory are always an **error**.",
-		Why: "If the disk of that node fails, the records are lost. With a single copy, *all* nodes of a nodeset must answer before the log can go on elsewhere: more nodes make the cluster less available, not more. " +
-			"No other node can read a local segment. As long as one exists, no node can be removed.",
-		Legal: "In a cluster for development. On a single node it is all there can be, and nothing is reported.",
-		Fix: "`restatectl config set --log-replication 2 --partition-replication 2`, then watch `restatectl logs list` until all logs have moved; `restatectl logs reconfigure --log-id L` for those that do not. " +
-			"For local segments, `restatectl config set --log-provider replicated --log-replication 2` first. There is no way back. Then trim the old ones away: `restatectl snapshots create P --trim-log`.",
-		Evidence: []string{
-			"restatedev/restate-operator #195: replication is applied when a cluster is provisioned and never again, so the first signal is a stall when a node is lost",
-			"Restate documentation: growing clusters, step 3; scaling to multiple nodes; restatedev/restate #3410, #3129",
-			"Restate 1.2.2 to 1.7: `nodes remove` refuses every node while a segment is local",
-		},
-	},
 	Run: func(pass *Pass) {
 		writers, nodes := pass.Snapshot.Nodes.Registered((*snapshots.Node).MayTakeSegments), pass.Snapshot.Nodes.Registered(everyNode)
 		var single, local, inMemory tally

@@ -15,18 +15,6 @@ var _ = register(Rule{
 	Severity: Warning,
 	Category: Logs,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
-	Summary:  "a log cannot be trimmed while nodes are down",
-	Doc: Doc{
-		Checks: "The sealed segments of every log, in a cluster that works. One **warning** for all logs with a segment that has too few live log servers to confirm a trim.",
-		Why: "Restate removes an old segment once enough of its log servers have trimmed it. If they are down, it tries again and again. `restatectl snapshots create --trim-log` ends with exit code 0 all the same. " +
-			"The log grows, and no node that it lists can be removed.",
-		Legal: "While nodes restart.",
-		Fix: "Start one of the nodes. If their disks are gone for good, let one of them come back with an empty disk: " +
-			"`restatectl nodes set-storage-state --nodes N --storage-state provisioning --force`, then start a server with the same name and id. The next trim removes the segments.",
-		Evidence: []string{
-			"Restate 1.8.1: with two of three log servers of a segment gone, twelve rounds of `snapshots create --trim-log` removed nothing; after one was back with an empty disk, the next one did",
-		},
-	},
 	Run: func(pass *Pass) {
 		logs := pass.Condition.Untrimmable()
 		down := trimsWaitFor(pass.Snapshot, pass.Condition, logs)

@@ -11,15 +11,6 @@ var _ = register(Rule{
 	ID:       "memory-above-limit",
 	Severity: Warning,
 	Category: Nodes,
-	Summary:  "a server may use more memory than its container has",
-	Doc: Doc{
-		Checks: "The memory limit of each container in a compose file or manifest, against `rocksdb-total-memory-size`. That is 2 GiB by default. A **warning** if RocksDB may take more than 90 % of the limit, " +
-			"or more than all of it together with the other amounts of memory that somebody set.",
-		Why:      "The system kills the server when it reaches the limit. That happens under load, when it hurts most.",
-		Legal:    "While the server has little to do.",
-		Fix:      "Set `rocksdb-total-memory-size` to at most three quarters of the limit, or raise the limit.",
-		Evidence: []string{"restatedev/restate #3925: the server itself warns of it in its log", "restatedev/restate #5304: the default does not fit into small containers"},
-	},
 	Run: func(pass *Pass) {
 		for _, config := range pass.Snapshot.Configs {
 			if config.Container == nil || config.Container.Memory == 0 {

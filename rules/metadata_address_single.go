@@ -13,17 +13,6 @@ var _ = register(Rule{
 	Severity: Warning,
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.LiveConfig},
-	Summary:  "a node finds the cluster through one metadata server only",
-	Doc: Doc{
-		Checks: "`metadata-client.addresses` of every node without a metadata server of its own, where the metadata store has several members. One **warning** for each that knows a single address. " +
-			"The settings of a node that did not answer are taken to be those of the others.",
-		Why:   "The node needs that server to start. While it is down, the node runs and never joins.",
-		Legal: "If the address is that of a load balancer, or a name that leads to all metadata servers.",
-		Fix:   "Add the addresses of the other metadata servers to `metadata-client.addresses`, and restart the node.",
-		Evidence: []string{
-			"Restate 1.8.1: a node that knew only N1 restarted while N1 was down. It did not join until N1 was back",
-		},
-	},
 	Run: func(pass *Pass) {
 		nodes := pass.Snapshot.Nodes
 		members := nodes.Registered((*snapshots.Node).IsMetadataMember)

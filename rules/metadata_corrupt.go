@@ -15,23 +15,6 @@ var _ = register(Rule{
 	ID:       "metadata-corrupt",
 	Severity: Error,
 	Category: Metadata,
-	Summary:  "a metadata document has a value that Restate cannot have written",
-	Doc: Doc{
-		Checks: "One **error** for each value that is missing though required, of the wrong type, out of range or otherwise impossible, and for each log segment that breaks a rule of its writer: " +
-			"a log id occurs once; a chain has a segment; LSNs and indexes grow; a seal marker is last; parameters can be decoded; a segment has the loglet id of its place, a usable replication, and a nodeset that is large enough for it. " +
-			"A **warning** for each spelling of a role, a state or a kind that is not known: perhaps a newer Restate wrote it. A registered node with the id 0 is an **error**, and a **note** in clusters up to Restate 1.1.",
-		Why: "Somebody edited the metadata, or it is damaged. Servers decode whole documents: one value that they cannot read makes them refuse the document. " +
-			"They go on with the older version in their memory, and a server that restarts has none.",
-		Legal: "An unknown spelling, when the cluster runs a release newer than this tool. Holes in the indexes of a log are legal, and so is a log that starts at a later index: its beginning was trimmed.",
-		Fix: "If all servers restart, the version in their memory is lost. Keep them running, and save it: `restatectl sql --json 'SELECT * FROM logs'`. " +
-			"Have the document repaired together with Restate's developers. If the cluster runs a newer Restate, use a newer restate-lint.",
-		Evidence: []string{
-			"Restate 1.7.12: all servers ignored a log whose parameters they could not decode; restatectl showed the older version from their memory",
-			"restatedev/restate #3728: metadata stores corrupted by a manual change; #2010: editing is an offered feature",
-			"restatectl 1.2 to 1.7 panics on a log without a segment, and where a segment's index and loglet id disagree",
-			"restatedev/restate #2550, #2705: node id 0 is forbidden; 1.2 and 1.3 give such a node another id",
-		},
-	},
 	Run: func(pass *Pass) {
 		reportNoNode(pass)
 		reportValues(pass)

@@ -21,18 +21,6 @@ var _ = register(Rule{
 	ID:       "metadata-oversize",
 	Severity: Error,
 	Category: Metadata,
-	Summary:  "a metadata document is close to the largest size that Restate can send",
-	Doc: Doc{
-		Checks: "The size of `nodes_config`, `bifrost_config`, `partition_table` and `schema_registry`, estimated as half of their JSON. The limit is 32 MiB, and 4 MiB before Restate 1.6. " +
-			"An **error** for each document from 95 % on, a **warning** from 80 % on. If you set another limit, tell restate-lint with the option `limit-mib`.",
-		Why:   "A larger document cannot be written: no service can be registered any more, or no log gets a new segment. Before 1.6 the nodes just did not receive it.",
-		Legal: "With a larger `networking.message-size-limit` on all nodes.",
-		Fix:   "For services, remove old deployments: `restate deployments list`, `restate deployments remove ID`. For logs, trim them: `restatectl snapshots create --trim-log`.",
-		Evidence: []string{
-			"restatedev/restate #4078 (a schema above 4 MB), #4093 (1.6 warns from 80 % of the limit on and refuses to write above it), #4137 (`networking.message-size-limit`, 32 MiB by default)",
-			"the same values as JSON and as stored, from 1.7.12 in etcd: 3,500 and 1,587 bytes of bifrost_config, 2,317 and 1,095 of nodes_config, 3,723 and 1,379 of schema_registry: 2.1 to 2.7 bytes of JSON for each stored one",
-		},
-	},
 	Options: []Option{{
 		Name: "limit-mib", Default: 0, Min: 0, Max: 4095,
 		Doc: "The `networking.message-size-limit` of the nodes, in MiB; 0 stands for the default of the release.",

@@ -15,19 +15,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Metadata,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Summary:  "the metadata store has no majority: nothing in the cluster can be changed",
-	Doc: Doc{
-		Checks: "Whether more than half of the members of the metadata store answer. An **error** if they do not, or if the store did not answer while the capture was made. " +
-			"A cluster that can lose no member is reported by `single-point-of-failure`.",
-		Why:   "Without a majority no leader can be replaced, no log can get a new segment, and no node can join. What works goes on until the next failure. There is no supported way back from members that are lost for good.",
-		Legal: "Never.",
-		Fix:   "Start the dead members with their existing data directories. An empty directory would lose the metadata for good. `restatectl metadata-server list-servers` shows the members.",
-		Evidence: []string{
-			"Restate documentation, metadata: 2n+1 servers survive the loss of n",
-			"restatedev/restate #3536: there is no recovery from a lost majority",
-			"Restate 1.8.1: with two of three members dead, 62 of 62 partitions went on whose leader lived beside its sequencer, and no other one",
-		},
-	},
 	Run: func(pass *Pass) {
 		now := pass.Condition.Metadata
 		if now.State != condition.Stopped {

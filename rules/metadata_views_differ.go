@@ -17,24 +17,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Metadata,
 	Since:    cluster.Release{Major: 1, Minor: 3},
-	Summary:  "nodes work with an older document than the metadata store holds, or its members disagree",
-	Doc: Doc{
-		Checks: "The versions of `nodes_config`, `bifrost_config` and `partition_table` against those that the answering node worked with (`sql/nodes`, `sql/logs`, `sql/partitions`): " +
-			"a **warning** for each document of which the store has a newer version, and an **error** if no server can read that version. " +
-			"Where the disks of metadata servers were captured, their logs are compared: an **error** for each member that contradicts the others or is of another cluster, " +
-			"a **warning** for writes that no majority has and for each log that ends within a record, and a **note** where too few disks were captured to tell.",
-		Why: "If no server can read what the store holds, all use the older version in their memory, and everything looks well. But no change gets through any more, and a server that restarts has no version at all. " +
-			"Members of the store never disagree by themselves: one is of another cluster, an old copy, or damaged.",
-		Legal: "The cluster changed between the query and the capture of the document: a second capture then shows no difference. A server that was killed while it wrote leaves an unfinished record.",
-		Fix: "Capture again, documents first: `restatectl metadata get -k KEY`, then `restatectl sql --json 'SELECT * FROM …'`. If the difference stays, restart no server, and have the document repaired together with Restate's developers. " +
-			"Copy the disks of all metadata servers while they are stopped, and check them together. Never start members together that contradict each other.",
-		Evidence: []string{
-			"Restate 1.7.12: with overlapping key ranges in the store (partition_table v2) all nodes went on with v1; with damaged parameters of a segment (bifrost_config v24) with v23",
-			"restatedev/restate #4078, #4093: metadata beyond the message limit does not reach the nodes (before 1.6)",
-			"Restate 1.7.12, two of three members killed while they wrote: the leader's log ended in one entry that no other member had; all acknowledged writes were in both",
-			"restatedev/restate #3536: there is no supported way back from a lost majority",
-		},
-	},
 	Run: func(pass *Pass) {
 		compareViews(pass)
 		for _, store := range pass.Snapshot.Stores {

@@ -15,19 +15,6 @@ var _ = register(Rule{
 	Category: Partitions,
 	Since:    cluster.Release{Major: 1, Minor: 7},
 	Needs:    []snapshots.Kind{snapshots.LiveConfig, snapshots.NodesConfig},
-	Summary:  "there is no place for snapshots: logs grow until the disks are full",
-	Doc: Doc{
-		Checks: "The option `worker.snapshots.destination` of every worker, as the nodes report it (`sql/config`), in clusters of two or more workers: a **note** if none has a destination, " +
-			"and a **warning** if some have none, or another one.",
-		Why: "In a cluster, logs are trimmed up to the snapshots. Without snapshots the disks fill up, and nodes are hard to replace. " +
-			"A worker finds no snapshot that another one keeps elsewhere.",
-		Legal: "In a cluster for trying things out.",
-		Fix:   "Set `destination` in `[worker.snapshots]` to a bucket and prefix that all nodes reach. Restart the nodes, and run `restatectl snapshots create`.",
-		Evidence: []string{
-			"Restate 1.7, durability: without archived snapshots the logs of a cluster are not trimmed",
-			"Restate documentation, snapshots and backups; restatedev/restate #2808, #2814, #4824",
-		},
-	},
 	Run: func(pass *Pass) {
 		d := snapshotDestinations(pass.Snapshot)
 		if len(d.unsaid) > 0 {

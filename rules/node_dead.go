@@ -15,19 +15,6 @@ var _ = register(Rule{
 	Category: Nodes,
 	Since:    cluster.Release{Major: 1, Minor: 3},
 	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.LiveNodes},
-	Summary:  "a node is dead",
-	Doc: Doc{
-		Checks: "One **warning** for each registered node that did not answer, and that the answering node considers dead. What stops with it has its own findings. " +
-			"Nodes that are being removed do not count: their storage is `gone` or `disabled`, their worker is not active, and they are no members of the metadata store.",
-		Why:   "Its copies can be neither read nor written, and its partitions have a copy less. The cluster survives fewer further failures.",
-		Legal: "During a restart, and for half a minute after the start of the answering node: it considers every node dead until it has heard of it.",
-		Fix: "Start the node with its existing data directory. Never start it with an empty one: its records would be lost. " +
-			"If it will not come back, give its logs new segments, `restatectl logs reconfigure --log-id L`, trim, `restatectl snapshots create P --trim-log`, and remove it when no segment lists it.",
-		Evidence: []string{
-			"Restate 1.4 to 1.7: `restatectl sql 'SELECT * FROM nodes'` prints what the failure detector of the answering node thinks",
-			"Restate 1.7.12: stopping a node turns its state to dead within seconds",
-		},
-	},
 	Run: func(pass *Pass) {
 		live := pass.Snapshot.Live
 		if !slices.ContainsFunc(live.Nodes, func(n snapshots.LiveNode) bool { return n.State == snapshots.Alive }) {

@@ -12,15 +12,6 @@ var _ = register(Rule{
 	ID:       "node-finds-no-cluster",
 	Severity: Warning,
 	Category: Nodes,
-	Summary:  "a node that shall join others does not know where they are",
-	Doc: Doc{
-		Checks: "`metadata-client.addresses` in configurations that are checked before there is a cluster. A **warning** for each server that has no address there but its own, though it shall form a cluster with others: " +
-			"their cluster has the same name, there are several replicas, or `default-replication` asks for several copies. The server that makes the cluster needs no address. Containers without the role `metadata-server` always need one.",
-		Why:      "The node looks for the cluster only at itself, and waits for ever.",
-		Legal:    "If something that was not checked sets the addresses.",
-		Fix:      "List the addresses of all metadata servers, or one name that leads to all of them.",
-		Evidence: []string{"Restate 1.8.1: a node that knew only itself did not join the running cluster", "without the setting, the list is empty"},
-	},
 	Run: func(pass *Pass) {
 		if !pass.Snapshot.OnlySettings() {
 			return // running nodes know better

@@ -12,22 +12,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
-	Summary:  "a node started counting its restarts anew: two processes can pass for the same node",
-	Doc: Doc{
-		Checks: "A node counts its starts: `N3:7` is its seventh. One **error** for each registered node of which a log, a partition or `sql/nodes` knows a later start than `nodes_config`, " +
-			"and one for each that a log names with an *earlier* start after a later one.",
-		Why: "The cluster ignores a process that was started earlier than the last one it knows. If a node counts anew, an old process can pass for the current one, and two of them can write to the same log. " +
-			"It happens when `nodes_config` is restored from a backup, or when `force-node-id` names a removed node.",
-		Legal: "If the node restarted while the capture was made: `nodes_config` is then older than the other documents. " +
-			"`restate-lint capture` asks for the nodes twice, so that this is seen, and nothing reported.",
-		Fix: "Capture `nodes_config` again, last of all documents. If the finding stays, find out who restored or edited it. " +
-			"Take the node out and let it join again under a new name: `restate-lint removable` says how. Never set `force-node-id` to the id of a removed node.",
-		Evidence: []string{
-			"Restate 1.7.12: a node that was started with `force-node-id` on a tombstone joined, the tombstone became a node again, and its generation began at 1",
-			"Restate 1.2 to 1.7: the check whether a forced id is taken does not count tombstones",
-			"Restate 1.7.12: `restatectl replicated-loglet info` prints such a sequencer as newer than the nodes configuration",
-		},
-	},
 	Run: func(pass *Pass) {
 		nodes := pass.Snapshot.Nodes
 		ahead := make(map[cluster.NodeID]*aheadOfConfig)

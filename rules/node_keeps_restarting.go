@@ -13,17 +13,6 @@ var _ = register(Rule{
 	Severity: Warning,
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Summary:  "a node restarts far more often than the others",
-	Doc: Doc{
-		Checks: "How often each registered node was started. One **warning** for each that was started at least 20 times, and ten times as often as the median. " +
-			"It is a **note** if others joined the cluster after it: it may just be older.",
-		Why:   "The node may crash again and again. With each start its logs get new segments, and its partitions new leaders.",
-		Legal: "For a node that is much older than the others, or was restarted on purpose.",
-		Fix:   "Read the log of the node, and look at what restarts it.",
-		Evidence: []string{
-			"Restate 1.0 to 1.7: the generation grows by one with every start of the process",
-		},
-	},
 	Options: []Option{
 		{
 			Name: "min-starts", Default: 20, Min: 2, Max: 1_000_000,

@@ -15,20 +15,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Summary:  "a node name leads to the wrong node, or to two",
-	Doc: Doc{
-		Checks: "The names of the registered nodes, and where `name_lookup` leads them. One **error** for each name that two nodes have, for each node whose name is missing there or leads to another node, " +
-			"and for each name that no registered node has. A single **error** if `name_lookup` is empty.",
-		Why: "A node that starts looks up its name to find its entry. If the name leads to another node, it finds the entry of that one. If the name is missing, it registers as a new node, " +
-			"and the old entry stays behind: logs and partitions count on it, and nobody answers.",
-		Legal: "Never. Somebody edited the metadata.",
-		Fix:   "Do not restart the named nodes. Have the entry repaired together with Restate's developers. If two nodes have the same name, find out which one runs, `restatectl status`, and give every machine its own `node-name`.",
-		Evidence: []string{
-			"Restate documentation: node names must be unique",
-			"Restate 1.0 to 1.7: the index contains exactly the nodes that are no tombstones",
-			"Restate 1.7.12: a hand-patched index that maps the name of N3 to N2 is accepted by all servers",
-		},
-	},
 	Run: func(pass *Pass) {
 		nodes := pass.Snapshot.Nodes
 		owners := make(map[snapshots.Untrusted][]*snapshots.Node)

@@ -15,25 +15,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Partitions,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.PartitionTable, snapshots.BifrostConfig},
-	Summary:  "a partition has no working leader, two leaders, or one that stopped applying records",
-	Doc: Doc{
-		Checks: "Whether each partition answers, with the nodes that live. One **error** for each that does not: its log cannot be written, all its copies are starting or parked, or no node leads it. " +
-			"Where the nodes were asked (`sql/partition_state`), also an **error** for each partition with two leaders, and for each whose leader stopped: " +
-			"100,000 records wait for it; or it has applied none for a minute, and 1,000 wait or another copy is 10 ahead. " +
-			"`restatectl status --dump` takes samples for some seconds. There, a leader stopped if it applied nothing while its log grew. One that applies records is only behind.",
-		Why: "All requests for the keys of such a partition wait. `ahead_of_log` is the reason of a copy that has processed more records than its log holds: " +
-			"the log lost records, or somebody created it anew.",
-		Legal: "For some seconds while the leader changes, and after the start of the cluster.",
-		Fix: "Start the dead nodes with their existing data. If a copy does not start, read the log of its node: it says why. If a leader stopped, restart its node, and another one takes over. " +
-			"If a partition is ahead of its log, delete nothing. Copy the data directories first. If the log lost records, bring back the log servers that had them. " +
-			"If the log was created anew on purpose, move the old partition store away: the copy then starts from a snapshot.",
-		Evidence: []string{
-			"restatedev/restate #5033, #5075, #4937, #2655, #3016: partitions without a leader, or with one that hangs and says that it is active",
-			"Restate 1.8.1: after a restart with frozen leader election, all copies followed and none led",
-			"Restate 1.7.3 parks copies that are ahead of their log (restatedev/restate #5112)",
-			"in 52 captures of healthy clusters every partition has exactly one leader, at most 252 records behind",
-		},
-	},
 	Run: func(pass *Pass) {
 		if len(pass.Condition.Partitions.Undecided) > 0 {
 			pass.Lacks(snapshots.LiveProcessors)

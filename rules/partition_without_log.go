@@ -14,20 +14,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Partitions,
 	Needs:    []snapshots.Kind{snapshots.PartitionTable, snapshots.BifrostConfig},
-	Summary:  "a partition points to a log that does not exist",
-	Doc: Doc{
-		Checks: "The log of every partition: the one of the same number, unless `log_id` names another. One **error** for the partitions whose log does not exist, and one for each log that two partitions share. " +
-			"One **warning** for all logs that belong to no partition. A new cluster has no logs before its first worker starts.",
-		Why: "Without its log a partition is down. Restate then creates an empty log, and the partition stays down: it has processed more than the log holds. " +
-			"Nobody trims a log without a partition, and the nodes that it lists cannot be removed.",
-		Legal: "Never. Somebody edited the metadata, or mixed the documents of two clusters.",
-		Fix:   "Capture `bifrost_config` and `partition_table` again. If the log is really gone, stop the workers before they write to an empty one, and have the metadata repaired together with Restate's developers.",
-		Evidence: []string{
-			"Restate 1.7.12: a log that was deleted from the metadata is created anew under a loglet id that was used before; both processors of its partition report ahead_of_log",
-			"Restate 1.7, partition processor: it asks for the log of its partition and fails without",
-			"Restate 1.2 to 1.7: the controller creates one log for each partition and refuses to change a number of partitions that is not 0",
-		},
-	},
 	Run: func(pass *Pass) {
 		logs, table := pass.Snapshot.Logs, pass.Snapshot.Partitions
 		if logs.Len() == 0 && (len(pass.Snapshot.Epochs) == 0 || neverRan(pass.Snapshot.Live)) {

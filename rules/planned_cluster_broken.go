@@ -15,20 +15,6 @@ var _ = register(Rule{
 	ID:       "planned-cluster-broken",
 	Severity: Error,
 	Category: Nodes,
-	Summary:  "the servers that a file starts cannot work as one cluster",
-	Doc: Doc{
-		Checks: "The servers of one cluster in a compose file or in manifests, before there is a cluster. An **error** if two of them have the same `node-name`, `advertised-address` or `force-node-id`, " +
-			"if one announces `localhost` to nodes on other machines, if `metadata-client.addresses` has a port at which no node listens for others, such as 8080, " +
-			"if no service has the name in `advertised-address`, if no node is a log server, a worker or has the role `admin`, if the operator refuses `autoProvision`, or if `default-replication` needs more nodes than there are.",
-		Why:   "Some of the nodes do not start, or the others do not reach them. Without enough nodes, nothing can be written.",
-		Legal: "If something that was not checked changes the settings.",
-		Fix:   "Give each node a name and an address of its own. Nodes reach each other at port 5122 by default.",
-		Evidence: []string{
-			"Restate documentation: node names must be unique, and advertised addresses must not conflict",
-			"port 8080 is the ingress, 9070 the admin API, and 5122 for the nodes",
-			"restatedev/restate-operator #77: with `autoProvision`, the operator wants `auto-provision = false` in `spec.config`",
-		},
-	},
 	Run: func(pass *Pass) {
 		if !pass.Snapshot.OnlySettings() {
 			return // running nodes know better

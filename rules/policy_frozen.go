@@ -16,21 +16,6 @@ var _ = register(Rule{
 	Category: Partitions,
 	Since:    cluster.Release{Major: 1, Minor: 7},
 	Needs:    []snapshots.Kind{snapshots.EpochMetadata, snapshots.NodesConfig},
-	Summary:  "leader election or placement of a partition is frozen, or its leader is pinned to a node without a copy",
-	Doc: Doc{
-		Checks: "The policies of every partition. A **note** for each frozen placement, each frozen leader election, and each leader that is pinned to a node or place without a copy. " +
-			"A **warning** if the freeze keeps a partition down: its leader was removed, restarted or is dead, or all nodes that it is frozen on are dead.",
-		Why: "While leader election is frozen, nobody takes over from a leader that dies: the partition stops. While placement is frozen, lost copies are not replaced. " +
-			"A pin that cannot be met does nothing, and takes effect by surprise when the node comes back.",
-		Legal: "For the time of the maintenance that it was meant for.",
-		Fix: "`restatectl partitions leadership unfreeze P`, `restatectl partitions leadership unpin P`, `restatectl partitions placement unfreeze P` " +
-			"(leadership: Restate 1.7.3 and later, `restatectl partitions leader` in 1.7.0 to 1.7.2).",
-		Evidence: []string{
-			"Restate 1.7.12: after a restart, a partition with a frozen leader election stayed without a leader and its log closed until the freeze was lifted",
-			"Restate 1.8.1: two partitions that were frozen on a single node stayed down after that node had died",
-			"Restate 1.7.0: leadership policy; 1.7.3: placement policy",
-		},
-	},
 	Run: func(pass *Pass) {
 		for _, epoch := range pass.Snapshot.Epochs {
 			id := epoch.Partition

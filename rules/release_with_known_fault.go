@@ -16,15 +16,7 @@ var _ = register(Rule{
 	Severity: Warning,
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Summary:  "the running release has a fault that this cluster can meet",
-	Doc: Doc{
-		Checks: "The releases of the nodes against a list of faults of Restate. A fault counts only if the capture shows what it needs, such as a log with more than 2^32 records. " +
-			"A **note** if the fault does harm only together with something that the capture does not show.",
-		Why:      "Such faults look like a broken cluster. The repair is a newer release.",
-		Legal:    "If you know the fault and work around it.",
-		Fix:      "Upgrade to the release that is named, one node after the other. `restate-lint upgrade` says whether that is safe now.",
-		Evidence: mapped(knownFaults, func(f fault) string { return "restatedev/restate #" + f.issue }),
-	},
+	Doc:      Doc{Evidence: mapped(knownFaults, func(f fault) string { return "restatedev/restate #" + f.issue })},
 	Run: func(pass *Pass) {
 		for _, fault := range knownFaults {
 			affected := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {

@@ -15,20 +15,6 @@ var _ = register(Rule{
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
 	Since:    cluster.Release{Major: 1, Minor: 2, Patch: 2},
-	Summary:  "a node was removed or disabled while logs or partitions still need it",
-	Doc: Doc{
-		Checks: "One **error** for each removed node that something still counts on: a log segment that is not trimmed, a replica set, or a leadership policy. " +
-			"The same for each node whose storage was `disabled`, and that a log segment still lists. `nodeset-removed-node` has the single segments.",
-		Why: "The copies on the node went with it. Their records have fewer copies than configured, and Restate counts quorums as if the node had never been there. " +
-			"`restatectl nodes remove` does not look at partitions. It does not look at segments either once the storage of the node is `disabled`.",
-		Legal: "Segments below the trim point are needed no more. The controller replaces removed members of replica sets by itself, within seconds (Restate 1.4.3 and later).",
-		Fix: "Give logs that still write to the node a new segment: `restatectl logs reconfigure --log-id L`. Then trim the old ones away: `restatectl snapshots create P --trim-log`, until no segment lists the node. " +
-			"Before the next node leaves, ask `restate-lint removable`.",
-		Evidence: []string{
-			"restatedev/restate #5195, #3341, #2806, #3116, #2695, #4463; restatedev/restate-operator #74",
-			"Restate 1.7.12: after `set-storage-state disabled --force`, `nodes remove` accepted a node that six untrimmed segments listed",
-		},
-	},
 	Run: func(pass *Pass) {
 		var left []cluster.NodeID
 		for node := range pass.Snapshot.Nodes.All() {

@@ -17,21 +17,6 @@ var _ = register(Rule{
 	Category: Partitions,
 	Since:    cluster.Release{Major: 1, Minor: 4},
 	Needs:    []snapshots.Kind{snapshots.EpochMetadata},
-	Summary:  "a copy of a partition does not get ready",
-	Doc: Doc{
-		Checks: "One **warning** for each of these: a copy that is parked or still starting although the partition works elsewhere (`sql/partition_state`); " +
-			"a new replica set that is pending for more than 10 minutes; a replica on a node without the role `worker`; " +
-			"and a partition for which the metadata names no replicas. The age is measured against the newest moment that the capture knows of, and may be more.",
-		Why: "The partition has one copy fewer than it seems. If the last working one stops, so does the partition. " +
-			"New copies that never get ready usually find no snapshot to start from, crash, or do not run.",
-		Legal: "For some minutes after the start of a node, or while a large snapshot is being downloaded.",
-		Fix:   "Read the log of the node: it says why the copy does not start. `restatectl partitions list` shows all copies, `restatectl partitions placement show P` what is pending.",
-		Evidence: []string{
-			"restatedev/restate #3235, #5150; Restate 1.7: a new replica set takes over when a member of it has caught up",
-			"restatedev/restate #3386: a node of 1.3 that joins a newer cluster drops the replica sets from the metadata",
-			"restatedev/restate #3341: `nodes remove` does not check replica sets",
-		},
-	},
 	Options: []Option{{
 		Name: "max-minutes", Default: 10, Min: 1, Max: 60 * 24 * 365,
 		Doc: "How many minutes new replicas may take to catch up.",

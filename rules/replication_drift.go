@@ -14,21 +14,6 @@ var _ = register(Rule{
 	Severity: Warning,
 	Category: Logs,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Summary:  "logs or partitions have fewer copies than configured",
-	Doc: Doc{
-		Checks: "The replication that each log writes with, against the default, and that of each partition, against the partition table. One **warning** for all logs and one for all partitions that have fewer copies, or copies in fewer zones or regions. " +
-			"Frozen partitions are a warning of their own, and so is a setting `default-replication` that asks for more than the cluster has. Nothing is reported where `replication-unsatisfiable` or `log-single-copy` names the reason.",
-		Why: "Somebody relies on the configured replication, but the old one protects the data. If the difference stays, the cluster could not follow the setting, " +
-			"or somebody reconfigured a log or froze a partition by hand.",
-		Legal: "For some minutes after `restatectl config set`: logs and partitions follow one by one. If somebody lowered the replication with that command on purpose, correct the setting.",
-		Fix: "`restatectl logs reconfigure --log-id L`, and once more if nothing moves. For frozen partitions `restatectl partitions placement unfreeze P` (Restate 1.7.3 and later); " +
-			"for others `restatectl partitions reconfigure --id P` (1.4 to 1.7.2).",
-		Evidence: []string{
-			"restatedev/restate-operator #195: replication that was changed in the operator's resource was never applied",
-			"Restate documentation, growing clusters: the command may have to be run a few times",
-			"Restate 1.7.12: `logs reconfigure --replication` gives one log a replication of its own",
-		},
-	},
 	Run: func(pass *Pass) {
 		if pass.Snapshot.Logs == nil {
 			pass.Lacks(snapshots.BifrostConfig)

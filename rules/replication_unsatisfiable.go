@@ -16,21 +16,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Logs,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Summary:  "the configured replication needs more nodes or zones than there are",
-	Doc: Doc{
-		Checks: "The default log replication against the nodes that Restate picks for new log segments: those in storage state `read-write`. Every one of them needs a zone or region if the replication names these. " +
-			"The partition replication against the workers in state `active`. One **error** for each of the two, and a **warning** if nodes that are still `provisioning` would make up for what is missing.",
-		Why: "Restate accepts such a setting without a word. From then on no log can get a new segment, or no partition a new copy. Within seconds Restate closes **all** logs to improve them, and cannot open them again. " +
-			"One log server without a zone has the same effect as too few zones.",
-		Legal: "For the minutes in which nodes are being added, or restarted with new locations.",
-		Fix: "Lower the replication, `restatectl config set --log-replication R` or `--partition-replication R` (Restate 1.3 and later), or add nodes where they are missing. The finding names the nearest replication that the nodes can hold. " +
-			"Closed logs then go on by themselves; otherwise `restatectl logs reconfigure --log-id L`. A node without a zone needs the option `location` and a restart.",
-		Evidence: []string{
-			"Restate 1.7.12: `config set --log-replication 5` on three log servers was accepted; all logs were closed within 10 s, and 0 of 160 invocations worked in 40 s",
-			"restatedev/restate #3564: {region: 2} in one region made a cluster before 1.4.3 unusable",
-			"Restate 1.3 to 1.7: the choice of log servers fails with `node location for node N is missing`; that of workers leaves the node out; restatedev/restate #2498",
-		},
-	},
 	Run: func(pass *Pass) {
 		if pass.Condition.Stray() {
 			return // more nodes are missing than replication

@@ -14,19 +14,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Summary:  "no node has a role that the cluster needs",
-	Doc: Doc{
-		Checks: "The roles of all registered nodes. An **error** for each role that nobody has: `admin`, `worker`, `log-server` if logs are replicated, and `http-ingress` from Restate 1.5 on. " +
-			"One **warning** if all nodes have only the roles `admin` and `metadata-server`: somebody is migrating the metadata store.",
-		Why:   "Without `admin` nobody replaces what fails. Without `worker` no request is processed. Without `log-server` no log can be written. Without `http-ingress` no request comes in.",
-		Legal: "If the ingress runs in another system. During the migration of the metadata store, which takes all other roles from all nodes.",
-		Fix:   "Set `roles` in the configuration of the nodes, or leave the option out to get all roles. Then restart them.",
-		Evidence: []string{
-			"Restate release notes 1.5.0: nodes need the role http-ingress; documentation, roles",
-			"Restate 1.7.12: with `--metadata-migration-mode` all nodes have the roles admin and metadata-server",
-			"nodes state their release from 1.6 on, so older clusters are not checked for http-ingress",
-		},
-	},
 	Run: func(pass *Pass) {
 		nodes := pass.Snapshot.Nodes.Registered(everyNode)
 		if len(nodes) == 0 {

@@ -12,21 +12,6 @@ var _ = register(Rule{
 	Severity: Warning,
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Summary:  "a node has a role and does not serve it, or serves one that it does not have",
-	Doc: Doc{
-		Checks: "The roles of all registered nodes against their states. A **warning** for each node that has the role `log-server` or `worker` and is still `provisioning` there; " +
-			"for each that takes new log segments without the role `log-server`; and for each log server that is `disabled` on a node that still serves otherwise. " +
-			"Nothing is reported while the metadata store is migrated, which takes all other roles from all nodes for a time.",
-		Why: "A node leaves `provisioning` when it starts to serve a role for the first time. One that never does takes no logs and no partitions, though somebody counts on it. " +
-			"A `read-write` node without the role is picked for new segments, and never answers. A log server that is `disabled` refuses to start, and the whole process with it.",
-		Legal: "Within seconds of a node's first start, and while a cluster is upgraded from 1.3.",
-		Fix:   "Read the log of the node: it says why the role does not start. Otherwise set `roles` in its configuration to what it is meant to do, and restart it.",
-		Evidence: []string{
-			"Restate 1.2 to 1.7: nodes for new segments are chosen by their storage state and not by their role",
-			"Restate 1.7: the log-server role cannot run on disabled nodes; nodes without the role stay `provisioning`",
-			"restatedev/restate #3262",
-		},
-	},
 	Run: func(pass *Pass) {
 		nodes := pass.Snapshot.Nodes.Registered(everyNode)
 		if inMigration(nodes) {

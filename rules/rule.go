@@ -1,14 +1,16 @@
 // Package rules says what can be wrong with a Restate cluster, judged by a snapshot of its metadata.
 //
-// A rule is a value with everything about it in one file: its identity, its documentation and the function that
-// checks it. Registering it is all that is needed; its cases are in testdata/<rule id>.
+// A rule is a value in a file of its own: its identity, and the function that checks it. Registering it is all that is needed.
+// What it checks and why is in docs/<rule id>.md, and its cases are in testdata/<rule id>.
 package rules
 
 import (
 	"cmp"
+	"embed"
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"restate-lint/internal/spelling"
 	"restate-lint/internal/wording"
@@ -37,7 +39,7 @@ type Rule struct {
 	// Severity is that of a finding that states no other.
 	Severity Severity
 	Category Category
-	// Summary says in one line what is wrong when the rule finds something.
+	// Summary says in one line what is wrong when the rule finds something. It comes from the page of the rule, like Doc.
 	Summary string
 	Doc     Doc
 	// Needs are the documents without which the rule is undecided.
@@ -80,7 +82,28 @@ var registry []*Rule
 
 // register adds a rule to All.
 func register(rule Rule) *Rule { //nolint:unparam // a declaration needs a value
-	registry = append(registry, &rule)
+	registry = append(registry, Documented(rule))
+	return registry[len(registry)-1]
+}
+
+//go:embed docs
+var docs embed.FS
+
+// Documented gives a rule the texts of its page in docs. The title is the summary, and each section is one paragraph, or the list of evidence.
+func Documented(rule Rule) *Rule {
+	page, _ := docs.ReadFile("docs/" + rule.ID + ".md") // a test finds rules without one
+	title, rest, _ := strings.Cut(string(page), "\n")
+	rule.Summary = strings.TrimPrefix(title, "# ")
+	doc := &rule.Doc
+	paragraphs := map[string]*string{"What it checks": &doc.Checks, "Why it matters": &doc.Why, "When it is harmless": &doc.Legal, "What to do": &doc.Fix}
+	for section := range strings.SplitSeq(rest, "\n## ") {
+		heading, text, _ := strings.Cut(strings.TrimSpace(section), "\n")
+		if paragraph := paragraphs[heading]; paragraph != nil {
+			*paragraph = strings.ReplaceAll(strings.TrimSpace(text), "\n", " ")
+		} else if heading == "Evidence" {
+			doc.Evidence = strings.Split(text, "\n- ")[1:]
+		}
+	}
 	return &rule
 }
 

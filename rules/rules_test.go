@@ -19,6 +19,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/upgrade"
 	"restate-lint/internal/testrocksdb"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -349,6 +350,13 @@ func TestEveryRuleDocumentsItself(t *testing.T) {
 				t.Errorf("%s: a text of the documentation ends without a full stop: …%q", rule.ID, text[max(0, len(text)-20):])
 			}
 		}
+	}
+}
+
+func TestNoPageIsWithoutARule(t *testing.T) {
+	pages, err := filepath.Glob("docs/*")
+	if want := len(rules.All()) + len(upgrade.Gates()); err != nil || len(pages) != want {
+		t.Errorf("%d pages for %d rules and gates: %v", len(pages), want, err)
 	}
 }
 

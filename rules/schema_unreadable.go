@@ -12,19 +12,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Services,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Summary:  "running nodes, or the release to go to, cannot read the service registry",
-	Doc: Doc{
-		Checks: "In which form the service registry is stored, against the releases of the nodes, or the release that `upgrade` asks for. " +
-			"An **error** if no node can read it, a **warning** if some can. Also a **warning** on 1.7 if the registry still has the form of Restate 1.4, which 1.8 cannot read.",
-		Why: "A node that cannot read the registry starts no partition. If all nodes are too old, nothing works any more. " +
-			"Restate 1.8 writes a compact form if `experimental-enable-schema-bilrost-encoding` is set, and 1.9 always does.",
-		Legal: "Never.",
-		Fix:   "Start the nodes with the newer release again. For the form of 1.4: start Restate 1.7 once, it converts the registry.",
-		Evidence: []string{
-			"Restate 1.8.1 with the compact form, then all nodes on 1.7.12: no partition started until all ran 1.8.1 again",
-			"restatedev/restate #4855, #5223: the form of 1.4",
-		},
-	},
 	Run: func(pass *Pass) {
 		s, release := pass.Snapshot, effectiveRelease(pass)
 		f := Finding{Subject: Subject{Document: string(snapshots.SchemaRegistry)}, At: wholeDocument(s.Nodes.Document)}

@@ -13,17 +13,6 @@ var _ = register(Rule{
 	Severity: Warning,
 	Category: Capture,
 	Needs:    []snapshots.Kind{snapshots.SchemaRegistry},
-	Summary:  "the capture contains passwords or tokens",
-	Doc: Doc{
-		Checks: "The headers of deployments, the properties of Kafka clusters, the options of subscriptions, and the addresses of deployments. One **warning** for each of them that has a name such as authorization, token or password, " +
-			"or a password in its address. restate-lint names the place, and never prints the value.",
-		Why:   "`restatectl metadata get` prints these values in clear. Whoever gets the capture gets them, too.",
-		Legal: "As long as nobody else gets the capture.",
-		Fix:   "Remove the values before you share the capture. If you have shared it already, renew them.",
-		Evidence: []string{
-			"Restate 1.7.12: a header of a deployment came back from `restatectl metadata get -k schema_registry` as it had been given",
-		},
-	},
 	Run: func(pass *Pass) {
 		registry := pass.Snapshot.Registry
 		report := func(subject Subject, of string, secrets []schema.Secret) {

@@ -13,20 +13,6 @@ var _ = register(Rule{
 	Severity: Warning,
 	Category: Logs,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
-	Summary:  "records have fewer usable copies than configured",
-	Doc: Doc{
-		Checks: "The nodes of every log segment that still have its records: not those that were removed or disabled, that never existed, or that lost their data. " +
-			"A **warning** for each segment whose replication these nodes cannot hold, and an **error** if none is left." + trimmedNote,
-		Why: "The next lost disk may take the last copy. If no copy is left, reads fail for good, and Restate *assumes that everything was trimmed*. " +
-			"The records are then lost, unless all partitions have processed them.",
-		Legal: "When the whole segment lies below the trim point and the metadata has not been cleaned up yet.",
-		Fix: "Look for the old disks first. With them nothing is lost. Otherwise let a snapshot take the place of the segment: `restatectl snapshots create P --trim-log`. " +
-			"If the log still writes to it, give it a new one before: `restatectl logs reconfigure --log-id L`.",
-		Evidence: []string{
-			"restatedev/restate #4463, #2689; #3510: there is no tool for data that is really lost",
-			"Restate 1.2 to 1.7: without a node that counts, the trim point is the highest offset, and reading fails",
-		},
-	},
 	Run: func(pass *Pass) {
 		for log, i := range judged(pass, segments(pass)) {
 			placement := log.Segments[i].Placement

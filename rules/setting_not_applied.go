@@ -18,18 +18,6 @@ var _ = register(Rule{
 	Severity: Warning,
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.ServerConfigs, snapshots.LiveConfig},
-	Summary:  "a node runs with another value than its restate.toml has",
-	Doc: Doc{
-		Checks: "The settings in each `restate.toml` against those that its node reports (`sql/config`). One **warning** for each node. Numbers, sizes, durations, addresses and places of snapshots are compared, however they are written. " +
-			"What usually differs between nodes is not: names, addresses of the node itself, roles, directories and logging are often set by the environment.",
-		Why:   "The server did not take over the file, or reads another one. Restate watches its file, but it can miss a change, and it refuses a file with a mistake.",
-		Legal: "If an environment variable or a flag sets the value on purpose. These win over the file. `restate-lint capture --server-config` saves the names of such variables, and their settings are left out.",
-		Fix:   "Restart the node. If the value stays, look for another file (`--config-file`, `RESTATE_CONFIG`), and for a variable or a flag that sets it.",
-		Evidence: []string{
-			"Restate 1.8.1: variables win over the file, and flags over both", "restatedev/restate, `config_loader.rs`: the server watches the file, and keeps its settings if the new ones are invalid",
-			"185 files in 58 captures of running clusters: the rule finds nothing",
-		},
-	},
 	Run: func(pass *Pass) {
 		live := pass.Snapshot.Live
 		for _, config := range pass.Snapshot.Configs {

@@ -17,19 +17,6 @@ var _ = register(Rule{
 	ID:       "setting-unusable",
 	Severity: Error,
 	Category: Nodes,
-	Summary:  "a setting has a value that no server can use",
-	Doc: Doc{
-		Checks: "The value of every setting against what Restate takes: durations, sizes, choices, numbers within their limits. Also what a table needs to have, such as `cert-file` in `[tls]`, and whether the file of a container is TOML. " +
-			"Names, addresses and places of buckets must have no placeholders that nobody filled in: `<host>`, `${HOST}`, `REPLACE_ME`. A **warning** for `example.com`. " +
-			"What compose or Kubernetes fill in counts as filled in.",
-		Why:   "The server does not start, or nobody reaches it. After a mistake in `[metadata-client]` it starts, and makes a metadata store of its own, on its own disk.",
-		Legal: "If a tool fills in the file before it is used. Check its result then.",
-		Fix:   "Write a value that Restate takes. It fills in nothing in `restate.toml`, no environment variables either. Lists in variables need brackets: `RESTATE_ROLES=[worker,admin]`.",
-		Evidence: []string{
-			"Restate 1.8.1 was asked for some 20 values of each setting",
-			"Restate 1.8.1 with `type = \"object_store\"`: `--dump-config` shows `type = \"replicated\"`, and there is no warning",
-		},
-	},
 	Run: func(pass *Pass) {
 		report := reportSettings(pass)
 		for _, config := range pass.Snapshot.Configs {

@@ -19,15 +19,6 @@ var _ = register(Rule{
 	ID:       "settings-contradictory",
 	Severity: Error,
 	Category: Nodes,
-	Summary:  "a server does not work with its settings, though each is fine alone",
-	Doc: Doc{
-		Checks: "What must hold between settings, in configurations that are checked before there is a cluster (a **warning** where AWS may supply what is missing): a place for snapshots that Restate knows, and what it needs to get there; " +
-			"a metadata store in a bucket, and its roles; `https://` and `[tls]`; three different ports; health checks of containers at paths that the release answers.",
-		Why:      "Most of these servers end at the start. Some run, and answer nobody.",
-		Legal:    "If an environment variable sets what is missing, and was not checked.",
-		Fix:      "Set both settings as the finding says.",
-		Evidence: []string{"Restate 1.8.1 was started with each of these mistakes", "Restate 1.7.12 and 1.8.1 were asked for these paths at each port"},
-	},
 	Run: func(pass *Pass) {
 		if !pass.Snapshot.OnlySettings() {
 			return // running nodes know better

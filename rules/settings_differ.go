@@ -17,19 +17,6 @@ var _ = register(Rule{
 	ID:       "settings-differ",
 	Severity: Warning,
 	Category: Nodes,
-	Summary:  "nodes have different settings where they must agree",
-	Doc: Doc{
-		Checks: "`cluster-name`, `metadata-client.type`, `metadata-client.path`, `networking.message-size-limit` and all `experimental-` settings, as the nodes report them (`sql/config`), or as each `restate.toml` has them. " +
-			"Also whether several nodes have `auto-provision`, unless they keep their metadata in etcd or a bucket. Compose files and manifests count as the files of their servers, with their defaults.",
-		Why: "The copies of a partition must work in the same way, and nodes that keep their metadata elsewhere are another cluster. " +
-			"With `auto-provision`, each node may start a cluster of its own.",
-		Legal: "While nodes of different releases run: newer ones have other settings.",
-		Fix:   "Give all nodes the same value, and restart them one after the other. Switch `auto-provision` off on all nodes but one, or on all and use `restatectl provision`.",
-		Evidence: []string{
-			"only addresses, names, directories, roles and locations differ between the nodes of 49 captured clusters",
-			"restatedev/restate-operator #55, #65, #77: several nodes with auto-provision became several clusters; restatedev/restate #5210",
-		},
-	},
 	Run: func(pass *Pass) {
 		if pass.Snapshot.OnlySettings() {
 			for _, together := range plannedClusters(pass.Snapshot) {

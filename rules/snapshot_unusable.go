@@ -13,22 +13,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Partitions,
 	Needs:    []snapshots.Kind{snapshots.SnapshotRepository},
-	Summary:  "the newest snapshot of a partition is missing, or belongs to something else",
-	Doc: Doc{
-		Checks: "The newest snapshot of every partition, as `latest.json` names it. An **error** if its files are not in the repository, if one of them is cut, or if they belong to another cluster, another partition, another log or other keys. " +
-			"A **warning** if an older snapshot that `latest.json` names is missing, or if they are in the wrong order. Whether files are missing shows in a listing of the bucket, or in a copy that has some `metadata.json`.",
-		Why: "A new copy of a partition starts from the newest snapshot and from no other one. Without it no new copy gets ready, once the log is trimmed. " +
-			"If the snapshot belongs to something else, Restate refuses it, or starts with wrong data.",
-		Legal: "If the repository was copied while a snapshot was being replaced, or from the wrong prefix.",
-		Fix:   "Make a new snapshot: `restatectl snapshots create P`. Look for rules on the bucket that delete old files. Give each cluster a prefix of its own in `worker.snapshots.destination`.",
-		Evidence: []string{
-			"Restate 1.2 to 1.7: SST files are uploaded first, then metadata.json, then latest.json; restatedev/restate #3930, #4892",
-			"restatedev/restate #4917: there is no fallback to an older snapshot",
-			"Restate 1.4 to 1.7: on import the cluster name must be equal, and the fingerprints where both have one",
-			"restatedev/restate #5112: stores ahead of the log are parked (1.7.3 and later)",
-			"Restate 1.6 to 1.7, latest.json V2: retained snapshots are listed newest first, and the first one repeats the latest",
-		},
-	},
 	Run: func(pass *Pass) {
 		s := pass.Snapshot
 		for _, kind := range []snapshots.Kind{snapshots.NodesConfig, snapshots.PartitionTable, snapshots.BifrostConfig} {

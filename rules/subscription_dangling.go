@@ -12,16 +12,6 @@ var _ = register(Rule{
 	Severity: Warning,
 	Category: Services,
 	Needs:    []snapshots.Kind{snapshots.SchemaRegistry},
-	Summary:  "a Kafka subscription delivers to a service that does not exist",
-	Doc: Doc{
-		Checks: "Every Kafka subscription. One **warning** for each whose service no deployment has, or whose handler the newest revision of the service does not have.",
-		Why:    "The records of the topic are not delivered.",
-		Legal:  "While a service is being replaced.",
-		Fix:    "Register the service again, `restate deployments register URI`, or delete the subscription, `restate subscriptions delete ID`.",
-		Evidence: []string{
-			"Restate documentation, Kafka: a subscription names the service and the handler that get the records",
-		},
-	},
 	Run: func(pass *Pass) {
 		registry := pass.Snapshot.Registry
 		services := make(map[snapshots.Untrusted]*schema.ServiceRevision)

@@ -16,21 +16,6 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Summary:  "nodes run different releases: an old one can delete settings of the cluster",
-	Doc: Doc{
-		Checks: "The releases that registered nodes state, from Restate 1.6 on. One **error** for the cluster if they are more than one minor release apart, and a **warning** if they are neighbours, such as 1.7 and 1.8. " +
-			"A **note** if only some nodes state one. An **error** if the cluster has `features` and a node runs a release before 1.7. Different patches of one minor release are fine.",
-		Why: "Restate supports rolling upgrades from one minor release to the next. Beyond that, nodes may not understand each other. An older node also deletes what it does not know when it writes metadata. " +
-			"Without the feature `controlled-idempotent-sharding`, requests that ran once can run again.",
-		Legal: "During a rolling upgrade, for neighbouring minor releases.",
-		Fix: "Finish the upgrade: restart the nodes that lag behind with the newer release, one minor release at a time. " +
-			"If features are gone, do not set them by hand: talk to Restate's developers.",
-		Evidence: []string{
-			"Restate documentation, upgrading: one minor release at a time",
-			"Restate 1.6 introduced `binary_version`; it is refreshed when a node starts",
-			"Restate 1.7.0 introduced `features`; 1.6.2 has no such field, and there is no supported way back to 1.6 (derived from the sources)",
-		},
-	},
 	Run: func(pass *Pass) {
 		nodes := pass.Snapshot.Nodes
 		byRelease := make(map[cluster.Release][]*snapshots.Node)
