@@ -1,20 +1,20 @@
-# Hooks for pre-commit. The first two look at the snapshots below captures. For others, set "args: [DIR/...]" and "files: ^DIR/" where
+# Hooks for pre-commit. The first two look at what lies below captures. For others, set "args: [DIR/...]" and "files: ^DIR/" where
 # they are used. The third one checks the configuration of servers; "files:" names more, such as Kubernetes manifests.
 - id: restate-lint
   name: restate-lint check
-  description: check snapshots of Restate cluster metadata
+  description: check captures of Restate cluster metadata
   language: golang
   entry: restate-lint check
   args: [captures/...]
-  files: &snapshots '^(captures|goldens)/|(^|/)\.restate-lint\.yaml$'
+  files: &captures '^(captures|goldens)/|(^|/)\.restate-lint\.yaml$'
   pass_filenames: false
 - id: restate-lint-golden
   name: restate-lint golden check
-  description: hold snapshots of Restate cluster metadata against their accepted reports
+  description: hold captures of Restate cluster metadata against their accepted reports
   language: golang
   entry: restate-lint golden check
   args: [captures/...]
-  files: *snapshots
+  files: *captures
   pass_filenames: false
 - id: restate-lint-config
   name: restate-lint check of configurations

@@ -268,11 +268,11 @@ func weight(f *rules.Finding) int {
 // A Diff says what happened to a cluster between two captures.
 type Diff struct {
 	Heading
-	// Since is the name of the first snapshot. Heading is about the second one.
+	// Since is the name of the first capture. Heading is about the second one.
 	Since  snapshots.Untrusted  `json:"since"`
 	Before *condition.Condition `json:"before"`
 	After  *condition.Condition `json:"after"`
-	// Services are those of the second snapshot.
+	// Services are those of the second capture.
 	Services []ServiceDescription `json:"services,omitzero"`
 	*Difference
 }

@@ -5,7 +5,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A View says what of a snapshot is to be described. The zero value asks for documents and gaps only.
+// A View says what of a capture is to be described. The zero value asks for documents and gaps only.
 type View struct {
 	Nodes, Logs, Partitions, Services bool
 	// Documents asks for everything that was read, and where it came from.
@@ -14,7 +14,7 @@ type View struct {
 	Loglet    *cluster.LogletID
 }
 
-// A Description is what is in a snapshot, without any judgement but that of a node's class and of quorums. A part is left
+// A Description is what is in a capture, without any judgement but that of a node's class and of quorums. A part is left
 // out when it was not asked for, or when its document was not captured; an empty list means that there are none.
 type Description struct {
 	Heading

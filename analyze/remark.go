@@ -10,7 +10,7 @@ import (
 	"restate-lint/rules"
 )
 
-// A Remark is about a configuration that came with a snapshot, or an entry that does nothing. It does not change the exit code.
+// A Remark is about a configuration that came with a capture, or an entry that does nothing. It does not change the exit code.
 type Remark struct {
 	Kind RemarkKind       `json:"kind"`
 	By   rules.Suppressor `json:"by"`
@@ -30,7 +30,7 @@ type RemarkKind string
 const (
 	UnusedEntry  RemarkKind = "unused"  // it matches nothing, though its rules were decided
 	ExpiredEntry RemarkKind = "expired" // its last day has passed: what it is about counts again
-	Brought      RemarkKind = "brought" // the whole file came with a snapshot, and can hide what is wrong with it
+	Brought      RemarkKind = "brought" // the whole file came with a capture, and can hide what is wrong with it
 )
 
 var remarkKinds = []RemarkKind{UnusedEntry, ExpiredEntry, Brought}

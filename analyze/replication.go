@@ -26,7 +26,7 @@ type ReplicationAnswer struct {
 // A SelectionAnswer says what Restate could choose out of the nodes that are there.
 type SelectionAnswer struct {
 	Possible bool `json:"possible"`
-	// Now is the default in the snapshot; empty when it is not known, or is not a replication property.
+	// Now is the default in the capture; empty when it is not known, or is not a replication property.
 	Now string `json:"now,omitempty"`
 	// Weaker says that the property promises less than the present default does at some scope.
 	Weaker bool `json:"weaker,omitempty"`

@@ -1,4 +1,4 @@
-// Package analyze runs rules over snapshots and gathers what they find into a report.
+// Package analyze runs rules over captures and gathers what they find into a report.
 package analyze
 
 import (
@@ -18,21 +18,21 @@ import (
 const SchemaVersion = 1
 
 // A Report is every outcome and finding of one run. The only time in its JSON form is when a capture was taken, and it holds
-// no absolute paths: the same snapshots give the same bytes.
+// no absolute paths: the same captures give the same bytes.
 type Report struct {
 	SchemaVersion int       `json:"schema_version"`
 	Tool          Tool      `json:"tool"`
-	Snapshots     []*Result `json:"snapshots"`
-	// Failures are the snapshots that could not be checked.
+	Captures      []*Result `json:"snapshots"`
+	// Failures are the captures that could not be checked.
 	Failures []Failure `json:"failures,omitempty"`
 	// Remarks are about entries of configurations that do nothing, or not any more.
 	Remarks []Remark `json:"remarks,omitempty"`
 	Summary Summary  `json:"summary"`
 }
 
-// A Failure is a snapshot that could not be checked: nothing of it could be read, or the program stopped on it.
+// A Failure is a capture that could not be checked: nothing of it could be read, or the program stopped on it.
 type Failure struct {
-	Snapshot snapshots.Untrusted `json:"snapshot"`
+	Capture snapshots.Untrusted `json:"snapshot"`
 	// Path is as that of a Result.
 	Path   string `json:"path,omitempty"`
 	Reason string `json:"reason"`
@@ -40,10 +40,10 @@ type Failure struct {
 	Crashed bool `json:"crashed"`
 }
 
-// SortFailures sorts failures by snapshot, and returns them.
+// SortFailures sorts failures by capture, and returns them.
 func SortFailures(failures []Failure) []Failure {
 	slices.SortStableFunc(failures, func(a, b Failure) int {
-		return cmp.Or(cmp.Compare(a.Snapshot, b.Snapshot), cmp.Compare(a.Reason, b.Reason))
+		return cmp.Or(cmp.Compare(a.Capture, b.Capture), cmp.Compare(a.Reason, b.Reason))
 	})
 	return failures
 }
@@ -65,12 +65,12 @@ type Summary struct {
 	Crashed    int `json:"crashed"`
 }
 
-// A Result is the report on one snapshot.
+// A Result is the report on one capture.
 type Result struct {
 	Name snapshots.Untrusted `json:"name"`
-	// Path is where the snapshot lies below the root of its repository, with forward slashes; empty if that is not known.
+	// Path is where the capture lies below the root of its repository, with forward slashes; empty if that is not known.
 	Path string `json:"path,omitempty"`
-	// Archive is the file that holds the whole snapshot, below that root if it is known; empty where the documents are files of their own.
+	// Archive is the file that holds the whole capture, below that root if it is known; empty where the documents are files of their own.
 	Archive     string              `json:"archive,omitempty"`
 	ClusterName snapshots.Untrusted `json:"cluster_name"`
 	// CapturedAt is when the capture began, in UTC and in whole seconds. It is zero when nothing says it.
@@ -90,7 +90,7 @@ type Result struct {
 	// Facts are about entities, by names such as "node N4". Only a golden has them: it is compared without its capture.
 	Facts map[string]Facts `json:"facts,omitempty"`
 
-	// Inventory is what the snapshot holds, for people.
+	// Inventory is what the capture holds, for people.
 	Inventory Inventory           `json:"inventory"`
 	Snapshot  *snapshots.Snapshot `json:"-"`
 }
@@ -98,7 +98,7 @@ type Result struct {
 // Facts are what is true of an entity, by name. A fact that is known to be nothing is "none".
 type Facts map[string]string
 
-// A Document is one document of a snapshot.
+// A Document is one document of a capture.
 type Document struct {
 	Kind   string              `json:"kind"` // the metadata key, such as "pp_epoch_0"
 	Source snapshots.Untrusted `json:"source"`
@@ -120,7 +120,7 @@ type Gap struct {
 	Cause   documents.GapCause `json:"cause,omitempty"`
 }
 
-// A State is what became of a rule on a snapshot.
+// A State is what became of a rule on a capture.
 type State string
 
 // The states of an outcome.
@@ -135,7 +135,7 @@ const (
 
 var states = []State{Passed, Found, Undecided, NotApplicable, Suppressed, Crashed}
 
-// An Outcome is what became of one rule on a snapshot.
+// An Outcome is what became of one rule on a capture.
 type Outcome struct {
 	Rule     string         `json:"rule"`
 	Severity rules.Severity `json:"severity"`
@@ -149,7 +149,7 @@ type Outcome struct {
 	Crash string `json:"crash,omitempty"`
 }
 
-// An Inventory counts what a snapshot holds. A count of something that was not captured is -1.
+// An Inventory counts what a capture holds. A count of something that was not captured is -1.
 type Inventory struct {
 	Nodes           int      `json:"nodes"` // with the removed ones
 	Removed         int      `json:"removed"`

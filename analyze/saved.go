@@ -25,7 +25,7 @@ const mostSaved = 1 << 30
 var ErrNotReport = errors.New("not a report of restate-lint")
 
 // DecodeReport reads a report that was saved as JSON, or as a page. It asks only for what two reports are compared by, since a golden has no
-// more: the names of the snapshots, and the fingerprints and severities of the findings. Properties that are not known are passed over.
+// more: the names of the captures, and the fingerprints and severities of the findings. Properties that are not known are passed over.
 func DecodeReport(text []byte) (*Report, error) {
 	text, err := unpack(text)
 	if err != nil {
@@ -49,19 +49,19 @@ func DecodeReport(text []byte) (*Report, error) {
 		return nil, fmt.Errorf("%w: %w", ErrNotReport, err)
 	case !versioned:
 		return nil, fmt.Errorf("%w: it has no schema_version", ErrNotReport)
-	case saved.Snapshots == nil:
-		return nil, fmt.Errorf("%w: it has no snapshots", ErrNotReport)
+	case saved.Captures == nil:
+		return nil, fmt.Errorf("%w: it has no captures", ErrNotReport)
 	}
 	names := make(map[snapshots.Untrusted]bool)
-	for i, result := range saved.Snapshots {
+	for i, result := range saved.Captures {
 		if result == nil {
-			return nil, fmt.Errorf("%w: snapshot %d is null", ErrNotReport, i)
+			return nil, fmt.Errorf("%w: capture %d is null", ErrNotReport, i)
 		}
 		if err := identify(result.Findings); err != nil {
-			return nil, fmt.Errorf("%w: snapshot %d: %w", ErrNotReport, i, err)
+			return nil, fmt.Errorf("%w: capture %d: %w", ErrNotReport, i, err)
 		}
 		if names[result.Name] {
-			return nil, fmt.Errorf("%w: two snapshots are called %q", ErrNotReport, result.Name)
+			return nil, fmt.Errorf("%w: two captures are called %q", ErrNotReport, result.Name)
 		}
 		names[result.Name] = true
 	}
@@ -106,9 +106,9 @@ func ReadReport(r io.Reader) (*Report, error) {
 	if saved.Tool == (Tool{}) {
 		return nil, fmt.Errorf("%w: it names no tool. A golden is too short to be printed", ErrNotReport)
 	}
-	for i, result := range saved.Snapshots {
+	for i, result := range saved.Captures {
 		if err := result.restore(); err != nil {
-			return nil, fmt.Errorf("%w: snapshot %d: %w", ErrNotReport, i, err)
+			return nil, fmt.Errorf("%w: capture %d: %w", ErrNotReport, i, err)
 		}
 	}
 	for _, remark := range saved.Remarks {
@@ -116,7 +116,7 @@ func ReadReport(r io.Reader) (*Report, error) {
 			return nil, fmt.Errorf("%w: a remark has no kind or no text", ErrNotReport)
 		}
 	}
-	report := NewReport(saved.Tool.Version, saved.Snapshots...)
+	report := NewReport(saved.Tool.Version, saved.Captures...)
 	report.Tool = saved.Tool
 	report.Failures, report.Remarks = SortFailures(saved.Failures), SortRemarks(saved.Remarks)
 	return report, nil

@@ -125,7 +125,7 @@ func (d *Difference) Next(take func(key string) bool) *Golden {
 	if d.Accepted == nil {
 		return d.Current
 	}
-	next := &Golden{d.Current.Snapshot, &analyze.Picture{Facts: d.Accepted.Facts}}
+	next := &Golden{d.Current.Capture, &analyze.Picture{Facts: d.Accepted.Facts}}
 	if happened := len(d.Events)+len(d.Unseen) > 0; happened && take(Cluster) || !happened && d.part == "" {
 		next.Facts = d.Current.Facts
 	}
@@ -152,7 +152,7 @@ func (d *Difference) Next(take func(key string) bool) *Golden {
 	return next
 }
 
-// A State says how a snapshot stands to its golden.
+// A State says how a capture stands to its golden.
 type State string
 
 // The states of a verdict.
@@ -160,12 +160,12 @@ const (
 	Accepted   State = "accepted"   // the report is the accepted one
 	Different  State = "different"  // it is another one
 	Missing    State = "missing"    // there is no golden
-	Unreadable State = "unreadable" // the snapshot or its golden cannot be read
+	Unreadable State = "unreadable" // the capture or its golden cannot be read
 )
 
-// A Verdict is the result of comparing the report of one snapshot with its golden.
+// A Verdict is the result of comparing the report of one capture with its golden.
 type Verdict struct {
-	Snapshot string `json:"snapshot"`
+	Capture string `json:"snapshot"`
 	// Golden is the path of the golden in its store, with forward slashes.
 	Golden string `json:"golden"`
 	State  State  `json:"state"`
@@ -177,18 +177,18 @@ type Verdict struct {
 	Err error `json:"-"`
 }
 
-// Unjudged is the verdict on a snapshot that has no report to compare.
+// Unjudged is the verdict on a capture that has no report to compare.
 func Unjudged(name, problem string) *Verdict {
-	return &Verdict{Snapshot: name, Golden: File(name), State: Unreadable, Problem: problem}
+	return &Verdict{Capture: name, Golden: File(name), State: Unreadable, Problem: problem}
 }
 
 // Judge compares a part of a report with its Baseline. It writes nothing.
 func (s Store) Judge(current *Golden, part Part) *Verdict {
 	accepted, err := s.Baseline(current)
-	v := &Verdict{Snapshot: current.Snapshot, Golden: File(current.Snapshot), State: Accepted, Err: err}
+	v := &Verdict{Capture: current.Capture, Golden: File(current.Capture), State: Accepted, Err: err}
 	switch {
 	case err == nil:
-		v.Golden, v.Difference = File(accepted.Snapshot), Compare(accepted, current)
+		v.Golden, v.Difference = File(accepted.Capture), Compare(accepted, current)
 		if v.Only(part); v.Any() {
 			v.State = Different
 		}
@@ -216,7 +216,7 @@ func Summarize(verdicts []*Verdict) Summary {
 	return s
 }
 
-// String is the counts in one line: "3 snapshots: 1 as accepted, 2 different".
+// String is the counts in one line: "3 captures: 1 as accepted, 2 different".
 func (s Summary) String() string {
 	var parts []string
 	total := 0
@@ -229,14 +229,14 @@ func (s Summary) String() string {
 			total += n
 		}
 	}
-	return wording.Count(total, "snapshot") + ": " + strings.Join(parts, ", ")
+	return wording.Count(total, "capture") + ": " + strings.Join(parts, ", ")
 }
 
 // JSON writes verdicts for machines, with orphaned goldens and remarks on the configuration.
 func JSON(w io.Writer, verdicts []*Verdict, orphaned []string, remarks []analyze.Remark) error {
 	return format.EncodeJSON(w, struct {
 		SchemaVersion int              `json:"schema_version"`
-		Snapshots     []*Verdict       `json:"snapshots"`
+		Captures      []*Verdict       `json:"snapshots"`
 		Orphaned      []string         `json:"orphaned"`
 		Remarks       []analyze.Remark `json:"remarks,omitempty"`
 		Summary       Summary          `json:"summary"`

@@ -17,7 +17,7 @@ import (
 
 // example is a golden to be changed by tests.
 func example() *golden.Golden {
-	return &golden.Golden{Snapshot: "dump", Picture: &analyze.Picture{
+	return &golden.Golden{Capture: "dump", Picture: &analyze.Picture{
 		Facts: map[string]analyze.Facts{
 			"cluster":   {"name": "c", "nodes": "2"},
 			"condition": {"service": "degraded", "data": "safe"},
@@ -112,7 +112,7 @@ func TestEntitiesAreInTheOrderInWhichPeopleCount(t *testing.T) {
 // goldens draws reports that differ in few things.
 func goldens(t *rapid.T, label string) *golden.Golden {
 	one := func(what string, of ...string) string { return rapid.SampledFrom(of).Draw(t, label+" "+what) }
-	g := &golden.Golden{Snapshot: "a", Picture: &analyze.Picture{Facts: map[string]analyze.Facts{}}}
+	g := &golden.Golden{Capture: "a", Picture: &analyze.Picture{Facts: map[string]analyze.Facts{}}}
 	nodes := 0
 	for id := range 3 {
 		if rapid.Bool().Draw(t, fmt.Sprintf("%s node %d", label, id)) {

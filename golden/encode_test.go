@@ -30,7 +30,7 @@ func TestWhatIsNoGoldenIsNamedAsSuch(t *testing.T) {
 		{"text behind it", good + "{}", analyze.ErrNotReport, "after top-level value"},
 		{"a list", "[]", analyze.ErrNotReport, "it is of the type array"},
 		{"a capture", `{"version": 3, "logs": []}`, analyze.ErrNotReport, "it has no schema_version"},
-		{"a report on nothing", `{"schema_version": 1, "snapshots": []}`, nil, "a report on 0 snapshots"},
+		{"a report on nothing", `{"schema_version": 1, "snapshots": []}`, nil, "a report on 0 captures"},
 		{"a newer schema", with(`"schema_version": 1`, `"schema_version": 2, "more": true`), nil, "schema_version 2 is not known"},
 		{"git's conflict", with(`    "node N2"`, "<<<<<<< HEAD\n    \"node N2\""), golden.ErrConflict, "line 6: holds merge-conflict markers"},
 		{"the rest of a conflict", with(`    "node N2"`, "=======\r\n    \"node N2\""), golden.ErrConflict, "line 6: holds merge-conflict markers"},

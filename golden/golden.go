@@ -1,6 +1,6 @@
 // Package golden keeps accepted reports of clusters and says what happened to a cluster since.
 //
-// A golden is a saved report on one snapshot, cut down to what lasts. It says shortly how the cluster is, an entity on a line,
+// A golden is a saved report on one capture, cut down to what lasts. It says shortly how the cluster is, an entity on a line,
 // and what is wrong with it. It has nothing that changes by itself, and nothing of rules that found nothing. So neither another
 // capture of the same cluster nor a new rule that finds nothing changes a golden.
 package golden
@@ -18,9 +18,9 @@ import (
 	"restate-lint/rules"
 )
 
-// A Golden is the accepted report of one snapshot, or one that could be.
+// A Golden is the accepted report of one capture, or one that could be.
 type Golden struct {
-	Snapshot string
+	Capture string
 	*analyze.Picture
 }
 
@@ -58,7 +58,7 @@ func (g *Golden) Encode() []byte {
 		}
 		findings = append(findings, fmt.Sprintf(`{"severity": "%v", %s"fingerprint": %s, "title": %s}`, f.Severity, suppressed, encode(f.Fingerprint), encode(f.Title)))
 	}
-	return fmt.Appendf(nil, layout, analyze.SchemaVersion, encode(g.Snapshot), lines(entities), lines(findings))
+	return fmt.Appendf(nil, layout, analyze.SchemaVersion, encode(g.Capture), lines(entities), lines(findings))
 }
 
 const layout = `{"schema_version": %d, "snapshots": [{
@@ -105,7 +105,7 @@ func natural(a, b string) int {
 	return cmp.Or(len(a)-len(b), strings.Compare(a, b))
 }
 
-// Decode reads any saved report on one snapshot as a golden, in any layout and order.
+// Decode reads any saved report on one capture as a golden, in any layout and order.
 func Decode(text []byte) (*Golden, error) {
 	text = committed.Plain(text)
 	if line := committed.ConflictLine(text); line > 0 {
@@ -115,10 +115,10 @@ func Decode(text []byte) (*Golden, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(report.Snapshots) != 1 {
-		return nil, fmt.Errorf("a report on %d snapshots, where a golden is about one", len(report.Snapshots))
+	if len(report.Captures) != 1 {
+		return nil, fmt.Errorf("a report on %d captures, where a golden is about one", len(report.Captures))
 	}
-	saved := report.Snapshots[0]
+	saved := report.Captures[0]
 	for _, f := range saved.Findings {
 		if f.Suppressed != nil {
 			f.Suppressed.Reason = cmp.Or(f.Suppressed.Reason, "which says why")

@@ -178,7 +178,7 @@ func TestHostileTextIsEscapedAndSurvivesTheFile(t *testing.T) {
 	if err := store.Write(current); err != nil {
 		t.Fatal(err)
 	}
-	accepted, err := store.Read(current.Snapshot)
+	accepted, err := store.Read(current.Capture)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,13 +57,13 @@ func TestPendingReportsLieBesideGoldens(t *testing.T) {
 	}
 }
 
-// A report from elsewhere cannot replace the golden of another snapshot than its file is named after.
-func TestAPendingReportIsOnTheSnapshotOfItsName(t *testing.T) {
+// A report from elsewhere cannot replace the golden of another capture than its file is named after.
+func TestAPendingReportIsOnTheCaptureOfItsName(t *testing.T) {
 	pending := golden.Store{Dir: t.TempDir(), Pending: true}
 	if err := os.WriteFile(pending.Path("other"), example().Encode(), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if g, err := pending.Read("other"); err != nil || g.Snapshot != "other" {
+	if g, err := pending.Read("other"); err != nil || g.Capture != "other" {
 		t.Error(g, err)
 	}
 }

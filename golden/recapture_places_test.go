@@ -91,10 +91,10 @@ func theOne(t *testing.T, find func() ([]reading.Capture, error)) *golden.Golden
 	return reportOn(t, found[0])
 }
 
-// sameGolden fails where two reports differ in more than what the snapshot is called.
+// sameGolden fails where two reports differ in more than what the capture is called.
 func sameGolden(t *testing.T, what string, want, got *golden.Golden) {
 	t.Helper()
-	got.Snapshot = want.Snapshot
+	got.Capture = want.Capture
 	if !bytes.Equal(want.Encode(), got.Encode()) {
 		t.Errorf("%s: the golden is another one:\n%s", what, unified(want, got))
 	}

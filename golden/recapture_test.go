@@ -24,7 +24,7 @@ func TestCapturingAgainChangesNoGolden(t *testing.T) {
 	all := captures(t)
 	picture := func(capture reading.Capture) []byte { // has all that goldens have, and more
 		result := check(t, capture)
-		return (&golden.Golden{Snapshot: string(result.Name), Picture: analyze.PictureOf(result)}).Encode()
+		return (&golden.Golden{Capture: string(result.Name), Picture: analyze.PictureOf(result)}).Encode()
 	}
 	want := make([][]byte, len(all))
 	for i, capture := range all {

@@ -180,7 +180,7 @@ func TestRedactingTwiceIsRedactingOnce(t *testing.T) {
 // Whatever is redacted, a finding about one entity is not taken for one about another.
 func TestRedactedFindingsAreStillComparedByFingerprint(t *testing.T) {
 	with := func(entities ...string) *golden.Golden {
-		g := &golden.Golden{Snapshot: "s", Picture: &analyze.Picture{}}
+		g := &golden.Golden{Capture: "s", Picture: &analyze.Picture{}}
 		for _, entity := range entities {
 			g.Findings = append(g.Findings, rules.Finding{Rule: "finds", Fingerprint: "finds@part/" + entity, Severity: 1, Title: entity})
 		}

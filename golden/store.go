@@ -23,7 +23,7 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// A Store is a directory with a golden for each snapshot. Nothing outside of it is read or written, whatever links it holds.
+// A Store is a directory with a golden for each capture. Nothing outside of it is read or written, whatever links it holds.
 type Store struct {
 	Dir string
 	// Pending makes it a store of reports that wait to be accepted. They have other file names, and may lie beside goldens.
@@ -36,12 +36,12 @@ const (
 	PendingSuffix = ".golden.new"
 )
 
-// Path is where the golden of a snapshot is. The steps of the name become folders.
+// Path is where the golden of a capture is. The steps of the name become folders.
 func (s Store) Path(name string) string { return s.path(s.file(name)) }
 
 func (s Store) path(file string) string { return filepath.Join(s.Dir, filepath.FromSlash(file)) }
 
-// File is the path of a snapshot's golden in a store, with forward slashes. Different names have different paths.
+// File is the path of a capture's golden in a store, with forward slashes. Different names have different paths.
 func File(name string) string { return Store{}.file(name) }
 
 func (s Store) suffix() string {
@@ -67,8 +67,8 @@ func (s Store) file(name string) string {
 // unsafe matches what could hide a file or lead elsewhere, and what some file system refuses. It is escaped as in a URL.
 var unsafe = regexp.MustCompile(`^\.|\.$| $|[%"*:<>?\\|\x{FFFD}]|[^\pL\pM\pN\pP\pS ]`)
 
-// snapshotOf is the name that the method file made a path from.
-func (s Store) snapshotOf(file string) (name string, ok bool) {
+// captureOf is the name that the method file made a path from.
+func (s Store) captureOf(file string) (name string, ok bool) {
 	steps := strings.Split(strings.TrimSuffix(file, s.suffix()), "/")
 	for i, step := range steps {
 		plain, err := url.PathUnescape(step)
@@ -81,11 +81,11 @@ func (s Store) snapshotOf(file string) (name string, ok bool) {
 	return name, s.file(name) == file
 }
 
-// Read returns the golden of a snapshot. The error wraps fs.ErrNotExist if there is none.
+// Read returns the golden of a capture. The error wraps fs.ErrNotExist if there is none.
 func (s Store) Read(name string) (*Golden, error) {
 	text, err := s.read(s.file(name), 1<<30)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s: no golden %s; accept its report with: restate-lint golden accept --dir %s SNAPSHOT: %w", name, s.Path(name), wording.ShellPath(s.Dir), err)
+		return nil, fmt.Errorf("%s: no golden %s; accept its report with: restate-lint golden accept --dir %s CAPTURE: %w", name, s.Path(name), wording.ShellPath(s.Dir), err)
 	}
 	var g *Golden
 	if err == nil {
@@ -94,18 +94,18 @@ func (s Store) Read(name string) (*Golden, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.Path(name), err)
 	}
-	g.Snapshot = name // the file may have been renamed with its snapshot
+	g.Capture = name // the file may have been renamed with its capture
 	return g, nil
 }
 
-// dated matches the date, and perhaps the time, in the name of a snapshot.
+// dated matches the date, and perhaps the time, in the name of a capture.
 var dated = regexp.MustCompile(`(19|20)\d\d([-_./]?)(0[1-9]|1[0-2])([-_./]?)(0[1-9]|[12]\d|3[01])([T_-]?[\d:.-]+Z?)?`)
 
-// Baseline returns the golden that a report is to be compared with: that of its snapshot. For a snapshot with a date in its name
+// Baseline returns the golden that a report is to be compared with: that of its capture. For a capture with a date in its name
 // that has none, it is the newest one of the same cluster. The error wraps fs.ErrNotExist if there is none.
 func (s Store) Baseline(current *Golden) (*Golden, error) {
-	own, missing := s.Read(current.Snapshot)
-	if errors.Is(missing, fs.ErrNotExist) && dated.MatchString(current.Snapshot) {
+	own, missing := s.Read(current.Capture)
+	if errors.Is(missing, fs.ErrNotExist) && dated.MatchString(current.Capture) {
 		names := s.Baselines()
 		for _, name := range names {
 			// While the metadata store is down, a capture may not say which cluster it is of.
@@ -117,7 +117,7 @@ func (s Store) Baseline(current *Golden) (*Golden, error) {
 	return own, missing
 }
 
-// Baselines are the snapshots with the newest golden of each cluster, by the dates in their names: later captures are compared with them.
+// Baselines are the captures with the newest golden of each cluster, by the dates in their names: later captures are compared with them.
 func (s Store) Baselines() (names []string) {
 	all, _ := s.List() // what cannot be read is no baseline
 	all = slices.DeleteFunc(all, func(name string) bool { return !dated.MatchString(name) })
@@ -158,7 +158,7 @@ func (s Store) read(file string, most int64) ([]byte, error) {
 // open opens the directory: the one that the paths of the goldens name, also where .. follows a link.
 func (s Store) open() (*os.Root, error) { return os.OpenRoot(filepath.Clean(s.Dir)) }
 
-// List returns the names of all snapshots that have a golden, sorted. A store that does not exist has none.
+// List returns the names of all captures that have a golden, sorted. A store that does not exist has none.
 func (s Store) List() ([]string, error) {
 	root, err := s.open()
 	if errors.Is(err, fs.ErrNotExist) {
@@ -173,7 +173,7 @@ func (s Store) List() ([]string, error) {
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.path(file), committed.Reason(err))
 		}
-		if name, ok := s.snapshotOf(file); ok && !entry.IsDir() && strings.HasSuffix(file, s.suffix()) {
+		if name, ok := s.captureOf(file); ok && !entry.IsDir() && strings.HasSuffix(file, s.suffix()) {
 			names = append(names, name)
 		}
 		return nil
@@ -182,10 +182,10 @@ func (s Store) List() ([]string, error) {
 	return names, err
 }
 
-// Write makes a golden the accepted one of its snapshot. If that fails, the one before stays as it is.
+// Write makes a golden the accepted one of its capture. If that fails, the one before stays as it is.
 func (s Store) Write(g *Golden) error {
-	if err := s.write(s.file(g.Snapshot), g.Encode()); err != nil {
-		return fmt.Errorf("%s: %w", s.Path(g.Snapshot), committed.Reason(err))
+	if err := s.write(s.file(g.Capture), g.Encode()); err != nil {
+		return fmt.Errorf("%s: %w", s.Path(g.Capture), committed.Reason(err))
 	}
 	return nil
 }
@@ -205,7 +205,7 @@ func (s Store) write(file string, text []byte) error {
 	return committed.Write(root, file, text, 0o666)
 }
 
-// Remove removes the golden of a snapshot, if there is one, and the folders that are empty then.
+// Remove removes the golden of a capture, if there is one, and the folders that are empty then.
 func (s Store) Remove(name string) error {
 	file := s.file(name)
 	root, err := s.open()
@@ -256,7 +256,7 @@ func (r Redactions) Apply(g *Golden) *Golden {
 	if len(r) == 0 {
 		return g
 	}
-	redacted := &Golden{g.Snapshot, g.With(make(map[string]analyze.Facts), slices.Clone(g.Findings))}
+	redacted := &Golden{g.Capture, g.With(make(map[string]analyze.Facts), slices.Clone(g.Findings))}
 	for name, facts := range g.Facts {
 		redacted.Facts[name] = make(analyze.Facts)
 		for fact, value := range facts {

@@ -33,11 +33,11 @@ func tree(t *testing.T, dir string) (files []string) {
 
 func named(name string) *golden.Golden {
 	g := example()
-	g.Snapshot = name
+	g.Capture = name
 	return g
 }
 
-func TestAGoldenHasTheNameOfItsSnapshot(t *testing.T) {
+func TestAGoldenHasTheNameOfItsCapture(t *testing.T) {
 	for name, want := range map[string]string{
 		"dump":                     "dump.golden.json",
 		"removed-node/4-tombstone": "removed-node/4-tombstone.golden.json",

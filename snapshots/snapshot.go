@@ -476,7 +476,7 @@ func (s *Snapshot) Nothing(oneFile bool) error {
 		reasons = append(reasons, s.Sights.summary()+captureInstead)
 	}
 	if len(reasons) == 0 && len(s.ServerLogs) > 0 {
-		return errors.New("holds server logs and no snapshot: try restate-lint timeline")
+		return errors.New("holds server logs and no capture: try restate-lint timeline")
 	}
 	return errors.New(cmp.Or(strings.Join(reasons, "; "), "no document of Restate's metadata found"))
 }

@@ -73,10 +73,10 @@ type Suppression struct {
 	Rule string `json:"rule"`
 	// Entity is a pattern as for doublestar.Match of entities, the part of a fingerprint behind the @.
 	Entity string `json:"entity"`
-	// Snapshot is a pattern of the names of snapshots of the same kind; empty for all.
-	Snapshot string `json:"snapshot,omitempty"`
-	Reason   string `json:"reason"`
-	Owner    string `json:"owner,omitempty"`
+	// Capture is a pattern of the names of captures of the same kind; empty for all.
+	Capture string `json:"snapshot,omitempty"`
+	Reason  string `json:"reason"`
+	Owner   string `json:"owner,omitempty"`
 	// Expires is the last day on which it holds, in UTC, such as 2027-01-31; empty for no end.
 	Expires string `json:"expires,omitempty"`
 }
@@ -226,7 +226,7 @@ func (c *checker) suppression(said *Value[Suppression]) {
 	if s.Rule != "" {
 		c.rulePattern(at, s.Rule)
 	}
-	for _, pattern := range []string{s.Entity, s.Snapshot} {
+	for _, pattern := range []string{s.Entity, s.Capture} {
 		if err := validPattern(pattern); err != nil {
 			c.wrong(at, "%q is not a pattern: %v", pattern, err)
 		}

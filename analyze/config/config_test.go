@@ -75,7 +75,7 @@ func TestParse(t *testing.T) {
 			{Position: at(23, 3), Is: analyze.Profile{Name: "plain", Summary: "everything", FailOn: "error", Show: "note"}},
 		},
 		Suppressions: []config.Value[config.Suppression]{
-			{Position: at(26, 3), Is: config.Suppression{Rule: "nodeset-*", Entity: "log/*/segment/*/node/N4", Snapshot: "prod-*", Reason: "N4 was drained before", Owner: "storage", Expires: "2027-01-31"}},
+			{Position: at(26, 3), Is: config.Suppression{Rule: "nodeset-*", Entity: "log/*/segment/*/node/N4", Capture: "prod-*", Reason: "N4 was drained before", Owner: "storage", Expires: "2027-01-31"}},
 			{Position: at(34, 3), Is: config.Suppression{Rule: "*", Entity: "**/node/N5", Reason: "known"}},
 		},
 	}

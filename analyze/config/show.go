@@ -11,12 +11,12 @@ import (
 	"restate-lint/snapshots"
 )
 
-// An Effective configuration applies to some snapshots. Each part says where it comes from.
+// An Effective configuration applies to some captures. Each part says where it comes from.
 type Effective struct {
 	// File is the name of the file; empty for none. Origin says why it is this one.
 	File         string             `json:"file"`
 	Origin       string             `json:"origin"`
-	Snapshots    []string           `json:"snapshots"`
+	Captures     []string           `json:"snapshots"`
 	Parts        []Part             `json:"parts"`
 	Suppressions []ShownSuppression `json:"suppressions"`
 }
@@ -43,7 +43,7 @@ type ShownSuppression struct {
 
 // NewEffective describes what applies; file and profile may be nil. Without all, it has only the parts that are not as usual.
 func NewEffective(file *File, profile *analyze.Profile, profileFrom string, today string, all bool) *Effective {
-	e := &Effective{Snapshots: []string{}, Parts: []Part{}, Suppressions: []ShownSuppression{}}
+	e := &Effective{Captures: []string{}, Parts: []Part{}, Suppressions: []ShownSuppression{}}
 	at := func(line int) string { return fmt.Sprintf("%s:%d", file.Name, line) }
 	add := func(part Part) {
 		if all || part.From != byDefault {
@@ -128,7 +128,7 @@ func (e *Effective) Text() string {
 		fmt.Fprintf(&b, "%s (%s)\n", snapshots.Untrusted(e.File), format.Clean(e.Origin))
 	}
 	var names []string
-	for _, name := range e.Snapshots {
+	for _, name := range e.Captures {
 		names = append(names, snapshots.Untrusted(name).String())
 	}
 	if len(names) > 0 {
@@ -160,8 +160,8 @@ func (e *Effective) Text() string {
 	}
 	for _, s := range e.Suppressions {
 		text := fmt.Sprintf("%s: %s at %s", s.From, s.Rule, s.Entity)
-		if s.Snapshot != "" {
-			text += " of " + s.Snapshot
+		if s.Capture != "" {
+			text += " of " + s.Capture
 		}
 		switch {
 		case s.Expired:

@@ -1,4 +1,4 @@
-# The configuration of restate-lint. The first .restate-lint.yaml applies that is found from the snapshot upwards, or else
+# The configuration of restate-lint. The first .restate-lint.yaml applies that is found from the capture upwards, or else
 # from the working directory upwards. "restate-lint config show" says what applies and why.
 
 version: 1
@@ -29,7 +29,7 @@ profiles:
 suppressions:
   # - rule: nodeset-removed-node
   #   entity: log/*/segment/*/node/N4   # as in the fingerprint, behind the @; ** is any number of steps
-  #   snapshot: production-*            # optional: the name of the snapshot
+  #   snapshot: production-*            # optional: the name of the capture
   #   reason: N4 was drained before it was removed, and its segments are being trimmed
   #   owner: storage team               # optional
   #   expires: 2030-01-31               # optional: the last day on which it holds

@@ -15,13 +15,13 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// Matches reports whether the entry is about such findings in a snapshot of that name, expired or not.
-func (s *Suppression) Matches(snapshot, rule, entity string) bool {
+// Matches reports whether the entry is about such findings in a capture of that name, expired or not.
+func (s *Suppression) Matches(capture, rule, entity string) bool {
 	pattern := s.Entity
 	if _, err := cluster.ParseNodeID(pattern); err == nil {
 		pattern = "**/node/" + pattern // as people name a node
 	}
-	return s.about(rule, snapshot) && matches(pattern, entity)
+	return s.about(rule, capture) && matches(pattern, entity)
 }
 
 // matches reports whether a path matches a pattern. What a/** means, a is among it.
@@ -33,10 +33,10 @@ func matches(pattern, path string) bool {
 	return ok && doublestar.MatchUnvalidated(itself, path)
 }
 
-// about reports whether the entry may be about some finding of a rule in a snapshot.
-func (s *Suppression) about(rule, snapshot string) bool {
+// about reports whether the entry may be about some finding of a rule in a capture.
+func (s *Suppression) about(rule, capture string) bool {
 	ok, _ := path.Match(s.Rule, rule)
-	return ok && (s.Snapshot == "" || matches(s.Snapshot, snapshot))
+	return ok && (s.Capture == "" || matches(s.Capture, capture))
 }
 
 func (s *Suppression) expired(today string) bool { return s.Expires != "" && s.Expires < today }
@@ -54,7 +54,7 @@ type entry struct {
 	expired bool
 	// matched are the findings that it is about, and lapsed those that count since it expired.
 	matched, lapsed int
-	// asked is true if it is about a snapshot that was checked, and open if a rule that it is about was not decided there.
+	// asked is true if it is about a capture that was checked, and open if a rule that it is about was not decided there.
 	asked, open bool
 }
 
@@ -116,10 +116,10 @@ func (a *Account) Apply(result *analyze.Result) {
 // decided reports whether a rule had the evidence that it needs, or is not about the cluster at all.
 func decided(state analyze.State) bool { return state != analyze.Undecided && state != analyze.Crashed }
 
-// Unread says that a snapshot was not checked: nobody knows what matches there.
-func (a *Account) Unread(snapshot string) {
+// Unread says that a capture was not checked: nobody knows what matches there.
+func (a *Account) Unread(capture string) {
 	for i := range a.entries {
-		if e := &a.entries[i]; e.Snapshot == "" || matches(e.Snapshot, snapshot) {
+		if e := &a.entries[i]; e.Capture == "" || matches(e.Capture, capture) {
 			e.open = true
 		}
 	}

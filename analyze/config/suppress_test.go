@@ -50,7 +50,7 @@ func TestPatternsOfEntities(t *testing.T) {
 			t.Errorf("%s on %s: %v", test.pattern, test.entity, got)
 		}
 	}
-	s := config.Suppression{Rule: "nodeset-*", Entity: "**", Snapshot: "prod/*"}
+	s := config.Suppression{Rule: "nodeset-*", Entity: "**", Capture: "prod/*"}
 	for _, test := range []struct {
 		snapshot, rule string
 		want           bool
@@ -188,19 +188,19 @@ expired first: 1
 unused third
 expired fifth: 0`},
 		{"nothing is unused where a rule was undecided", "2025-01-01", []*analyze.Result{result("s", analyze.Undecided)}, ""},
-		{"nor where it was undecided in one of two snapshots", "2025-01-01",
+		{"nor where it was undecided in one of two captures", "2025-01-01",
 			[]*analyze.Result{result("s", analyze.Passed), result("u", analyze.Undecided)}, ""},
 		{"nothing was found, and everything decided", "2025-01-01", []*analyze.Result{result("s", analyze.Passed)}, `
 unused first
 unused second
 unused third
 unused fifth`},
-		{"one snapshot of two has it", "2025-01-01", []*analyze.Result{result("s", analyze.Passed), result("elsewhere", analyze.Passed, finding("trim-gap", 1, ""))}, `
+		{"one capture of two has it", "2025-01-01", []*analyze.Result{result("s", analyze.Passed), result("elsewhere", analyze.Passed, finding("trim-gap", 1, ""))}, `
 elsewhere trim-gap@log/0/segment/1: fourth
 unused first
 unused second
 unused third`},
-		{"no snapshot at all", "2025-01-01", nil, ""},
+		{"no capture at all", "2025-01-01", nil, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			if got := account(file, test.today, test.results...); got != strings.TrimPrefix(test.want, "\n") {
@@ -212,15 +212,15 @@ unused third`},
 	unread.Apply(result("s", analyze.Passed))
 	unread.Unread("broken")
 	for _, remark := range unread.Remarks() {
-		t.Errorf("%s, although a snapshot could not be read", remark.Message)
+		t.Errorf("%s, although a capture could not be read", remark.Message)
 	}
 	if got := account(nil, "", result("s", analyze.Passed, findings()...)); got != "" {
 		t.Errorf("no file says %s", got)
 	}
 }
 
-// In whatever order snapshots are checked, the same findings are suppressed and the same is said of the entries.
-func TestTheOrderOfSnapshotsDoesNotMatter(t *testing.T) {
+// In whatever order captures are checked, the same findings are suppressed and the same is said of the entries.
+func TestTheOrderOfCapturesDoesNotMatter(t *testing.T) {
 	file := parse(t, `suppressions:
 - {rule: nodeset-*, entity: "**/node/N4", reason: a, expires: 2027-01-31}
 - {rule: "*", entity: "**/segment/1/**", snapshot: "s*", reason: b}

@@ -17,7 +17,7 @@ import (
 	"restate-lint/snapshots/reading"
 )
 
-// An answer is one of the commands that answer a question about a snapshot. It fails where the snapshot lacks what the
+// An answer is one of the commands that answer a question about a capture. It fails where the snapshot lacks what the
 // answer needs.
 type answer struct {
 	name   string

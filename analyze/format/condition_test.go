@@ -44,7 +44,7 @@ func TestReportsSayNoMoreThanWasSeen(t *testing.T) {
 			t.Fatal(err)
 		}
 		report := report(t, s)
-		report.Snapshots[0].Arrange()
+		report.Captures[0].Arrange()
 		text := string(printedOf(t, format.Formats()[0], report))
 		if !strings.Contains(text, test.text) {
 			t.Errorf("%s: want %q in\n%s", test.capture, test.text, text)

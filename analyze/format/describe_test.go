@@ -150,8 +150,8 @@ func TestDescribeSaysWhatIsNotThere(t *testing.T) {
 		view analyze.View
 		want string
 	}{
-		{open(t, "removed-node-1.7.12/4-tombstone"), analyze.View{Log: &log}, "log 9 is not in the snapshot, which has 4 logs"},
-		{open(t, "removed-node-1.7.12/4-tombstone"), viewLoglet(0, 1), "loglet 0_1 is not in the snapshot, which has 4 logs"},
+		{open(t, "removed-node-1.7.12/4-tombstone"), analyze.View{Log: &log}, "log 9 is not in the capture, which has 4 logs"},
+		{open(t, "removed-node-1.7.12/4-tombstone"), viewLoglet(0, 1), "loglet 0_1 is not in the capture, which has 4 logs"},
 		{open(t, "removed-node-1.7.12/4-tombstone/metadata/nodes_config.json"), viewLoglet(0, 1), "loglet 0_1: no bifrost_config was captured"},
 	}
 	for _, test := range tests {

@@ -29,7 +29,7 @@ import (
 	"restate-lint/snapshots/reading"
 )
 
-// everyKind is a report with two snapshots, of which one is a real capture, in which there is some of everything: findings
+// everyKind is a report with two captures, of which one is a real capture, in which there is some of everything: findings
 // of every severity, suppressed ones, several with one cause, one about something that is not there, rules in every state,
 // gaps and failures.
 func everyKind(t testing.TB) *analyze.Report {
@@ -67,7 +67,7 @@ func everyKind(t testing.TB) *analyze.Report {
 		}
 	}
 	report := analyze.NewReport("1.2.3", captured, small)
-	report.Failures = []analyze.Failure{{Snapshot: "nowhere", Reason: "no such file or directory"}}
+	report.Failures = []analyze.Failure{{Capture: "nowhere", Reason: "no such file or directory"}}
 	unused := analyze.NewRemark(analyze.UnusedEntry, "/home/me/.restate-lint.yaml")
 	unused.Line, unused.Entry, unused.Message = 7, "trim-gap@log/*", "the suppression of trim-gap at log/* matches nothing in what was checked"
 	expired := analyze.NewRemark(analyze.ExpiredEntry, `C:\b.yaml`)
@@ -161,7 +161,7 @@ func hostileReport(t testing.TB, text string) *analyze.Report {
 	rooted := *r
 	rooted.Name, rooted.Path, rooted.Findings = snapshots.Untrusted(named+"2"), text, r.Findings[:1]
 	report := analyze.NewReport("1", r, &rooted)
-	report.Failures = []analyze.Failure{{Snapshot: snapshots.Untrusted(text), Reason: named}}
+	report.Failures = []analyze.Failure{{Capture: snapshots.Untrusted(text), Reason: named}}
 	remark := analyze.NewRemark(analyze.UnusedEntry, named)
 	remark.Line, remark.Entry, remark.Message = 1, text, named
 	report.Remarks = []analyze.Remark{remark}
@@ -247,7 +247,7 @@ func wellFormedNDJSON(t *testing.T, out []byte, report *analyze.Report) {
 			findings++
 		}
 	}
-	for _, r := range report.Snapshots {
+	for _, r := range report.Captures {
 		findings -= len(r.Findings)
 	}
 	if findings != 0 {
@@ -302,11 +302,11 @@ func wellFormedSARIF(t *testing.T, out []byte, report *analyze.Report) {
 		}
 	}
 	names := make(map[snapshots.Untrusted]bool) // each has a run
-	for _, r := range report.Snapshots {
+	for _, r := range report.Captures {
 		names[r.Name] = true
 	}
 	for _, f := range report.Failures {
-		names[f.Snapshot] = true
+		names[f.Capture] = true
 	}
 	if err := json.Unmarshal(out, &log); err != nil || len(log.Runs) != max(len(names), 1) {
 		t.Fatal(len(log.Runs), err)
@@ -339,7 +339,7 @@ func wellFormedSARIF(t *testing.T, out []byte, report *analyze.Report) {
 
 func wellFormedJUnit(t *testing.T, out []byte, report *analyze.Report) {
 	tests, want := 0, len(report.Failures)
-	for _, r := range report.Snapshots {
+	for _, r := range report.Captures {
 		want += 1 + len(r.Outcomes) // and the condition
 		for _, gap := range r.Gaps {
 			if gap.Source != "" && !gap.Null {
@@ -403,7 +403,7 @@ func wellFormedGitHub(t *testing.T, out []byte, report *analyze.Report) {
 	for line := range strings.Lines(string(out)) {
 		line = strings.TrimSuffix(line, "\n")
 		if !strings.HasPrefix(line, "::") {
-			if workflowCommand.MatchString(line) || !regexp.MustCompile(`^(snapshot |configuration |[0-9]+ snapshots?: )`).MatchString(line) {
+			if workflowCommand.MatchString(line) || !regexp.MustCompile(`^(capture |configuration |[0-9]+ captures?: )`).MatchString(line) {
 				t.Errorf("the line %q", line)
 			}
 			continue
@@ -423,7 +423,7 @@ func wellFormedGitHub(t *testing.T, out []byte, report *analyze.Report) {
 		decodedIsHarmless(t, unescaped)
 	}
 	most := len(report.Failures) + 1
-	for _, r := range report.Snapshots {
+	for _, r := range report.Captures {
 		most += 1 + len(r.Findings) + len(r.Outcomes) + len(r.Gaps)
 	}
 	if annotations == 0 || annotations > most {
@@ -534,7 +534,7 @@ func wellFormedMarkdown(t *testing.T, out []byte, report *analyze.Report) {
 		width = bars
 	}
 	most := 1
-	for _, r := range report.Snapshots {
+	for _, r := range report.Captures {
 		most += 4 + len(r.Findings)
 	}
 	if headings == 0 || headings > most {
@@ -566,7 +566,7 @@ func lineOf(out []byte, node ast.Node) string {
 // printAll gives a whole report to a printer, and returns the first error.
 func printAll(p format.Printer, report *analyze.Report) error {
 	total := format.Tally{Remarks: report.Remarks, Failures: report.Failures}
-	for _, r := range report.Snapshots {
+	for _, r := range report.Captures {
 		total.Add(r)
 		if err := p.Result(r); err != nil {
 			return err

@@ -19,7 +19,7 @@ var githubFormat = Format{
 	print: func(w io.Writer, options Options) Printer { return &githubPrinter{w: w, text: options.Text} },
 }
 
-// A githubPrinter writes a workflow command for each problem, the gravest of all snapshots first: GitHub shows ten of each severity for a step.
+// A githubPrinter writes a workflow command for each problem, the gravest of all captures first: GitHub shows ten of each severity for a step.
 type githubPrinter struct {
 	w     io.Writer
 	text  Text
@@ -63,13 +63,13 @@ func annotation(r *analyze.Result, severity rules.Severity, urgency int, at snap
 func githubNote(r *analyze.Result, n note) githubLine {
 	text := r.Name.String() + ": " + n.text
 	if n.severity == 0 {
-		return githubLine{text: "snapshot " + text + "\n"}
+		return githubLine{text: "capture " + text + "\n"}
 	}
 	return annotation(r, n.severity, urgencies[n.check], snapshots.Position{File: n.file}, n.title(), text)
 }
 
 func (p *githubPrinter) Result(r *analyze.Result) error {
-	var written []githubLine // after a panic, nothing of the snapshot is left
+	var written []githubLine // after a panic, nothing of the capture is left
 	for _, n := range notesOf(r) {
 		written = append(written, githubNote(r, n))
 	}
@@ -110,8 +110,8 @@ func (p *githubPrinter) End(total *Tally) error {
 		b.WriteString(githubCommand("notice", "", "restate-lint",
 			wording.Count(total.Undecided, "check")+" undecided, because evidence is missing. That is not the same as passed. The log says what is missing"))
 	}
-	if total.Snapshots > 0 {
-		fmt.Fprintf(&b, "%s: %s · %s\n", wording.Count(total.Snapshots, "snapshot"), total.found(p.text.Show), total.outcomes())
+	if total.Captures > 0 {
+		fmt.Fprintf(&b, "%s: %s · %s\n", wording.Count(total.Captures, "capture"), total.found(p.text.Show), total.outcomes())
 	}
 	_, err := io.WriteString(p.w, b.String())
 	return err

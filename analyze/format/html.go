@@ -135,7 +135,7 @@ func (p *htmlPrinter) Result(r *analyze.Result) error {
 	}
 	r = cleaned(r)
 	c := &htmlCluster{Result: r, About: subjectText(cmp.Or(r.ClusterName, r.Name), r), Headline: after(r.Condition), Facts: factsNow(r.Condition), Map: mapOf(r)}
-	c.Name, c.Anchor = r.Name.String(), fmt.Sprintf("snapshot-%d", len(p.Clusters)+1)
+	c.Name, c.Anchor = r.Name.String(), fmt.Sprintf("capture-%d", len(p.Clusters)+1)
 	c.Badness = badness(r.Condition)
 	c.Verdict, c.Colour = wording.Sentence(spelled(r.Condition, strings.ToLower)), badnessStyles[c.Badness]
 	for i := range c.Facts {
@@ -219,14 +219,14 @@ func (p *htmlPrinter) End(total *Tally) error {
 	total = cleaned(total)
 	notices := &page{}
 	for _, f := range total.Failures {
-		notices.say(boldRed.of(f.Snapshot.String()+" could not be checked:"), " ", f.Reason)
+		notices.say(boldRed.of(f.Capture.String()+" could not be checked:"), " ", f.Reason)
 	}
 	for _, remark := range total.Remarks {
 		notices.say(boldRed.of(Clean(remark.String())))
 	}
 	p.Blocks = notices.blocks
 	slices.SortStableFunc(p.Clusters, func(a, b htmlArticle) int { return b.Badness - a.Badness })
-	p.Title = wording.Count(total.Snapshots, "snapshot")
+	p.Title = wording.Count(total.Captures, "capture")
 	if len(p.Clusters) == 1 {
 		p.Title = p.Clusters[0].Verdict + ". " + p.Clusters[0].Name
 	}

@@ -25,7 +25,7 @@ var (
 	unread  = regexp.MustCompile(`(?s)(<style>|<script[^>]*>|<details class="rule">).*?(</style>|</script>|</details>)`)
 	hashes  = regexp.MustCompile(`sha256-[^']*`)
 	tag     = regexp.MustCompile(`<[^>]*>`)
-	allowed = regexp.MustCompile(`^<(!doctype html|/?[a-z]+[1-6]?( (aria-[a-z]+|charset|class|colspan|content|data-[a-z]+|datetime|hidden|http-equiv|id|lang|min|name|placeholder|role|scope|title|type)(="[^"<>]*")?| href="#snapshot-[0-9]+")*)>$`)
+	allowed = regexp.MustCompile(`^<(!doctype html|/?[a-z]+[1-6]?( (aria-[a-z]+|charset|class|colspan|content|data-[a-z]+|datetime|hidden|http-equiv|id|lang|min|name|placeholder|role|scope|title|type)(="[^"<>]*")?| href="#capture-[0-9]+")*)>$`)
 )
 
 // A text from a capture is never markup: every tag is one of the template.
@@ -76,7 +76,7 @@ func TestAPageAllowsOnlyItsOwnScript(t *testing.T) {
 func TestPagesOfEveryCapture(t *testing.T) {
 	eachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
 		report := report(t, s)
-		report.Snapshots[0].Arrange()
+		report.Captures[0].Arrange()
 		wellFormedHTML(t, pageOf(t, report), report)
 		wellFormedHTML(t, pageOf(t, saved(t, report)), report)
 	})

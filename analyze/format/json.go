@@ -15,7 +15,7 @@ var jsonFormat = Format{
 	Layout: true,
 	exact:  true,
 	print: func(w io.Writer, options Options) Printer {
-		return &jsonPrinter{w: w, tool: options.Tool, snapshots: []json.RawMessage{}}
+		return &jsonPrinter{w: w, tool: options.Tool, captures: []json.RawMessage{}}
 	},
 	Answer: func(w io.Writer, _ Options, a Answer) (err error) {
 		for _, value := range a.values {
@@ -27,15 +27,15 @@ var jsonFormat = Format{
 
 // A jsonPrinter writes an analyze.Report, and keeps no more of a result than its text.
 type jsonPrinter struct {
-	w         io.Writer
-	tool      analyze.Tool
-	snapshots []json.RawMessage
+	w        io.Writer
+	tool     analyze.Tool
+	captures []json.RawMessage
 }
 
 func (p *jsonPrinter) Result(r *analyze.Result) error {
 	text, err := MarshalJSON(r, "", "")
 	if err == nil {
-		p.snapshots = append(p.snapshots, text)
+		p.captures = append(p.captures, text)
 	}
 	return err
 }
@@ -44,9 +44,9 @@ func (p *jsonPrinter) End(total *Tally) error {
 	return EncodeJSON(p.w, struct {
 		SchemaVersion int               `json:"schema_version"`
 		Tool          analyze.Tool      `json:"tool"`
-		Snapshots     []json.RawMessage `json:"snapshots"`
+		Captures      []json.RawMessage `json:"snapshots"`
 		Failures      []analyze.Failure `json:"failures,omitempty"`
 		Remarks       []analyze.Remark  `json:"remarks,omitempty"`
 		Summary       analyze.Summary   `json:"summary"`
-	}{analyze.SchemaVersion, p.tool, p.snapshots, total.Failures, total.Remarks, total.Summary})
+	}{analyze.SchemaVersion, p.tool, p.captures, total.Failures, total.Remarks, total.Summary})
 }

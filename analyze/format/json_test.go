@@ -141,7 +141,7 @@ func TestJSONOfEveryCaptureFollowsItsSchema(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(first.Bytes(), second.Bytes()) {
-			t.Error("the same snapshot gives another report the second time")
+			t.Error("the same capture gives another report the second time")
 		}
 		if strings.Contains(first.String(), ": null") || !strings.HasSuffix(first.String(), "\n}\n") {
 			t.Errorf("a list is null, or the last line does not end:\n%s", first.Bytes())
@@ -215,8 +215,8 @@ func TestJSONSaysTheSameWithItsEscapes(t *testing.T) {
 	if err := json.Unmarshal(out.Bytes(), &read); err != nil {
 		t.Fatal(err)
 	}
-	if read.Snapshots[0].Name != r.Name {
-		t.Errorf("%q became %q", r.Name, read.Snapshots[0].Name)
+	if read.Captures[0].Name != r.Name {
+		t.Errorf("%q became %q", r.Name, read.Captures[0].Name)
 	}
 }
 

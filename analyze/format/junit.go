@@ -21,7 +21,7 @@ var junitFormat = Format{
 	},
 }
 
-// A junitPrinter writes a suite for every snapshot, with a test of its condition and one of each rule.
+// A junitPrinter writes a suite for every capture, with a test of its condition and one of each rule.
 type junitPrinter struct {
 	w      io.Writer
 	failOn func(*analyze.Result) rules.Severity
@@ -93,7 +93,7 @@ func (p *junitPrinter) Result(r *analyze.Result) error {
 	return nil
 }
 
-// junitClass makes a class of the name of a snapshot: readers take what stands before its last dot for a package.
+// junitClass makes a class of the name of a capture: readers take what stands before its last dot for a package.
 var junitClass = strings.NewReplacer(".", "_")
 
 func (s *junitSuite) add(test junitCase) {
@@ -170,9 +170,9 @@ func junitFindings(findings []*rules.Finding) string {
 // End adds a suite with an error for each failure: who only looks at the tests must not take it for passed.
 func (p *junitPrinter) End(total *Tally) error {
 	for _, f := range total.Failures {
-		suite := junitSuite{Name: f.Snapshot.String()}
+		suite := junitSuite{Name: f.Capture.String()}
 		_, n := failed(f)
-		suite.add(junitCase{Class: junitClass.Replace(f.Snapshot.String()), Name: "snapshot", Error: &junitProblem{n.title(), n.text, junitText{n.text}}})
+		suite.add(junitCase{Class: junitClass.Replace(f.Capture.String()), Name: "capture", Error: &junitProblem{n.title(), n.text, junitText{n.text}}})
 		p.report.Suites = append(p.report.Suites, suite)
 	}
 	text, err := xml.MarshalIndent(&p.report, "", "  ")

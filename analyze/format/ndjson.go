@@ -17,12 +17,12 @@ var ndjsonFormat = Format{
 
 // A Row is a line of ndjson. Every row has all columns, so that databases find out their types from any of them.
 type Row struct {
-	Snapshot   string     `json:"snapshot"`
+	Capture    string     `json:"snapshot"`
 	Cluster    string     `json:"cluster"`
 	CapturedAt *time.Time `json:"captured_at"` // null where nobody knows, so that databases keep the type
 	Service    string     `json:"service"`
 	Data       string     `json:"data"`
-	// Row is "condition" for the first row of a snapshot, then "finding", "suppressed" or "undecided", and what notes are about.
+	// Row is "condition" for the first row of a capture, then "finding", "suppressed" or "undecided", and what notes are about.
 	Row         string `json:"row"`
 	Rule        string `json:"rule"`
 	Severity    string `json:"severity"`
@@ -37,7 +37,7 @@ type Row struct {
 type ndjsonPrinter struct{ w io.Writer }
 
 func (p ndjsonPrinter) Result(r *analyze.Result) error {
-	of := Row{Snapshot: string(r.Name), Cluster: string(r.ClusterName), Service: string(r.Condition.Service), Data: string(r.Condition.Data)}
+	of := Row{Capture: string(r.Name), Cluster: string(r.ClusterName), Service: string(r.Condition.Service), Data: string(r.Condition.Data)}
 	if !r.CapturedAt.IsZero() {
 		of.CapturedAt = &r.CapturedAt
 	}
@@ -94,7 +94,7 @@ func (p ndjsonPrinter) End(total *Tally) error {
 	for _, f := range total.Failures {
 		_, n := failed(f)
 		n.check = "unreadable"
-		if err := p.write(Row{Snapshot: string(f.Snapshot)}.note(n)); err != nil {
+		if err := p.write(Row{Capture: string(f.Capture)}.note(n)); err != nil {
 			return err
 		}
 	}

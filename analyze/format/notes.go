@@ -10,13 +10,13 @@ import (
 	"restate-lint/snapshots/condition"
 )
 
-// A note is what programs hear of a snapshot besides its findings. Every format for them has the same ones.
+// A note is what programs hear of a capture besides its findings. Every format for them has the same ones.
 type note struct {
 	check string // one of noteChecks
 	about string // tells the notes of a check apart
 	// severity is 0 for what nobody has to look at.
 	severity rules.Severity
-	file     snapshots.Untrusted // empty for what is about the whole snapshot
+	file     snapshots.Untrusted // empty for what is about the whole capture
 	text     string
 }
 
@@ -24,7 +24,7 @@ type note struct {
 var noteChecks = [][2]string{
 	{"condition", "what the cluster can do"},
 	{"crashed", "a rule crashed, so more may be wrong than the results say"},
-	{"not-checked", "a snapshot could not be checked at all"},
+	{"not-checked", "a capture could not be checked at all"},
 	{"unreadable", "something was captured and cannot be read, so more may be wrong than the results say"},
 	{"gap", "restatectl did not get something"},
 	{"undecided", "rules lack evidence that was not captured, which does not mean that they passed"},
@@ -65,9 +65,9 @@ func notesOf(r *analyze.Result) []note {
 	return notes
 }
 
-// failed is the note on a snapshot of which nothing could be read.
+// failed is the note on a capture of which nothing could be read.
 func failed(f analyze.Failure) (*analyze.Result, note) {
-	return &analyze.Result{Name: f.Snapshot, Archive: f.Path}, note{check: "not-checked", about: "not-checked", severity: rules.Error, text: f.Reason}
+	return &analyze.Result{Name: f.Capture, Archive: f.Path}, note{check: "not-checked", about: "not-checked", severity: rules.Error, text: f.Reason}
 }
 
 // withStep is a text with what to do first.

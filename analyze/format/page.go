@@ -23,7 +23,7 @@ type Text struct {
 	ShowSuppressed bool
 	// Complete names everything that was not checked, also for a healthy cluster.
 	Complete bool
-	// Named is for several snapshots: a line on each comes first, and each report has a name.
+	// Named is for several captures: a line on each comes first, and each report has a name.
 	Named bool
 	// Width is that of the terminal; 0 where there is none.
 	Width int
@@ -104,7 +104,7 @@ func (p *page) add(b block) *block {
 
 func (p *page) blank() { p.add(block{Kind: blankBlock}) }
 
-// heading adds one of a level: 1 for a page, 2 for a snapshot or a rule, 3 for a part.
+// heading adds one of a level: 1 for a page, 2 for a capture or a rule, 3 for a part.
 func (p *page) heading(level int, parts ...any) *block {
 	return p.add(block{Kind: headingBlock, Level: level, Words: phrase(parts...)})
 }

@@ -12,7 +12,7 @@ import (
 	"restate-lint/snapshots"
 )
 
-// filePath is where other programs look for a source: below the root of the repository if that is known, or the snapshot's name. What lies in an
+// filePath is where other programs look for a source: below the root of the repository if that is known, or the capture's name. What lies in an
 // archive is found there. What has no source is about the first document.
 func filePath(r *analyze.Result, file snapshots.Untrusted) string {
 	if file == "" && len(r.Documents) > 0 {
@@ -24,7 +24,7 @@ func filePath(r *analyze.Result, file snapshots.Untrusted) string {
 		source = r.Archive
 	case r.Path != "":
 		source = path.Join(r.Path, inside(source))
-	case name == source || strings.HasSuffix(name, "/"+source): // a file that is a snapshot of its own
+	case name == source || strings.HasSuffix(name, "/"+source): // a file that is a capture of its own
 		source = name
 	default:
 		source = name + "/" + inside(source)
@@ -60,7 +60,7 @@ func placeOf(r *analyze.Result, f *rules.Finding) snapshots.Position {
 	return snapshots.Position{File: r.Documents[max(i, 0)].Source}
 }
 
-// fingerprintHash tells findings of all snapshots apart.
-func fingerprintHash(snapshot snapshots.Untrusted, fingerprint string) string {
-	return fmt.Sprintf("%x", sha256.Sum256([]byte(string(snapshot)+"\x00"+fingerprint)))
+// fingerprintHash tells findings of all captures apart.
+func fingerprintHash(capture snapshots.Untrusted, fingerprint string) string {
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(string(capture)+"\x00"+fingerprint)))
 }

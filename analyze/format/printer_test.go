@@ -32,7 +32,7 @@ func TestJSONIsThatOfTheWholeReport(t *testing.T) {
 		all = append(all, r)
 	}
 	failing := analyze.NewReport("1.2.3", all[0])
-	failing.Failures = []analyze.Failure{{Snapshot: "a", Reason: "b"}, {Snapshot: "c", Reason: "d", Crashed: true}}
+	failing.Failures = []analyze.Failure{{Capture: "a", Reason: "b"}, {Capture: "c", Reason: "d", Crashed: true}}
 	schema := schema(t, "schema.json")
 	for _, report := range []*analyze.Report{
 		analyze.NewReport("1.2.3"), analyze.NewReport("1.2.3", smallResult(t)), analyze.NewReport("1.2.3", all...), failing,
@@ -48,7 +48,7 @@ func TestJSONIsThatOfTheWholeReport(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(got.Bytes(), want.Bytes()) {
-			t.Errorf("%d snapshots: got\n%.3000s", len(report.Snapshots), got.Bytes())
+			t.Errorf("%d captures: got\n%.3000s", len(report.Captures), got.Bytes())
 		}
 		validate(t, schema, got.Bytes())
 	}

@@ -77,7 +77,7 @@ func (p *page) crashes(r *analyze.Result) {
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
 			p.blank()
-			p.say(boldRed.of("CRASHED["+o.Rule+"]"), ": the rule stopped on this snapshot, so more may be wrong than it says: ", o.Crash)
+			p.say(boldRed.of("CRASHED["+o.Rule+"]"), ": the rule stopped on this capture, so more may be wrong than it says: ", o.Crash)
 			p.say("This is a mistake in restate-lint itself: please report it.").whole = true
 		}
 	}

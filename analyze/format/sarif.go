@@ -24,8 +24,8 @@ var sarifFormat = Format{
 	print: func(w io.Writer, options Options) Printer { return &sarifPrinter{Options: options, w: w} },
 }
 
-// A sarifPrinter writes a run for each snapshot. Code scanning closes the alerts that a run does not have any more, unless the run failed: where
-// something cannot be read they stay open, and the other snapshots do not suffer. Columns count bytes, as everywhere in this program, which makes no
+// A sarifPrinter writes a run for each capture. Code scanning closes the alerts that a run does not have any more, unless the run failed: where
+// something cannot be read they stay open, and the other captures do not suffer. Columns count bytes, as everywhere in this program, which makes no
 // difference to SARIF's way of counting in text that is ASCII.
 type sarifPrinter struct {
 	Options
@@ -39,7 +39,7 @@ type sarifRun struct {
 	failed                 bool
 }
 
-// sarifRuns is how many runs of a file code scanning takes. Of more snapshots, some share one.
+// sarifRuns is how many runs of a file code scanning takes. Of more captures, some share one.
 const sarifRuns = 20
 
 // A sarif is an object of SARIF 2.1.0. Tests compare all that is written with the official schema.
@@ -187,7 +187,7 @@ func sarifEntities(s *rules.Subject) (list []sarif) {
 	return list
 }
 
-// End writes the runs. Those of several snapshots have names, by which code scanning tells them apart.
+// End writes the runs. Those of several captures have names, by which code scanning tells them apart.
 func (p *sarifPrinter) End(total *Tally) error {
 	for _, f := range total.Failures {
 		r, n := failed(f)

@@ -46,8 +46,8 @@ func TestASavedReportGivesTheSameBytes(t *testing.T) {
 			}
 		}
 		text := string(printedOf(t, format.Formats()[0], read))
-		for i := range read.Snapshots {
-			for f := range read.Snapshots[i].Counting {
+		for i := range read.Captures {
+			for f := range read.Captures[i].Counting {
 				if !strings.Contains(text, format.Clean(f.Rule)) {
 					t.Errorf("the text does not mention %s", f.Fingerprint)
 				}
@@ -75,7 +75,7 @@ func savedText(result string) string {
 }
 
 func TestWhatIsNoReportIsRefused(t *testing.T) {
-	if r, err := analyze.ReadReport(strings.NewReader(savedText(okResult))); err != nil || r.Summary.Note != 1 || r.Snapshots[0].Gaps == nil {
+	if r, err := analyze.ReadReport(strings.NewReader(savedText(okResult))); err != nil || r.Summary.Note != 1 || r.Captures[0].Gaps == nil {
 		t.Fatalf("%v %v", r, err)
 	}
 	change := func(old, replacement string) string { return savedText(strings.Replace(okResult, old, replacement, 1)) }
@@ -86,13 +86,13 @@ func TestWhatIsNoReportIsRefused(t *testing.T) {
 		`{}`:                      "it has no schema_version",
 		`{"schema_version": "1"}`: "schema_version is of the type string",
 		`{"schema_version": 0}`:   "schema_version 0 is not known: this version of the program reads 1",
-		`{"schema_version": 1}`:   "it has no snapshots",
-		`{"schema_version": 1, "tool": {}, "snapshots": null, "snapshot": "x"}`:                                     "it has no snapshots",
+		`{"schema_version": 1}`:   "it has no captures",
+		`{"schema_version": 1, "tool": {}, "snapshots": null, "snapshot": "x"}`:                                     "it has no captures",
 		`{"schema_version": 1, "snapshots": []}`:                                                                    "it names no tool",
 		change("working", "fine"):                                                                                   "a condition that no cluster can have",
 		change(`"condition"`, `"unknown"`):                                                                          "a condition that no cluster can have",
-		savedText("null"):                                                                                           "snapshot 0 is null",
-		savedText(okResult + "," + okResult):                                                                        `two snapshots are called "a"`,
+		savedText("null"):                                                                                           "capture 0 is null",
+		savedText(okResult + "," + okResult):                                                                        `two captures are called "a"`,
 		change(`"rule": "r"`, `"rule": "R\u001b"`):                                                                  `"R\x1b" is not the id of a rule`,
 		change(`"state": "found"`, `"state": "lost"`):                                                               `"lost" is not a state of the rule r`,
 		change(`"severity": "note"`, `"severity": "fatal"`):                                                         `"fatal" is not a severity`,
@@ -121,7 +121,7 @@ func FuzzSavedReport(f *testing.F) {
 	f.Add([]byte(savedText(okResult)))
 	for _, text := range []string{"::error::<a|b>", "\x1b[2J\n"} {
 		report := hostileReport(f, text)
-		report.Snapshots[0].Findings = report.Snapshots[0].Findings[:1]
+		report.Captures[0].Findings = report.Captures[0].Findings[:1]
 		var out bytes.Buffer
 		if err := format.EncodeJSON(&out, report); err != nil {
 			f.Fatal(err)

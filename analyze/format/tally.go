@@ -13,8 +13,8 @@ import (
 // A Tally sums up a report.
 type Tally struct {
 	analyze.Summary
-	Snapshots, Rules int
-	// Failures are the snapshots that could not be checked, and Remarks those of the report.
+	Captures, Rules int
+	// Failures are the captures that could not be checked, and Remarks those of the report.
 	Failures []analyze.Failure
 	Remarks  []analyze.Remark
 
@@ -25,7 +25,7 @@ type Tally struct {
 // Add counts one more result.
 func (t *Tally) Add(r *analyze.Result) {
 	t.Summary.Add(r)
-	t.Snapshots++
+	t.Captures++
 	t.Rules += len(r.Outcomes)
 	if t.states == nil {
 		t.states = make(map[analyze.State]int)
@@ -81,13 +81,13 @@ func (t *Tally) outcomes() string {
 		}
 	}
 	noun := "rule"
-	if t.Snapshots > 1 {
+	if t.Captures > 1 {
 		noun = "check"
 	}
 	return wording.Count(t.Rules, noun) + ": " + strings.Join(list, ", ")
 }
 
-// A Printer writes one report in one format: Result for every snapshot that was checked, in the order of their names, then
+// A Printer writes one report in one format: Result for every capture that was checked, in the order of their names, then
 // End. What was written before End is no report yet. A result that makes it panic is left out, and the rest is whole.
 type Printer interface {
 	Result(*analyze.Result) error
@@ -98,7 +98,7 @@ type Printer interface {
 type Options struct {
 	Tool  analyze.Tool
 	Rules []*rules.Rule
-	// FailOn is the mildest severity that makes a test of a snapshot fail; nil for Error.
+	// FailOn is the mildest severity that makes a test of a capture fail; nil for Error.
 	FailOn func(*analyze.Result) rules.Severity
 	// Text is for the format of that name. Its Show and All hold for every format that people read.
 	Text Text

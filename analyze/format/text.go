@@ -32,7 +32,7 @@ var markdownFormat = Format{
 	},
 }
 
-// A pagePrinter prints the report on a single snapshot at once. Several are sorted first: the worst are on top.
+// A pagePrinter prints the report on a single capture at once. Several are sorted first: the worst are on top.
 type pagePrinter struct {
 	Text
 	w     io.Writer
@@ -43,11 +43,11 @@ type pagePrinter struct {
 }
 
 const (
-	commentSize      = 50_000 // bytes; GitHub takes comments of 65,536 characters
-	commentSnapshots = 100
+	commentSize     = 50_000 // bytes; GitHub takes comments of 65,536 characters
+	commentCaptures = 100
 )
 
-// An entry is the line on one of several snapshots, and the report on it if something is wrong.
+// An entry is the line on one of several captures, and the report on it if something is wrong.
 type entry struct {
 	Tally
 	badness       int
@@ -86,14 +86,14 @@ func (p *pagePrinter) End(total *Tally) error {
 	out, foot := p.write(p.head(total)), &page{Text: p.Text}
 	for i, e := range p.entries {
 		if p.comment && !p.All && i > 0 && len(e.report) > 0 && len(out)+len(e.report) > commentSize {
-			foot.title("This page has no room for " + wording.Count(len(p.entries)-i, "snapshot") + " more")
+			foot.title("This page has no room for " + wording.Count(len(p.entries)-i, "capture") + " more")
 			break
 		}
 		out = append(out, e.report...)
 	}
 	if p.Named && len(p.entries) > 0 {
 		foot.blank()
-		foot.say(wording.Count(total.Snapshots, "snapshot"), ": ", total.found(p.Show), " · ", total.outcomes())
+		foot.say(wording.Count(total.Captures, "capture"), ": ", total.found(p.Show), " · ", total.outcomes())
 	}
 	var remarks []string
 	for _, remark := range total.Remarks {
@@ -108,12 +108,12 @@ func (p *pagePrinter) End(total *Tally) error {
 	return err
 }
 
-// head is what stands before the reports: the headline of a comment, and a line for each of several snapshots.
+// head is what stands before the reports: the headline of a comment, and a line for each of several captures.
 func (p *pagePrinter) head(total *Tally) *page {
 	head := &page{Text: p.Text}
 	if p.comment {
 		found := total.found(p.Show)
-		if total.Snapshots == 0 {
+		if total.Captures == 0 {
 			found = phrase("nothing could be checked")
 		}
 		head.heading(1, "restate-lint: ", found)
@@ -123,7 +123,7 @@ func (p *pagePrinter) head(total *Tally) *page {
 		width = max(width, len(e.verdict)+1)
 	}
 	for i, e := range p.entries {
-		if p.comment && !p.All && i == commentSnapshots {
+		if p.comment && !p.All && i == commentCaptures {
 			head.bullet(0, "… and ", wording.Thousands(len(p.entries)-i), " more")
 			break
 		} else if p.Named {
@@ -133,7 +133,7 @@ func (p *pagePrinter) head(total *Tally) *page {
 	if p.comment {
 		var failures []string
 		for _, f := range total.Failures {
-			failures = append(failures, f.Snapshot.String()+": "+f.Reason)
+			failures = append(failures, f.Capture.String()+": "+f.Reason)
 		}
 		head.list("Not checked at all", p.capped(failures, gapsShown))
 	}

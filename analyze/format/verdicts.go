@@ -8,9 +8,9 @@ import (
 	"restate-lint/internal/wording"
 )
 
-// A Verdict says how the report of a snapshot stands to its accepted one.
+// A Verdict says how the report of a capture stands to its accepted one.
 type Verdict struct {
-	Snapshot string
+	Capture string
 	// Problem says what is wrong; empty if the report is as accepted.
 	Problem string
 	// Difference is nil if there is nothing to compare.
@@ -27,7 +27,7 @@ func verdictsMarkdown(t Text, w io.Writer, verdicts []Verdict) error {
 		if v.Problem == "" {
 			continue
 		}
-		p.heading(2, v.Snapshot, ": ", v.Problem)
+		p.heading(2, v.Capture, ": ", v.Problem)
 		if v.Difference != nil {
 			p.differenceAlone(v.Difference)
 		}
@@ -44,20 +44,20 @@ func verdictsGitHub(t Text, w io.Writer, verdicts []Verdict) error {
 			continue
 		}
 		different++
-		said := strings.TrimSpace(Clean(v.Snapshot+": "+v.Problem) + "\n" + t.said(v))
+		said := strings.TrimSpace(Clean(v.Capture+": "+v.Problem) + "\n" + t.said(v))
 		if _, err := io.WriteString(w, githubCommand("error", "", "golden", said)); err != nil {
 			return err
 		}
 	}
-	_, err := io.WriteString(w, wording.Count(len(verdicts), "snapshot")+": "+wording.Thousands(different)+" not as accepted\n")
+	_, err := io.WriteString(w, wording.Count(len(verdicts), "capture")+": "+wording.Thousands(different)+" not as accepted\n")
 	return err
 }
 
-// verdictsJUnit writes a test for each snapshot.
+// verdictsJUnit writes a test for each capture.
 func verdictsJUnit(t Text, w io.Writer, verdicts []Verdict) error {
 	suite := junitSuite{Name: "golden"}
 	for _, v := range verdicts {
-		test := junitCase{Class: "golden", Name: Clean(v.Snapshot)}
+		test := junitCase{Class: "golden", Name: Clean(v.Capture)}
 		if v.Problem != "" {
 			test.Failure = &junitProblem{Type: "golden", Message: Clean(v.Problem), junitText: junitText{t.said(v)}}
 		}

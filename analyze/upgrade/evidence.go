@@ -10,7 +10,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// An answer is what a snapshot says about a question. Without an observation it is no, or unknown if something is missing.
+// An answer is what a capture says about a question. Without an observation it is no, or unknown if something is missing.
 type answer struct {
 	observed []string
 	at       []snapshots.Position
@@ -30,7 +30,7 @@ func active(s *snapshots.Snapshot) []*snapshots.Node {
 	return s.Nodes.Registered(func(*snapshots.Node) bool { return true })
 }
 
-// A question asks a snapshot about something that a release cares for.
+// A question asks a capture about something that a release cares for.
 type question func(*snapshots.Snapshot) answer
 
 // sets asks whether servers run with a setting. They say it themselves, or their restate.toml does.

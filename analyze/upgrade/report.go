@@ -1,4 +1,4 @@
-// Package upgrade answers whether a cluster may be upgraded to a release, or rolled back to one, by a snapshot of it.
+// Package upgrade answers whether a cluster may be upgraded to a release, or rolled back to one, by a capture of it.
 //
 // What the releases ask for is in releases.go. Whoever knows a new release adds it there.
 package upgrade
@@ -21,9 +21,9 @@ type Request struct {
 	To cluster.Release
 	// RollbackTo is the release that one must be able to go back to.
 	RollbackTo cluster.Release
-	// From is what the cluster runs, if the snapshot does not say it.
+	// From is what the cluster runs, if the capture does not say it.
 	From cluster.Release
-	// Uses are features that the snapshot does not show; see Features and NoFeature.
+	// Uses are features that the capture does not show; see Features and NoFeature.
 	Uses            []string
 	RequireComplete bool
 	// Settings are the options of rules. Severities and suppressions open no gate.
@@ -46,7 +46,7 @@ const (
 type Report struct {
 	SchemaVersion int                 `json:"schema_version"`
 	Tool          analyze.Tool        `json:"tool"`
-	Snapshot      snapshots.Untrusted `json:"snapshot"`
+	Capture       snapshots.Untrusted `json:"snapshot"`
 	ClusterName   snapshots.Untrusted `json:"cluster_name"`
 	// From is the oldest release that the cluster runs, and Running which nodes run what.
 	From       string   `json:"from"`

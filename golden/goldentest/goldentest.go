@@ -45,7 +45,7 @@ func Run(t *testing.T, captures ...string) {
 			}
 			current, file := golden.Of(result), golden.File(capture.Name)
 			if accepted, err := store.Baseline(current); err == nil && !updates {
-				file = golden.File(accepted.Snapshot)
+				file = golden.File(accepted.Capture)
 			}
 			since := func(accepted []byte) *golden.Difference {
 				g, err := golden.Decode(accepted)

@@ -60,9 +60,9 @@ func run(arguments []string, env *Environment) error {
 func newProgram(env *Environment) *cli.Command {
 	program := &cli.Command{
 		Name:  Name,
-		Usage: "say how a Restate cluster is, from a snapshot of it",
-		Description: `A SNAPSHOT is a file, a directory, an archive (tar, zip, gzip, zstd), - for standard input, or DIR/... for every
-snapshot below a directory or in an archive. "restate-lint help COMMAND" says more about a command.
+		Usage: "say how a Restate cluster is, from a capture of it",
+		Description: `A CAPTURE is a file, a directory, an archive (tar, zip, gzip, zstd), - for standard input, or DIR/... for every
+capture below a directory or in an archive. "restate-lint help COMMAND" says more about a command.
 
 exit codes: 0 all is well, 1 an outage, or findings at or above --fail-on, 2 wrong usage, 3 an input could not be read, 4 a rule
 crashed`,
@@ -102,7 +102,7 @@ crashed`,
 func goldenCommand(env *Environment) *cli.Command {
 	return &cli.Command{
 		Name:  "golden",
-		Usage: "compare snapshots with their accepted reports",
+		Usage: "compare captures with their accepted reports",
 		Subcommands: []*cli.Command{
 			goldenCheckCommand(env),
 			goldenAcceptCommand(env),

@@ -28,11 +28,11 @@ func configCommand(env *Environment) *cli.Command {
 		Description: `A configuration is a YAML file called ` + config.FileName + `. It can change the severity and the options of rules, switch rules off,
 define profiles, and suppress findings, each with a reason. "config init" writes one with examples.
 
-Only one file applies to a snapshot: the first in the snapshot's directory or above it, or else in the working directory or above
-it. --config FILE applies FILE to all snapshots. Use --no-config for captures that you do not trust: they can contain a
+Only one file applies to a capture: the first in the capture's directory or above it, or else in the working directory or above
+it. --config FILE applies FILE to all captures. Use --no-config for captures that you do not trust: they can contain a
 configuration that hides findings. Profiles do not change goldens.
 
-A suppression names rules (nodeset-*), entities (log/*/segment/*/node/N4) and, if you like, snapshots. The entity of a finding is
+A suppression names rules (nodeset-*), entities (log/*/segment/*/node/N4) and, if you like, captures. The entity of a finding is
 the part of its fingerprint after the @; ** matches any number of steps. Suppressed findings stay in the report, marked, and do not
 count. They count again after the last day of the suppression. "check" tells you about expired suppressions, and about those that
 match nothing. Days are in UTC. SOURCE_DATE_EPOCH sets today, if you need that.
@@ -73,8 +73,8 @@ func configShowCommand(env *Environment) *cli.Command {
 	return &cli.Command{
 		Name:      "show",
 		Usage:     "show which configuration applies, and what it changes",
-		ArgsUsage: "[SNAPSHOT...]",
-		Description: `Without a SNAPSHOT, it shows what applies to snapshots that have no configuration of their own. In brackets: the value without
+		ArgsUsage: "[CAPTURE...]",
+		Description: `Without a CAPTURE, it shows what applies to captures that have no configuration of their own. In brackets: the value without
 the configuration.`,
 		Flags: slices.Concat([]cli.Flag{
 			choiceFlag("format", "how to print the answer", "text", "json"),
@@ -85,7 +85,7 @@ the configuration.`,
 			captures := []reading.Capture{{}}
 			code := clean
 			if c.Args().Present() {
-				arguments, err := snapshotArguments(c, math.MaxInt)
+				arguments, err := captureArguments(c, math.MaxInt)
 				if err != nil {
 					return err
 				}
@@ -144,7 +144,7 @@ func (env *Environment) effective(c *cli.Context, captures []reading.Capture) ([
 			shown = append(shown, e)
 		}
 		if capture.Name != "" {
-			e.Snapshots = append(e.Snapshots, capture.Name)
+			e.Captures = append(e.Captures, capture.Name)
 		}
 	}
 	return shown, nil
@@ -163,16 +163,16 @@ func configSchemaCommand(env *Environment) *cli.Command {
 
 func configFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "config", Usage: "use the configuration `FILE` for all snapshots, instead of each " + config.FileName},
+		&cli.StringFlag{Name: "config", Usage: "use the configuration `FILE` for all captures, instead of each " + config.FileName},
 		&cli.BoolFlag{Name: "no-config", Usage: "use no configuration. Captures that you do not trust can contain one that hides findings"},
 	}
 }
 
 // configHelp says in the help of a command which configuration applies.
-const configHelp = `The configuration is the FILE of --config, or else the first ` + config.FileName + ` in the snapshot's directory or above it, or else
+const configHelp = `The configuration is the FILE of --config, or else the first ` + config.FileName + ` in the capture's directory or above it, or else
 in the working directory or above it. See "config --help".`
 
-// configurations find the one configuration that applies to a snapshot.
+// configurations find the one configuration that applies to a capture.
 type configurations struct {
 	none bool
 	// given applies to all; nil without --config.
@@ -214,7 +214,7 @@ func (s *configurations) of(capture reading.Capture) (file *config.File, origin 
 			dir = filepath.Dir(dir)
 		}
 		if file, err := s.from(dir); file != nil || err != nil {
-			return file, "found from the snapshot upwards", err
+			return file, "found from the capture upwards", err
 		}
 	}
 	file, err = s.from(".")
@@ -224,7 +224,7 @@ func (s *configurations) of(capture reading.Capture) (file *config.File, origin 
 	return file, "found from the working directory upwards", err
 }
 
-// brought reports whether a configuration lies in the directory of the snapshot itself: somebody else may have written it.
+// brought reports whether a configuration lies in the directory of the capture itself: somebody else may have written it.
 func (s *configurations) brought(file *config.File, capture reading.Capture) bool {
 	return capture.Path != "" && file != nil && s.byPath[filepath.Join(capture.Path, config.FileName)] == file
 }

@@ -15,12 +15,12 @@ import (
 func describeCommand(env *Environment) *cli.Command {
 	return &cli.Command{
 		Name:      "describe",
-		Usage:     "show the nodes, logs, partitions and services of a snapshot, or one loglet",
-		ArgsUsage: "SNAPSHOT [LOGLET]",
+		Usage:     "show the nodes, logs, partitions and services of a capture, or one loglet",
+		ArgsUsage: "CAPTURE [LOGLET]",
 		Description: `Shows the nodes, logs, partitions and services, or only what the flags name. A LOGLET is shown as by restatectl
 replicated-loglet info, but offline, and also if its nodeset names nodes that were removed or never registered.
 
-The exit code is 2 if the snapshot does not have the log or loglet.`,
+The exit code is 2 if the capture does not have the log or loglet.`,
 		Flags: []cli.Flag{
 			choiceFlag("format", "how to print the description", "text", "json"),
 			&cli.BoolFlag{Name: "documents", Usage: "show every document and store that was read, with source, version and size"},
@@ -38,7 +38,7 @@ The exit code is 2 if the snapshot does not have the log or loglet.`,
 			if err != nil {
 				return err
 			}
-			return env.withSnapshot(c, arguments[0], func(_ reading.Capture, s *snapshots.Snapshot) (exitCode, error) {
+			return env.withCapture(c, arguments[0], func(_ reading.Capture, s *snapshots.Snapshot) (exitCode, error) {
 				description, err := analyze.Describe(Version, s, view)
 				if err != nil {
 					return clean, missingEvidence(s, "", err)
@@ -54,9 +54,9 @@ The exit code is 2 if the snapshot does not have the log or loglet.`,
 	}
 }
 
-// describeView is what the flags and the second argument ask for, and the snapshot argument.
+// describeView is what the flags and the second argument ask for, and the capture argument.
 func describeView(c *cli.Context) (view analyze.View, arguments []string, err error) {
-	if arguments, err = snapshotArguments(c, 2); err != nil {
+	if arguments, err = captureArguments(c, 2); err != nil {
 		return view, nil, err
 	}
 	loglet := c.String("loglet")

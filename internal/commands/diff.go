@@ -14,10 +14,10 @@ import (
 func diffCommand(env *Environment) *cli.Command {
 	return &cli.Command{
 		Name:      "diff",
-		Usage:     "say what happened to a cluster between two snapshots",
+		Usage:     "say what happened to a cluster between two captures",
 		ArgsUsage: "BEFORE AFTER",
 		Description: `Says what changed for the users of the cluster, then what happened to its nodes, logs, partitions and services, then which
-problems are new or solved. What only one of the snapshots shows counts as unchanged.
+problems are new or solved. What only one of the captures shows counts as unchanged.
 
 ` + answerHelp + `
 Markdown is a comment for a pull request: it is empty if there is no difference.
@@ -33,12 +33,12 @@ exit codes: 0 nothing changed, or only what a healthy cluster does by itself (sn
 			if err != nil {
 				return err
 			}
-			arguments, err := snapshotArguments(c, 2)
+			arguments, err := captureArguments(c, 2)
 			if err != nil {
 				return err
 			}
 			if len(arguments) != 2 {
-				return usagef("diff takes two snapshots: BEFORE AFTER")
+				return usagef("diff takes two captures: BEFORE AFTER")
 			}
 			var results []*analyze.Result
 			var both []reading.Capture
@@ -48,7 +48,7 @@ exit codes: 0 nothing changed, or only what a healthy cluster does by itself (sn
 					return exitWith(code)
 				}
 				if len(captures) != 1 {
-					return usagef("diff takes two snapshots, but %q contains %d", argument, len(captures))
+					return usagef("diff takes two captures, but %q contains %d", argument, len(captures))
 				}
 				both = append(both, captures[0])
 				checker, err := env.newChecker(c, captures)

@@ -33,7 +33,7 @@ type Environment struct {
 	Getenv func(name string) string
 }
 
-// complain writes a line to standard error, or several. Clean what may hold line breaks of a snapshot first.
+// complain writes a line to standard error, or several. Clean what may hold line breaks of a capture first.
 func (env *Environment) complain(text string, args ...any) {
 	lines := strings.Split(fmt.Sprintf(text, args...), "\n")
 	for i := range lines {
@@ -43,7 +43,7 @@ func (env *Environment) complain(text string, args ...any) {
 	_, _ = fmt.Fprintf(env.Stderr, "%s: %s\n", Name, strings.Join(lines, "\n"))
 }
 
-// shown is a name or a path, of a snapshot or the command line, as people may see it.
+// shown is a name or a path, of a capture or the command line, as people may see it.
 func shown(name string) string { return snapshots.Untrusted(name).String() }
 
 func write(w io.Writer, text []byte) error {

@@ -100,7 +100,7 @@ type panickingFS struct{}
 
 func (panickingFS) Open(string) (fs.File, error) { panic("a bad \x1b day") }
 
-func TestACrashOnOneSnapshotIsReportedAndEndsThere(t *testing.T) {
+func TestACrashOnOneCaptureIsReportedAndEndsThere(t *testing.T) {
 	env, _, stderr := buffers()
 	_, code, err := env.readCapture(reading.Capture{Name: "bad", FS: panickingFS{}, Files: []string{"f"}}, func(*snapshots.Snapshot) error { return nil })
 	if code != crashed || err != nil || !strings.Contains(stderr.String(), `bad: internal error, please report it: a bad \x1b day`) {

@@ -21,27 +21,27 @@ import (
 func exportCommand(env *Environment) *cli.Command {
 	return &cli.Command{
 		Name:      "export",
-		Usage:     "write the metadata documents of a snapshot, as restatectl metadata get prints them",
+		Usage:     "write the metadata documents of a capture, as restatectl metadata get prints them",
 		ArgsUsage: "SNAPSHOT",
 		Description: `Writes every document to DIR/KEY.json, byte for byte as restatectl prints it. A key that does not exist becomes null.
 restatectl up to 1.7 cannot print rule_book, nor the compact schema_registry of Restate 1.8. They are written to
 KEY.decoded.json, in restate-lint's own form.
 
 If a document could not be read completely, it is not written, and the exit code is 3. Existing files are kept. Nothing is
-written into the snapshot. The files can contain secrets: only you can read them.`,
+written into the capture. The files can contain secrets: only you can read them.`,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "to", Usage: "write to `DIR`; it is created if needed"},
 			&cli.BoolFlag{Name: "overwrite", Usage: "replace existing files"},
 		},
 		Action: func(c *cli.Context) error {
-			arguments, err := snapshotArguments(c, 1)
+			arguments, err := captureArguments(c, 1)
 			if err != nil {
 				return err
 			}
 			if c.String("to") == "" {
 				return usagef("export needs a directory to write to: --to DIR")
 			}
-			return env.withSnapshot(c, arguments[0], func(capture reading.Capture, s *snapshots.Snapshot) (exitCode, error) {
+			return env.withCapture(c, arguments[0], func(capture reading.Capture, s *snapshots.Snapshot) (exitCode, error) {
 				capture.Path = directoryOf(capture) // nothing that looks like a document is put beside one, either
 				if err := apart([]reading.Capture{capture}, c.String("to")); err != nil {
 					return clean, err

@@ -45,18 +45,18 @@ func notOneOf(name, word string, words []string) error {
 	return usagef("%s %q; choose one of %s%s", what, word, strings.Join(words, ", "), spelling.DidYouMean(word, words))
 }
 
-// snapshotArguments returns the arguments of a command that takes snapshots: at least one, and no more than most.
-func snapshotArguments(c *cli.Context, most int) ([]string, error) {
+// captureArguments returns the arguments of a command that takes captures: at least one, and no more than most.
+func captureArguments(c *cli.Context, most int) ([]string, error) {
 	arguments := c.Args().Slice()
 	switch {
 	case len(arguments) == 0:
-		return nil, usagef("%s needs a SNAPSHOT: a file, a directory, an archive, - for standard input, or DIR/... for every snapshot below a directory", c.Command.Name)
+		return nil, usagef("%s needs a CAPTURE: a file, a directory, an archive, - for standard input, or DIR/... for every capture below a directory", c.Command.Name)
 	case len(arguments) > most:
-		return nil, usagef("%s takes %s; unexpected %q", c.Command.Name, wording.Count(most, "snapshot"), arguments[most])
+		return nil, usagef("%s takes %s; unexpected %q", c.Command.Name, wording.Count(most, "capture"), arguments[most])
 	case timesStdin(arguments) > 1:
 		return nil, usagef("standard input (-) can be read only once")
 	case slices.Contains(arguments, ""):
-		return nil, usagef("the name of a SNAPSHOT is empty")
+		return nil, usagef("the name of a CAPTURE is empty")
 	}
 	return arguments, nil
 }
@@ -126,7 +126,7 @@ func parseCall(program *cli.Command, arguments []string) (*call, error) {
 				return slices.IndexFunc(c.command.Subcommands, func(sub *cli.Command) bool { return sub.Name == name })
 			}
 			i := named(argument)
-			if i < 0 && c.command == program && isSnapshot(argument) {
+			if i < 0 && c.command == program && isCapture(argument) {
 				c.files = append(c.files, argument)
 				argument = "check"
 				i = named(argument)
@@ -143,8 +143,8 @@ func parseCall(program *cli.Command, arguments []string) (*call, error) {
 	return c, nil
 }
 
-// isSnapshot reports whether an argument without a command is something to check.
-func isSnapshot(argument string) bool {
+// isCapture reports whether an argument without a command is something to check.
+func isCapture(argument string) bool {
 	_, err := os.Stat(strings.TrimSuffix(argument, "/..."))
 	return err == nil || argument == "-"
 }
@@ -187,7 +187,7 @@ var otherNames = map[string]string{
 // unknownCommand says what was meant. People type whole questions, too: the rest follows the name.
 func (c *call) unknownCommand(name string, rest []string) error {
 	if words := strings.Fields(name + " " + strings.Join(rest, " ")); slices.Contains(words, "restart") {
-		return usagef("may a node be restarted? Ask: %s whatif --without NODE SNAPSHOT", Name)
+		return usagef("may a node be restarted? Ask: %s whatif --without NODE CAPTURE", Name)
 	}
 	suggestion := spelling.DidYouMean(cmp.Or(otherNames[name], name), strings.Split(subcommandNames(c.command, " "), " "))
 	return usagef("%q is not a command%s%s", name, suggestion, c.hint())

@@ -17,9 +17,9 @@ import (
 func goldenAcceptCommand(env *Environment) *cli.Command {
 	return &cli.Command{
 		Name:      "accept",
-		Usage:     "accept the reports of snapshots: write their goldens",
-		ArgsUsage: "SNAPSHOT... | --pending DIR [NAME...]",
-		Description: `Accepts every difference, but nothing at all of a snapshot with a new error. To accept an error, name its rule or its fingerprint:
+		Usage:     "accept the reports of captures: write their goldens",
+		ArgsUsage: "CAPTURE... | --pending DIR [NAME...]",
+		Description: `Accepts every difference, but nothing at all of a capture with a new error. To accept an error, name its rule or its fingerprint:
 --key RULE also accepts what the error causes. With --key, nothing else is accepted. "--key cluster" accepts what happened to the
 cluster, and "--only gone" that problems are solved.
 
@@ -30,7 +30,7 @@ Some texts must not be committed? The file ` + golden.RedactionsFile + ` beside 
 to match, a placeholder such as "[node name]", and the reason.
 
 Prints what changed, and what it wrote. A golden with merge-conflict markers is replaced. Other files that are no goldens are kept,
-and so is a golden if a rule crashes on its snapshot. Nothing is ever written into a snapshot. The exit code is 1 if a new error was
+and so is a golden if a rule crashes on its capture. Nothing is ever written into a capture. The exit code is 1 if a new error was
 not accepted.`,
 		Flags: append([]cli.Flag{
 			goldenDirFlag(),
@@ -69,14 +69,14 @@ func (run *goldenRun) accept() error {
 		}
 		text := run.changes(verdict) + wrote
 		if verdict.State == golden.Accepted && wrote == "" {
-			text = shown(verdict.Snapshot) + ": as accepted, nothing written\n"
+			text = shown(verdict.Capture) + ": as accepted, nothing written\n"
 		}
 		if err := write(run.env.Stdout, []byte(text)); err != nil {
 			return err
 		}
 		if len(unnamed) > 0 {
 			run.fail(found)
-			run.env.complain("%s: nothing written: a new error is accepted only if you name its rule: --key %s", shown(verdict.Snapshot), strings.Join(unnamed, " --key "))
+			run.env.complain("%s: nothing written: a new error is accepted only if you name its rule: --key %s", shown(verdict.Capture), strings.Join(unnamed, " --key "))
 		}
 	}
 	return run.end("")
@@ -139,15 +139,15 @@ func known(keys []string, verdicts []*golden.Verdict) error {
 func (run *goldenRun) write(verdict *golden.Verdict, take func(key string) bool) (text string) {
 	next := verdict.Next(take)
 	d := golden.Compare(verdict.Accepted, next)
-	if d.Any() || len(d.Added) > 0 || verdict.Accepted.Snapshot == next.Snapshot && !bytes.Equal(verdict.Accepted.Encode(), next.Encode()) {
+	if d.Any() || len(d.Added) > 0 || verdict.Accepted.Capture == next.Capture && !bytes.Equal(verdict.Accepted.Encode(), next.Encode()) {
 		if err := run.store.Write(next); err != nil {
 			run.complain(err)
 			return ""
 		}
-		text = "wrote " + shown(run.store.Path(next.Snapshot)) + "\n"
+		text = "wrote " + shown(run.store.Path(next.Capture)) + "\n"
 	}
 	if run.from != nil && !golden.Compare(next, verdict.Current).Any() {
-		run.complain(run.from.Remove(verdict.Snapshot))
+		run.complain(run.from.Remove(verdict.Capture))
 	}
 	return text
 }

@@ -18,9 +18,9 @@ func goldenCheckCommand(env *Environment) *cli.Command {
 	return &cli.Command{
 		Name:      "check",
 		Usage:     "say what happened since reports were accepted, and exit with 1 if they differ",
-		ArgsUsage: "SNAPSHOT...",
+		ArgsUsage: "CAPTURE...",
 		Description: `Says what happened to the cluster, then which findings differ. The layout and order of a capture do not matter, nor do the words of
-a finding, and rules that find nothing. A snapshot without a golden counts as different. No golden is written.
+a finding, and rules that find nothing. A capture without a golden counts as different. No golden is written.
 
 An old cluster has findings on the first day. Accept its report once, and check with --only new. Then it fails only on new
 and graver findings, and if the cluster got worse or less was captured.
@@ -28,10 +28,10 @@ and graver findings, and if the cluster got worse or less was captured.
 With --pending DIR, each report that differs is left in DIR, as NAME` + golden.PendingSuffix + `. Decide about it later, with "golden review" or "golden
 accept". That works on another machine too, without the captures. Reports that do not differ are removed from DIR.
 
-You are told if a golden is left over, because its snapshot is gone. That does not fail.
+You are told if a golden is left over, because its capture is gone. That does not fail.
 
-Name the snapshots as you did when you accepted them: the names of the goldens depend on it. "captures/a" is "a", and "x/..." finds
-"x/y/a" as "y/a". A snapshot with a date in its name needs no golden: it is compared with the newest one of the same cluster.
+Name the captures as you did when you accepted them: the names of the goldens depend on it. "captures/a" is "a", and "x/..." finds
+"x/y/a" as "y/a". A capture with a date in its name needs no golden: it is compared with the newest one of the same cluster.
 
 ` + configHelp,
 		Flags: slices.Concat(formatFlags(goldenFormats()), []cli.Flag{
@@ -78,12 +78,12 @@ func (run *goldenRun) check() error {
 			continue
 		}
 		if verdict.State == golden.Accepted {
-			run.complain(run.pending.Remove(verdict.Snapshot))
+			run.complain(run.pending.Remove(verdict.Capture))
 		} else if verdict.Difference != nil {
 			run.complain(run.pending.Write(verdict.Current))
 		}
 	}
-	// If a whole tree was named, and all of it was found, a golden without a snapshot is an orphan.
+	// If a whole tree was named, and all of it was found, a golden without a capture is an orphan.
 	var orphaned []string
 	if run.codes[0] == clean && slices.ContainsFunc(run.c.Args().Slice(), isTree) {
 		orphaned = run.orphans()
@@ -91,7 +91,7 @@ func (run *goldenRun) check() error {
 	counts := golden.Summarize(verdicts)
 	var advice []string
 	for _, name := range orphaned {
-		advice = append(advice, shown(run.store.Path(name))+": its snapshot was not found. If the snapshot is gone for good, delete the golden")
+		advice = append(advice, shown(run.store.Path(name))+": its capture was not found. If the capture is gone for good, delete the golden")
 	}
 	lacking, added := 0, ""
 	for _, verdict := range verdicts {
@@ -166,7 +166,7 @@ func (run *goldenRun) verdictsAs(name, text string, verdicts []*golden.Verdict, 
 	case write != nil:
 		list := make([]format.Verdict, len(verdicts))
 		for i, v := range verdicts {
-			list[i] = format.Verdict{Snapshot: v.Snapshot, Problem: v.Problem}
+			list[i] = format.Verdict{Capture: v.Capture, Problem: v.Problem}
 			if v.Difference != nil && v.State != golden.Accepted {
 				list[i].Problem, list[i].Difference = v.Summary(), v.Difference.Difference
 			}
@@ -179,7 +179,7 @@ func (run *goldenRun) verdictsAs(name, text string, verdicts []*golden.Verdict, 
 
 // changes says in a line how a report stands to its golden, then what happened.
 func (run *goldenRun) changes(verdict *golden.Verdict) string {
-	text := bytes.NewBufferString(shown(verdict.Snapshot) + ": " + verdict.Summary() + "\n")
+	text := bytes.NewBufferString(shown(verdict.Capture) + ": " + verdict.Summary() + "\n")
 	if verdict.Accepted != nil {
 		_ = run.env.textOf(run.c, 0, false).Print(text, format.Difference(verdict.Difference.Difference)) // a buffer takes everything
 	}

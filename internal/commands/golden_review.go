@@ -19,15 +19,15 @@ func goldenReviewCommand(env *Environment) *cli.Command {
 	return &cli.Command{
 		Name:      "review",
 		Usage:     "decide about the differences one by one",
-		ArgsUsage: "SNAPSHOT... | --pending DIR [NAME...]",
+		ArgsUsage: "CAPTURE... | --pending DIR [NAME...]",
 		Description: `Shows the differences one by one, and asks what to do. Type a letter, then Enter.
 
 ` + reviewKeys + `
 
 If you skip a difference, checks go on to report it as long as the cluster has it.
 
-A golden is written when you have decided about all differences of its snapshot, or when you quit. After Ctrl-C, the golden of the
-current snapshot stays as it was. The exit code is 1 if a difference is left. "golden accept" decides without questions.`,
+A golden is written when you have decided about all differences of its capture, or when you quit. After Ctrl-C, the golden of the
+current capture stays as it was. The exit code is 1 if a difference is left. "golden accept" decides without questions.`,
 		Flags: append([]cli.Flag{
 			goldenDirFlag(),
 			pendingFlag("review the pending reports in `DIR`: all, or those that you name"),
@@ -42,7 +42,7 @@ current snapshot stays as it was. The exit code is 1 if a difference is left. "g
 // mayReview refuses a review that cannot ask or write.
 func (run *goldenRun) mayReview() error {
 	if run.pending == nil && timesStdin(run.c.Args().Slice()) > 0 {
-		return usagef("standard input cannot hold the snapshot and the answers: decide with golden accept")
+		return usagef("standard input cannot hold the capture and the answers: decide with golden accept")
 	}
 	return run.mayWrite()
 }
@@ -62,7 +62,7 @@ func (run *goldenRun) review() error {
 			continue
 		}
 		questions := questionsOf(verdict)
-		if err := a.decide(verdict.Snapshot, questions); err != nil {
+		if err := a.decide(verdict.Capture, questions); err != nil {
 			return err
 		}
 		accepted := make(map[string]bool)
@@ -71,9 +71,9 @@ func (run *goldenRun) review() error {
 				accepted[q.key] = true
 			}
 		}
-		text := fmt.Sprintf("%s: %d accepted, %d left\n", shown(verdict.Snapshot), len(accepted), len(questions)-len(accepted))
+		text := fmt.Sprintf("%s: %d accepted, %d left\n", shown(verdict.Capture), len(accepted), len(questions)-len(accepted))
 		if len(questions) == 0 {
-			text = shown(verdict.Snapshot) + ": nothing to decide\n"
+			text = shown(verdict.Capture) + ": nothing to decide\n"
 		}
 		if len(accepted) < len(questions) {
 			run.fail(found)
@@ -112,7 +112,7 @@ const reviewKeys = `  a   accept    accept this difference
   s   skip      leave the golden as it is
   b   back      go back to the previous difference
   e   explain   say what the rule checks, why it matters, and what to do
-  ar  accept    accept all that follow of the same rule, in all snapshots
+  ar  accept    accept all that follow of the same rule, in all captures
   A   accept    accept all that follow, but ask about every new error
   q   quit      skip the rest, except what ar accepts
   ?   help      show these letters`

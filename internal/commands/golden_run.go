@@ -18,7 +18,7 @@ import (
 )
 
 func goldenDirFlag() cli.Flag {
-	return &cli.StringFlag{Name: "dir", Value: "goldens", Usage: "keep the accepted reports in `DIR`, as DIR/NAME" + golden.Suffix + " for the snapshot NAME"}
+	return &cli.StringFlag{Name: "dir", Value: "goldens", Usage: "keep the accepted reports in `DIR`, as DIR/NAME" + golden.Suffix + " for the capture NAME"}
 }
 
 // onlyFlag chooses a golden.Part; everything else stands for all of it.
@@ -37,7 +37,7 @@ type goldenRun struct {
 	env        *Environment
 	c          *cli.Context
 	store      golden.Store
-	accepted   []string // the names of the snapshots that have a golden
+	accepted   []string // the names of the captures that have a golden
 	redactions golden.Redactions
 	pending    *golden.Store // the one that --pending names, or nil
 
@@ -91,9 +91,9 @@ func (run *goldenRun) mayWrite() error {
 	return nil
 }
 
-// take prepares to check the snapshots that were named, and to write to a store, nil for none, which must not lie in them.
+// take prepares to check the captures that were named, and to write to a store, nil for none, which must not lie in them.
 func (run *goldenRun) take(store *golden.Store) error {
-	arguments, err := snapshotArguments(run.c, math.MaxInt)
+	arguments, err := captureArguments(run.c, math.MaxInt)
 	if err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func (run *goldenRun) take(store *golden.Store) error {
 	return err
 }
 
-// orphans are the snapshots that have a golden and are not among those that were found.
+// orphans are the captures that have a golden and are not among those that were found.
 func (run *goldenRun) orphans() []string {
 	kept := run.store.Baselines()
 	for _, capture := range run.captures {
@@ -122,7 +122,7 @@ func (run *goldenRun) orphans() []string {
 	return slices.DeleteFunc(slices.Clone(run.accepted), func(name string) bool { return slices.Contains(kept, name) })
 }
 
-// takeToDecide prepares to write goldens: from snapshots, or with --pending from the pending reports that are named, or all.
+// takeToDecide prepares to write goldens: from captures, or with --pending from the pending reports that are named, or all.
 func (run *goldenRun) takeToDecide() error {
 	if run.pending == nil {
 		return run.take(&run.store)
@@ -194,7 +194,7 @@ func (run *goldenRun) judge() ([]*golden.Verdict, error) {
 			return nil, read.err
 		case read.code != clean:
 			run.checker.unread(capture.Name)
-			verdict = golden.Unjudged(capture.Name, "the snapshot cannot be read")
+			verdict = golden.Unjudged(capture.Name, "the capture cannot be read")
 		case crash != nil:
 			verdict = golden.Unjudged(capture.Name, "the rule "+crash.Rule+" crashed")
 			run.fail(crashed)
@@ -220,7 +220,7 @@ func (run *goldenRun) judgeOne(current *golden.Golden) *golden.Verdict {
 	return verdict
 }
 
-// checkRedactions fails if a redaction matches nothing in all snapshots of the store: they may say what it hides in other words.
+// checkRedactions fails if a redaction matches nothing in all captures of the store: they may say what it hides in other words.
 func (run *goldenRun) checkRedactions() error {
 	useless := run.redactions.Useless()
 	if len(useless) == 0 || run.from != nil || worst(run.codes...) >= unreadable || len(run.orphans()) > 0 {
@@ -240,7 +240,7 @@ func (run *goldenRun) complainAbout(verdict *golden.Verdict) {
 		run.fail(found)
 	}
 	if run.from == nil && verdict.State == golden.Missing {
-		run.env.complain("%s: no golden %s", shown(verdict.Snapshot), shown(run.store.Path(verdict.Snapshot)))
+		run.env.complain("%s: no golden %s", shown(verdict.Capture), shown(run.store.Path(verdict.Capture)))
 	} else if verdict.State == golden.Unreadable {
 		run.complain(verdict.Err)
 	}

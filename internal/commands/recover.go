@@ -46,7 +46,7 @@ Afterwards, --verify compares a capture of the cluster with the plan, and says w
 			colourFlag(),
 		},
 		Action: func(c *cli.Context) error {
-			arguments, err := snapshotArguments(c, 1)
+			arguments, err := captureArguments(c, 1)
 			if err != nil {
 				return err
 			}
@@ -60,7 +60,7 @@ Afterwards, --verify compares a capture of the cluster with the plan, and says w
 			if err != nil {
 				return err
 			}
-			return env.withSnapshot(c, arguments[0], func(capture reading.Capture, s *snapshots.Snapshot) (exitCode, error) {
+			return env.withCapture(c, arguments[0], func(capture reading.Capture, s *snapshots.Snapshot) (exitCode, error) {
 				if c.IsSet("verify") {
 					return env.verify(c, s, c.String("verify"))
 				}

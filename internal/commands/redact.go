@@ -18,7 +18,7 @@ import (
 func redactCommand(env *Environment) *cli.Command {
 	return &cli.Command{
 		Name:      "redact",
-		Usage:     "write a snapshot without names and texts, to share it",
+		Usage:     "write a capture without names and texts, to share it",
 		ArgsUsage: "SNAPSHOT",
 		Description: `Replaces names, addresses, zones, buckets and free texts: the same one by the same replacement, in all files. What stays is decided by its
 place, not by what it looks like: ids, numbers, states and times stay where Restate has them, and the words that it uses there. The list of
@@ -74,7 +74,7 @@ Before anything is written, restate-lint checks both captures. It writes nothing
 func minimizeCommand(env *Environment) *cli.Command {
 	return &cli.Command{
 		Name:      "minimize",
-		Usage:     "print the smallest part of a snapshot that still gives a finding",
+		Usage:     "print the smallest part of a capture that still gives a finding",
 		ArgsUsage: "SNAPSHOT",
 		Description: `Removes names and texts as redact does, and then everything without which the finding stays. The result is a text with small files
 (txtar). Paste it into an issue, or put it into rules/testdata/RULE.`,
@@ -94,13 +94,13 @@ func minimizeCommand(env *Environment) *cli.Command {
 	}
 }
 
-// redacted redacts the one snapshot that an argument names, and does something with it.
+// redacted redacts the one capture that an argument names, and does something with it.
 func (env *Environment) redacted(c *cli.Context, keep []string, do func(reading.Capture, *redact.Capture) error) error {
-	arguments, err := snapshotArguments(c, 1)
+	arguments, err := captureArguments(c, 1)
 	if err != nil {
 		return err
 	}
-	return env.withSnapshot(c, arguments[0], func(capture reading.Capture, _ *snapshots.Snapshot) (exitCode, error) {
+	return env.withCapture(c, arguments[0], func(capture reading.Capture, _ *snapshots.Snapshot) (exitCode, error) {
 		r, err := redact.New(capture, Name+" "+Version, keep...)
 		if err != nil {
 			return clean, &exit{code: unreadable, message: fmt.Sprintf("%s: nothing was written: %s", shown(capture.Name), err)}

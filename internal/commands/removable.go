@@ -19,7 +19,7 @@ func removableCommand(env *Environment) *cli.Command {
 	return &cli.Command{
 		Name:      "removable",
 		Usage:     "say whether a node may be removed now, and what to do first",
-		ArgsUsage: "[NODE...] SNAPSHOT",
+		ArgsUsage: "[NODE...] CAPTURE",
 		Description: `Says for each NODE what still needs it, and which commands take it out safely. Also says what restatectl nodes remove would do,
 which checks less, and which other nodes must not fail afterwards.
 
@@ -39,7 +39,7 @@ outage, 2 wrong usage, 3 evidence is missing, or an input could not be read`,
 			if err != nil {
 				return err
 			}
-			arguments, err := snapshotArguments(c, math.MaxInt)
+			arguments, err := captureArguments(c, math.MaxInt)
 			if err != nil {
 				return err
 			}
@@ -50,13 +50,13 @@ outage, 2 wrong usage, 3 evidence is missing, or an input could not be read`,
 				return usagef("the capture is missing. To make one now: %s capture | sh | %[1]s removable %s -", Name, strings.Join(arguments, " "))
 			}
 			if last > 0 && exists(arguments[0]) && !exists(arguments[last]) {
-				arguments = append(arguments[1:], arguments[0]) // people name the snapshot first, too
+				arguments = append(arguments[1:], arguments[0]) // people name the capture first, too
 			}
 			words, err := nodeWords("NODE", arguments[:last])
 			if err != nil {
 				return err
 			}
-			return env.withSnapshot(c, arguments[last], func(capture reading.Capture, s *snapshots.Snapshot) (exitCode, error) {
+			return env.withCapture(c, arguments[last], func(capture reading.Capture, s *snapshots.Snapshot) (exitCode, error) {
 				answer, err := analyze.NewRemovable(Version, s, words)
 				if err != nil {
 					return clean, missingEvidence(s, "", err)

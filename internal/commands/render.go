@@ -22,7 +22,7 @@ func renderCommand(env *Environment) *cli.Command {
 		Usage:     "print a saved report in another format",
 		ArgsUsage: "REPORT",
 		Description: `A REPORT is a file that "check" wrote with --format json or html, or - for standard input. Nothing is checked again, and the
-snapshots are not needed. Without them, text and html show no excerpts. The exit code says nothing about findings.
+captures are not needed. Without them, text and html show no excerpts. The exit code says nothing about findings.
 
 ` + formatHelp,
 		Flags: append(formatFlags(format.Formats()), []cli.Flag{
@@ -50,7 +50,7 @@ snapshots are not needed. Without them, text and html show no excerpts. The exit
 				Tool:   saved.Tool,
 				Rules:  rulesOf(saved),
 				FailOn: func(*analyze.Result) rules.Severity { return failOn },
-				Text:   env.textOf(c, thresholds(c, nil).show, len(saved.Snapshots) > 1),
+				Text:   env.textOf(c, thresholds(c, nil).show, len(saved.Captures) > 1),
 			})
 			if err != nil {
 				return err
@@ -81,7 +81,7 @@ func (env *Environment) readReport(name string) (saved *analyze.Report, err erro
 // rulesOf are the rules that a saved report is about, as far as this version has them, sorted by id.
 func rulesOf(saved *analyze.Report) []*rules.Rule {
 	asked := make(map[string]bool)
-	for _, result := range saved.Snapshots {
+	for _, result := range saved.Captures {
 		for _, o := range result.Outcomes {
 			asked[o.Rule] = true
 		}
@@ -94,7 +94,7 @@ func (r *reports) write(saved *analyze.Report) error {
 	for _, remark := range saved.Remarks {
 		r.env.complain("%s", format.Clean(remark.String()))
 	}
-	for _, result := range saved.Snapshots {
+	for _, result := range saved.Captures {
 		if err := r.result(result); err != nil {
 			return err
 		}

@@ -37,7 +37,7 @@ func formatFlags(formats []format.Format) []cli.Flag {
 }
 
 const formatHelp = `Only one format can go to standard output. Send the others to files: "--format text --format sarif=out.sarif". Nothing is ever
-written into a snapshot.`
+written into a capture.`
 
 const answerHelp = `Only one format can go to standard output. Send the others to files: "--format text --format html=answer.html", or "-o answer.html".`
 
@@ -203,7 +203,7 @@ func (env *Environment) print(c *cli.Context, a format.Answer) error {
 	return env.answer(c, []output{{format: formats[i]}}, a)
 }
 
-// reports are what a command writes while it goes through snapshots: one report in each format that was asked for.
+// reports are what a command writes while it goes through captures: one report in each format that was asked for.
 type reports struct {
 	env     *Environment
 	formats []format.Format

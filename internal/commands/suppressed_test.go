@@ -66,9 +66,9 @@ func TestWhatIsSuppressedStaysAndDoesNotCount(t *testing.T) {
 			}
 			want := 0
 			var expected []string
-			for i, result := range report.Snapshots {
-				if len(result.Findings) != len(plain.Snapshots[i].Findings) {
-					t.Fatalf("%v: %s has %d findings, %d without suppressions", test, result.Name, len(result.Findings), len(plain.Snapshots[i].Findings))
+			for i, result := range report.Captures {
+				if len(result.Findings) != len(plain.Captures[i].Findings) {
+					t.Fatalf("%v: %s has %d findings, %d without suppressions", test, result.Name, len(result.Findings), len(plain.Captures[i].Findings))
 				}
 				for k, f := range result.Findings {
 					matches := doublestar.MatchUnvalidated(test.snapshot, string(result.Name)) && doublestar.MatchUnvalidated(test.rule, f.Rule) &&
@@ -81,7 +81,7 @@ func TestWhatIsSuppressedStaysAndDoesNotCount(t *testing.T) {
 					case f.Severity >= least:
 						want = 1
 					}
-					if f.Suppressed = nil; f.Fingerprint != plain.Snapshots[i].Findings[k].Fingerprint || f.Message != plain.Snapshots[i].Findings[k].Message {
+					if f.Suppressed = nil; f.Fingerprint != plain.Captures[i].Findings[k].Fingerprint || f.Message != plain.Captures[i].Findings[k].Message {
 						t.Errorf("%v: %s is another finding", test, f.Fingerprint)
 					}
 				}
@@ -97,7 +97,7 @@ func TestWhatIsSuppressedStaysAndDoesNotCount(t *testing.T) {
 	}
 }
 
-// suppressedInSARIF are the snapshots and fingerprints of the results that a SARIF file marks as suppressed, sorted.
+// suppressedInSARIF are the captures and fingerprints of the results that a SARIF file marks as suppressed, sorted.
 func suppressedInSARIF(t *testing.T, name string) []string {
 	t.Helper()
 	var sarif struct {

@@ -279,8 +279,8 @@ func TestTheEndOfTheInputEndsAReview(t *testing.T) {
 	}
 }
 
-// Interrupted, the snapshot at hand stays as it is, and those before are written.
-func TestAnInterruptLeavesTheSnapshotAtHand(t *testing.T) {
+// Interrupted, the capture at hand stays as it is, and those before are written.
+func TestAnInterruptLeavesTheCaptureAtHand(t *testing.T) {
 	dir := differing(t)
 	term := runOnTerminal(t, dir, nil, "golden", "review", "dumps/...")
 	for range 5 {

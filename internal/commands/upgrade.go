@@ -19,7 +19,7 @@ func upgradeCommand(env *Environment) *cli.Command {
 	return &cli.Command{
 		Name:      "upgrade",
 		Usage:     "say whether a cluster may be upgraded, or rolled back, to a release: go or no go",
-		ArgsUsage: "--to RELEASE SNAPSHOT",
+		ArgsUsage: "--to RELEASE CAPTURE",
 		Description: `Answers "go" (exit code 0) or "no go" (1), with all reasons, and all steps in their order. 1.7 means the newest 1.7 release.
 There is no answer for a release that is not out.
 
@@ -53,11 +53,11 @@ change nothing here.`,
 			if err != nil {
 				return err
 			}
-			arguments, err := snapshotArguments(c, 1)
+			arguments, err := captureArguments(c, 1)
 			if err != nil {
 				return err
 			}
-			return env.withSnapshot(c, arguments[0], func(capture reading.Capture, s *snapshots.Snapshot) (exitCode, error) {
+			return env.withCapture(c, arguments[0], func(capture reading.Capture, s *snapshots.Snapshot) (exitCode, error) {
 				checker, err := env.newChecker(c, []reading.Capture{capture})
 				if err != nil {
 					return clean, err

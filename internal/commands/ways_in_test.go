@@ -303,7 +303,7 @@ func TestExampleWorkflowRunsTheAction(t *testing.T) {
 			}
 		}
 	}
-	text, err := os.ReadFile("../../.github/workflows/snapshots.yml")
+	text, err := os.ReadFile("../../.github/workflows/captures.yml")
 	if err != nil {
 		t.Fatal(err)
 	}

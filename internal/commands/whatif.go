@@ -70,13 +70,13 @@ exit codes: 0 nothing is known to stop (with --survey: now), 1 an outage, a node
 			}
 			survey := c.Bool("survey") || len(words) == 0 && !c.IsSet("replication")
 			if given := c.Args().Slice(); len(given) == 2 && !exists(given[0]) {
-				return usagef("whatif takes 1 snapshot; did you mean --without %s?", shown(given[0]))
+				return usagef("whatif takes 1 capture; did you mean --without %s?", shown(given[0]))
 			}
-			arguments, err := snapshotArguments(c, 1)
+			arguments, err := captureArguments(c, 1)
 			if err != nil {
 				return err
 			}
-			return env.withSnapshot(c, arguments[0], func(capture reading.Capture, s *snapshots.Snapshot) (exitCode, error) {
+			return env.withCapture(c, arguments[0], func(capture reading.Capture, s *snapshots.Snapshot) (exitCode, error) {
 				code := func(lost, undecided bool) exitCode {
 					switch {
 					case undecided && c.Bool("require-complete"):

@@ -171,7 +171,7 @@ func (b *broken) run() {
 	defer b.keep(capture)
 	var report analyze.Report
 	b.lint(capture, &report, "check")
-	now := report.Snapshots[0].Condition
+	now := report.Captures[0].Condition
 	b.say("%s: %s Undecided: %v", now.Service, now.Headline, now.Partitions.Undecided)
 	seen := now.Partitions.Total > 0 // not if no node with the role admin answered, and no metadata server
 	if seen {
@@ -185,7 +185,7 @@ func (b *broken) run() {
 		return
 	}
 	steps := now.Steps
-	for _, problem := range report.Snapshots[0].Problems() {
+	for _, problem := range report.Captures[0].Problems() {
 		if len(now.Steps) == 0 && len(problem.Causes[0].Steps) > 0 {
 			steps = append(steps, problem.Causes[0].Steps[0])
 		}

@@ -420,7 +420,7 @@ func (h *hands) check() *analyze.Result {
 	h.noticed()
 	var report analyze.Report
 	h.ask("restate-lint capture | sh | restate-lint check -", &report)
-	return report.Snapshots[0]
+	return report.Captures[0]
 }
 
 // must runs restatectl to cause something.

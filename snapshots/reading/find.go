@@ -130,7 +130,7 @@ func (f *finder) search(at folder, everyBelow bool) error {
 			}
 			all = []found{{at, files, 0}}
 		} else if !everyBelow && len(all) > 0 {
-			return &PathError{Err: errors.New("is no snapshot itself, but there are some below it"), Hint: "try " + Typed(ellipsis(at.shown))}
+			return &PathError{Err: errors.New("is no capture itself, but there are some below it"), Hint: "try " + Typed(ellipsis(at.shown))}
 		}
 	}
 	switch err := problemOf(at); {
@@ -139,14 +139,14 @@ func (f *finder) search(at folder, everyBelow bool) error {
 	case len(all) == 0 && (f.addConfigurations(at) || f.addRepository(at)):
 		return nil
 	case len(all) == 0 && f.holdsLogs(at):
-		return &PathError{Err: errors.New("holds server logs and no snapshot"), Hint: "try restate-lint timeline " + Typed(at.shown)}
+		return &PathError{Err: errors.New("holds server logs and no capture"), Hint: "try restate-lint timeline " + Typed(at.shown)}
 	case len(all) == 0 && err != nil:
 		return fmt.Errorf("%w: %w", errNoDocument, err)
 	case len(all) == 0:
 		return errNoDocument
 	case len(all) > 1 && !everyBelow:
 		return &PathError{
-			Err:  fmt.Errorf("holds %d snapshots", len(all)),
+			Err:  fmt.Errorf("holds %d captures", len(all)),
 			Hint: fmt.Sprintf("name one of them, such as %s, or all of them: %s", Typed(all[0].at.shown), Typed(ellipsis(at.shown))),
 		}
 	}

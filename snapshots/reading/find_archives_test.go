@@ -106,7 +106,7 @@ func TestFindInArchives(t *testing.T) {
 			map[string]string{"a.tar": pack(t, ".tar", moved("#/", capture, capture))},
 			"a.tar a.tar/1 a.tar/1/metadata/nodes_config.json",
 			"1: " + members + "\nnodes_config.json: nodes_config.json",
-			"a.tar: holds 2 snapshots: name one of them, such as a.tar/0, or all of them: a.tar/...",
+			"a.tar: holds 2 captures: name one of them, such as a.tar/0, or all of them: a.tar/...",
 		}, {
 			"or all of them",
 			map[string]string{"a.tar": pack(t, ".tar", moved("x/#/", capture, capture)), "b.tar": pack(t, ".tar", moved("x/", capture))},
@@ -305,7 +305,7 @@ func TestStandardInput(t *testing.T) {
 		"an archive":            {strings.NewReader(pack(t, ".tar.gz", files)), "-", "stdin: metadata/nodes_config.json, metadata/pp_epoch_0.json", 2, ""},
 		"all of an archive":     {strings.NewReader(pack(t, ".zip", map[string]string{"a/n": smallNodes, "b/n": smallNodes})), "-/...", "a: n\nb: n", 1, ""},
 		"one of an archive":     {strings.NewReader(pack(t, ".zip", map[string]string{"a/n": smallNodes, "b/n": smallNodes})), "-/b", "b: n", 1, ""},
-		"several in an archive": {strings.NewReader(pack(t, ".zip", map[string]string{"a/n": smallNodes, "b/n": smallNodes})), "-", "", 0, "-: holds 2 snapshots: name one of them, such as -/a, or all of them: -/..."},
+		"several in an archive": {strings.NewReader(pack(t, ".zip", map[string]string{"a/n": smallNodes, "b/n": smallNodes})), "-", "", 0, "-: holds 2 captures: name one of them, such as -/a, or all of them: -/..."},
 		"a compressed document": {strings.NewReader(pack(t, ".zst", map[string]string{"": smallNodes})), "-", "stdin: stdin", 1, ""},
 		"a directory":           {dir, "-", "", 0, "-: is a directory"},
 		"a broken pipe":         {iotest.ErrReader(errors.New("broken")), "-", "", 0, "-: broken"},
@@ -345,7 +345,7 @@ func TestHintsAreNoPartOfReasons(t *testing.T) {
 	must(os.WriteFile(two, []byte(pack(t, "x.zip", map[string]string{"a/n": smallNodes, "b/n": smallNodes})), 0o600))
 	must(os.MkdirAll(filepath.Join(dir, "above", "one"), 0o700))
 	must(os.WriteFile(filepath.Join(dir, "above", "one", "nodes_config.json"), []byte(smallNodes), 0o600))
-	for given, want := range map[string]string{two: "holds 2 snapshots", filepath.Join(dir, "above"): "is no snapshot itself, but there are some below it"} {
+	for given, want := range map[string]string{two: "holds 2 captures", filepath.Join(dir, "above"): "is no capture itself, but there are some below it"} {
 		_, err := Find(given)
 		of := (*PathError)(nil)
 		if !errors.As(err, &of) || of.Err.Error() != want || !strings.Contains(of.Hint, given) || err.Error() != given+": "+want+": "+of.Hint {

@@ -107,7 +107,7 @@ func TestFind(t *testing.T) {
 			"a directory above snapshots is none itself",
 			map[string]string{"c/a/b/nodes_config.json": smallNodes},
 			"c",
-			"", "c: is no snapshot itself, but there are some below it: try c/...",
+			"", "c: is no capture itself, but there are some below it: try c/...",
 		}, {
 			"everything below a directory",
 			map[string]string{"c/a/metadata/n": smallNodes, "c/a/restatectl/nodes_config.json": smallNodes, "c/a/later/n": smallNodes,
@@ -210,15 +210,15 @@ func TestFindNamesADirectoryThatCannotBeRead(t *testing.T) {
 	}
 }
 
-func TestOpenReadsOneSnapshot(t *testing.T) {
+func TestOpenReadsOneCapture(t *testing.T) {
 	tree(t, map[string]string{"c/metadata/n": smallNodes, "d/a/n": smallNodes, "d/b/n": smallNodes, "text": "hello"})
 	s, err := Open("c")
 	if err != nil || s.Name != "c" || s.Nodes == nil || s.Nodes.Document.Source.Name != "metadata/n" {
 		t.Errorf("got %+v, %v", s, err)
 	}
 	for path, want := range map[string]string{
-		"d/...":   "d/...: holds 2 snapshots where one is wanted",
-		"d":       "d: is no snapshot itself, but there are some below it: try d/...",
+		"d/...":   "d/...: holds 2 captures where one is wanted",
+		"d":       "d: is no capture itself, but there are some below it: try d/...",
 		"missing": "missing: no such file or directory",
 		"text":    "text: neither a capture nor the configuration of a server",
 	} {

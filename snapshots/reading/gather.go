@@ -125,7 +125,7 @@ func (g *gatherer) one(fsys fs.FS, name string) error {
 }
 
 var (
-	errNothing = errors.New("holds neither a log of a Restate server nor a snapshot")
+	errNothing = errors.New("holds neither a log of a Restate server nor a capture")
 	errUTF16   = errors.New("UTF-16, as PowerShell writes it: save it as UTF-8")
 	// ErrSkipped says that a file is called a log, but is none of a server.
 	ErrSkipped = errors.New("skipped, as it has no message of a Restate server")

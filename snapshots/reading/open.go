@@ -13,7 +13,7 @@ func Open(path string) (*snapshots.Snapshot, error) {
 	case err != nil:
 		return nil, err
 	case len(captures) != 1:
-		return nil, fmt.Errorf("%s: holds %d snapshots where one is wanted", path, len(captures))
+		return nil, fmt.Errorf("%s: holds %d captures where one is wanted", path, len(captures))
 	}
 	s, err := captures[0].Read()
 	if err != nil {

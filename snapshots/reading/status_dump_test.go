@@ -104,7 +104,7 @@ func TestDumpsOfTwoMomentsAreTwoCaptures(t *testing.T) {
 	if got, want := listed(found), "c/1.json: 1.json\nc/2.json: 2.json\nd: metadata/n\nd/1.json: 1.json\nd/2.json: 2.json\ne: 1.json, n"; err != nil || got != want {
 		t.Errorf("%v\n%s", err, got)
 	}
-	if _, err := Find("c"); err == nil || !strings.Contains(err.Error(), "c: holds 2 snapshots: name one of them, such as "+filepath.Join("c", "1.json")) {
+	if _, err := Find("c"); err == nil || !strings.Contains(err.Error(), "c: holds 2 captures: name one of them, such as "+filepath.Join("c", "1.json")) {
 		t.Error(err)
 	}
 	one, err := read(map[string]string{"a.json": dump})

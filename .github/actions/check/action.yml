@@ -1,9 +1,9 @@
 name: restate-lint
-description: Check snapshots of Restate cluster metadata, or hold them against their accepted reports
+description: Check captures of Restate cluster metadata, or hold them against their accepted reports
 
 inputs:
   snapshots:
-    description: Files, directories, archives, or DIR/... for every snapshot below a directory; one on a line
+    description: Files, directories, archives, or DIR/... for every capture below a directory; one on a line
     required: true
   command:
     description: check, or golden check

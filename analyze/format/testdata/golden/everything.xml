@@ -159,7 +159,7 @@ note: log 1, segment 0 (1_0, sealed): nodeset contains N4, which was removed fro
     </testcase>
   </testsuite>
   <testsuite name="nowhere" tests="1" failures="0" errors="1" skipped="0">
-    <testcase classname="nowhere" name="snapshot">
+    <testcase classname="nowhere" name="capture">
       <error type="not checked" message="no such file or directory"><![CDATA[no such file or directory]]></error>
     </testcase>
   </testsuite>

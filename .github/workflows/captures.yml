@@ -1,9 +1,9 @@
-# An example: snapshots of clusters are kept in a repository together with their accepted reports. Elsewhere, the action is
+# An example: captures of clusters are kept in a repository together with their accepted reports. Elsewhere, the action is
 #
 #   uses: OWNER/restate-lint/.github/actions/check@v0.1.0
 #
 # A commit in the place of the tag cannot be moved, and the action then builds exactly that.
-name: snapshots
+name: captures
 on:
   push:
     branches: [main]
@@ -18,7 +18,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
 
-      - name: Check a snapshot
+      - name: Check a capture
         id: check
         uses: ./.github/actions/check
         with:
@@ -32,7 +32,7 @@ jobs:
           sarif_file: ${{ steps.check.outputs.sarif }}
           category: restate-lint
 
-      - name: Hold snapshots against their accepted reports
+      - name: Hold captures against their accepted reports
         if: always()
         uses: ./.github/actions/check
         with:

@@ -43,15 +43,15 @@ func (env *Environment) searchCaptures(arguments []string) ([]reading.Capture, [
 func notFound(problem error) analyze.Failure {
 	of := &reading.PathError{}
 	if !errors.As(problem, &of) {
-		return analyze.Failure{Snapshot: ".", Reason: problem.Error()}
+		return analyze.Failure{Capture: ".", Reason: problem.Error()}
 	}
-	return analyze.Failure{Snapshot: snapshots.Untrusted(of.Name()), Path: of.Path, Reason: of.Err.Error()}
+	return analyze.Failure{Capture: snapshots.Untrusted(of.Name()), Path: of.Path, Reason: of.Err.Error()}
 }
 
 // readCapture reads one capture and calls do with it. If the capture cannot be read, it complains, and returns the failure with its code.
 // A panic is reported as a mistake of this program, and does not stop other captures.
 func (env *Environment) readCapture(capture reading.Capture, do func(*snapshots.Snapshot) error) (failure analyze.Failure, code exitCode, err error) {
-	failure.Snapshot = snapshots.Untrusted(capture.Name)
+	failure.Capture = snapshots.Untrusted(capture.Name)
 	defer func() {
 		if problem := recover(); problem != nil {
 			failure.Reason, failure.Crashed = cmp.Or(fmt.Sprint(problem), "panic"), true
@@ -68,14 +68,14 @@ func (env *Environment) readCapture(capture reading.Capture, do func(*snapshots.
 	return failure, clean, do(snapshot)
 }
 
-// withSnapshot does something with the one snapshot that an argument names, and exits with the code that it returns.
-func (env *Environment) withSnapshot(c *cli.Context, argument string, do func(reading.Capture, *snapshots.Snapshot) (exitCode, error)) error {
+// withCapture does something with the one capture that an argument names, and exits with the code that it returns.
+func (env *Environment) withCapture(c *cli.Context, argument string, do func(reading.Capture, *snapshots.Snapshot) (exitCode, error)) error {
 	captures, _, code := env.searchCaptures([]string{argument})
 	switch {
 	case code != clean:
 		return exitWith(code)
 	case len(captures) != 1:
-		return usagef("%s takes one snapshot, but %q contains %d", c.Command.Name, argument, len(captures))
+		return usagef("%s takes one capture, but %q contains %d", c.Command.Name, argument, len(captures))
 	}
 	verdict := clean
 	_, code, err := env.readCapture(captures[0], func(s *snapshots.Snapshot) (err error) {
@@ -88,7 +88,7 @@ func (env *Environment) withSnapshot(c *cli.Context, argument string, do func(re
 	return exitWith(worst(code, verdict))
 }
 
-// sure is the exit code of an answer about a snapshot: none is sure if a part of the snapshot cannot be read.
+// sure is the exit code of an answer about a capture: none is sure if a part of the capture cannot be read.
 func sure(s *snapshots.Snapshot, code exitCode) exitCode {
 	if s.Damaged() {
 		return worst(code, unreadable)
@@ -158,7 +158,7 @@ func readCaptures[T any](env *Environment, captures []reading.Capture, do func(r
 	}
 }
 
-// apart refuses to write files into snapshots, whatever links lead there.
+// apart refuses to write files into captures, whatever links lead there.
 func apart(captures []reading.Capture, paths ...string) error {
 	type input struct {
 		capture string
@@ -178,14 +178,14 @@ func apart(captures []reading.Capture, paths ...string) error {
 			}
 		}
 	}
-	free := make(map[string]bool) // the directories that are in no snapshot
+	free := make(map[string]bool) // the directories that are in no capture
 	for _, path := range paths {
 		for _, at := range []string{resolved(path), resolved(filepath.Clean(path))} { // two places if .. follows a link
 			for ; !free[at]; at = filepath.Dir(at) {
 				free[at] = true
 				info, err := os.Stat(at)
 				if i := slices.IndexFunc(inputs, func(in input) bool { return err == nil && os.SameFile(in.info, info) }); i >= 0 {
-					return usagef("%s is in the snapshot %s, and nothing is written there; choose another place", shown(path), shown(inputs[i].capture))
+					return usagef("%s is in the capture %s, and nothing is written there; choose another place", shown(path), shown(inputs[i].capture))
 				}
 			}
 		}
