@@ -110,7 +110,8 @@ func encoded(t *testing.T, c *condition.Condition) string {
 	return string(text)
 }
 
-// In each trial some nodes of a running cluster were killed at once, and all partitions were asked some seconds later.
+// In each trial some nodes of a running cluster were killed at once, and all partitions were asked some seconds later. "either" names those for which
+// that depends on the order in which the cluster notices the deaths.
 func TestPredictionsAgreeWithTrials(t *testing.T) {
 	for _, s := range samples(t, "trials") {
 		t.Run(s.name, func(t *testing.T) {
@@ -123,7 +124,8 @@ func TestPredictionsAgreeWithTrials(t *testing.T) {
 				killed = append(killed, id)
 			}
 			c := condition.Of(s.read(t, false), killed...)
-			if stopped := strings.Trim(fmt.Sprint(c.Partitions.Stopped), "[]"); stopped != s.facts["stopped"] || len(c.Partitions.Undecided) > 0 {
+			stopped, undecided := strings.Trim(fmt.Sprint(c.Partitions.Stopped), "[]"), strings.Trim(fmt.Sprint(c.Partitions.Undecided), "[]")
+			if stopped != s.facts["stopped"] || undecided != s.facts["either"] {
 				t.Errorf("partitions %s stop (undecided: %v), want %s", stopped, c.Partitions.Undecided, s.facts["stopped"])
 			}
 			if majority := c.Metadata.State != condition.Stopped; fmt.Sprint(majority) != s.facts["metadata"] {
@@ -322,7 +324,7 @@ func compare(t *testing.T, fewer, more *condition.Condition) {
 		return // a partition can go on because the metadata majority is lost: see Of
 	}
 	for _, id := range fewer.Partitions.Stopped {
-		if !slices.Contains(more.Partitions.Stopped, id) {
+		if state := more.Partitions.State(id); state != condition.Stopped && state != condition.Undecided { // too few workers may be left to replace replicas
 			t.Errorf("partition %d is stopped without %v and not without %v", id, fewer.Silent, more.Silent)
 		}
 	}
