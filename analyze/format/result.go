@@ -177,7 +177,7 @@ func sameStep(a, b condition.Step) bool {
 	if a.Command != "" || b.Command != "" {
 		return a.Command == b.Command
 	}
-	return a.Do == b.Do || a.Need != 0 && a.Need == b.Need
+	return a.Do == b.Do || a.Need != "" && a.Need == b.Need
 }
 
 // rulesShown bounds the list of rules that were not checked for lack of one document.

@@ -38,10 +38,13 @@ func TestStepsAgreeWithEachOther(t *testing.T) {
 	}
 }
 
-// Needs are numbered in the order of their steps.
 func TestNothingRestartsBeforeItMay(t *testing.T) {
-	if first, last := slices.Min(restarted), slices.Max(standstill); first < last {
-		t.Errorf("need %d restarts nodes, and comes before need %d", first, last)
+	for _, restart := range restarted {
+		for _, first := range standstill {
+			if steps := (condition.Needs{restart: condition.Nodes(1), first: condition.Nodes(1)}).Steps(new(snapshots.Snapshot)); steps[0].Need != first {
+				t.Errorf("need %s restarts nodes, and comes before need %s", restart, first)
+			}
+		}
 	}
 }
 

@@ -2,6 +2,7 @@
 package condition
 
 import (
+	"maps"
 	"slices"
 
 	"restate-lint/snapshots/cluster"
@@ -34,19 +35,22 @@ type Condition struct {
 	Steps     []Step    `json:"steps"`
 
 	evidence *worlds.Evidence
-	expected []string // the addresses of metadata servers that may have clusters of their own
-	spare    bool     // any one node can be lost
-	critical nodeSet
+	expected []string                              // the addresses of metadata servers that may have clusters of their own
+	spare    bool                                  // any one node can be lost
 	needed   []cluster.NodeID                      // the critical nodes that nothing is wrong with
 	parted   About                                 // the groups of nodes that a cut of the network parts
 	covered  map[cluster.PartitionID]worlds.Answer // by a snapshot, as far as their logs were trimmed
 	endless  []cluster.LogID                       // logs with an old segment that cannot be trimmed
-	unplaced bool                                  // it is not known where some partition runs
 	blocked  bool                                  // a log can be neither written nor trimmed without nodes that lost their data
 	next     map[cluster.NodeID]*Loss
 }
 
-type nodeSet map[cluster.NodeID]bool
+type nodeSet = map[cluster.NodeID]bool
+
+// sorted are nodes in ascending order.
+func sorted[V any](nodes map[cluster.NodeID]V) []cluster.NodeID {
+	return slices.Sorted(maps.Keys(nodes))
+}
 
 // A WeakNode runs, and the cluster cannot count on it.
 type WeakNode struct {
@@ -72,7 +76,7 @@ type Loss struct {
 func (c *Condition) Next(id cluster.NodeID) (loss Loss) {
 	if c.next[id] != nil {
 		loss = *c.next[id]
-		loss.Partitions = slices.Compact(slices.Sorted(slices.Values(loss.Partitions)))
+		loss.Partitions = distinct(loss.Partitions)
 	}
 	return loss
 }
@@ -115,7 +119,9 @@ func (c *Condition) IsWeak(id cluster.NodeID) bool {
 func (c *Condition) HasReserve() bool { return c.spare }
 
 // IsCritical reports whether some part of the cluster stops when a node does that answers now.
-func (c *Condition) IsCritical(id cluster.NodeID) bool { return c.critical[id] }
+func (c *Condition) IsCritical(id cluster.NodeID) bool { return c.next[id] != nil }
+
+func (c *Condition) critical() []cluster.NodeID { return sorted(c.next) }
 
 // Stray reports whether the only node has made a cluster of its own, though it was told of others.
 func (c *Condition) Stray() bool { return len(c.expected) > 0 }

@@ -8,15 +8,13 @@ import (
 	"restate-lint/snapshots/worlds"
 )
 
-// losses judges what is stored. That is up to the documents of the store, unless nobody can read them.
-func (j *judge) findLosses() losses {
-	l := losses{data: Safe, covered: coverage(j.Evidence), nodes: make(nodeSet)}
+// data judges what is stored. That is up to the documents of the store, unless nobody can read them.
+func (j *judge) data() {
+	l, c := &j.losses, j.now
+	c.Data, l.nodes = Safe, make(nodeSet)
 	l.emptied, l.away = j.Emptied()
-	if len(l.away) > 0 {
-		l.worsen(UndecidedData)
-	}
-	if !j.Captured(snapshots.NodesConfig) || !j.Captured(snapshots.BifrostConfig) {
-		l.data = UndecidedData
+	if len(l.away)+len(j.absent()) > 0 || !j.Captured(snapshots.NodesConfig) || !j.Captured(snapshots.BifrostConfig) {
+		c.worsen(UndecidedData)
 	}
 	unreadable := func(log *snapshots.Log) bool {
 		return slices.ContainsFunc(log.Segments, func(s snapshots.Segment) bool { return s.Undecodable() })
@@ -26,35 +24,35 @@ func (j *judge) findLosses() losses {
 			log = used
 		}
 		if unreadable(log) {
-			l.worsen(UndecidedData)
+			c.worsen(UndecidedData)
 		}
-		l.copies(j, log)
+		j.copies(log)
 	}
 	for _, partition := range j.Partitions {
-		switch l.covered[partition.ID] {
+		switch c.covered[partition.ID] {
 		case worlds.No:
-			l.gaps = append(l.gaps, partition.ID)
-			l.worsen(AtRisk)
+			c.Snapshots.Missing = append(c.Snapshots.Missing, partition.ID)
+			c.worsen(AtRisk)
 		case worlds.Unknown:
-			l.unsure = append(l.unsure, partition.ID)
-			l.worsen(UndecidedData)
+			c.Snapshots.Unknown = append(c.Snapshots.Unknown, partition.ID)
+			c.worsen(UndecidedData)
 		}
 		if slices.ContainsFunc(j.Live.ProcessorsOf(partition.ID), func(p snapshots.Processor) bool { return p.Broken == "ahead_of_log" }) {
-			l.worsen(AtRisk) // it has records that its log has lost
+			c.worsen(AtRisk) // it has records that its log has lost
 		}
 	}
 	slices.Sort(l.open)
-	slices.Sort(l.endless)
-	return l
+	slices.Sort(c.endless)
 }
 
-func (l *losses) worsen(to Data) {
+func (c *Condition) worsen(to Data) {
 	order := []Data{Safe, UndecidedData, AtRisk, Lost}
-	l.data = order[max(slices.Index(order, l.data), slices.Index(order, to))]
+	c.Data = order[max(slices.Index(order, c.Data), slices.Index(order, to))]
 }
 
 // copies judges the copies of the records that a log still has.
-func (l *losses) copies(j *judge, log *snapshots.Log) {
+func (j *judge) copies(log *snapshots.Log) {
+	l, c := &j.losses, j.now
 	trimmed, endless := j.Trimmed(log.ID), false
 	for i, segment := range log.Segments {
 		end := cluster.MaxLSN
@@ -64,8 +62,8 @@ func (l *losses) copies(j *judge, log *snapshots.Log) {
 		if segment.Placement == nil {
 			continue
 		}
-		if !endless && !log.Open(i) && len(j.silent) > 0 && j.worlds[0].Seals(segment.Placement) == worlds.No {
-			l.endless, endless = append(l.endless, log.ID), true
+		if !endless && !log.Open(i) && len(c.Silent) > 0 && j.worlds[0].Seals(segment.Placement) == worlds.No {
+			c.endless, endless = append(c.endless, log.ID), true
 		}
 		if end <= segment.BaseLSN || end-1 <= trimmed {
 			continue
@@ -87,11 +85,12 @@ func (l *losses) copies(j *judge, log *snapshots.Log) {
 		if gone == 0 {
 			continue
 		}
-		if checker := j.Checker(segment.Placement); checker != nil && !l.blocked {
-			l.blocked = !checker.WriteQuorum(func(m cluster.Member) bool { return j.hasCopies(m.Node) }) // a node that is down can return
+		if checker := j.Checker(segment.Placement); checker != nil && !c.blocked {
+			c.blocked = !checker.WriteQuorum(func(m cluster.Member) bool { return j.hasCopies(m.Node) }) // a node that is down can return
 		}
-		if l.worsen(AtRisk); gone == len(segment.Placement.Nodeset) && j.unapplied(log.ID, segment.BaseLSN) {
-			l.worsen(Lost)
+		c.worsen(AtRisk)
+		if gone == len(segment.Placement.Nodeset) && j.unapplied(log.ID, segment.BaseLSN) {
+			c.worsen(Lost)
 		}
 	}
 }

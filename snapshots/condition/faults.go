@@ -1,8 +1,6 @@
 package condition
 
-import (
-	"restate-lint/internal/wording"
-)
+import "slices"
 
 // A Fault is why a node that runs does not do its part.
 type Fault string
@@ -35,41 +33,38 @@ const (
 	Doubted Fault = "doubted"
 )
 
-// faults has them in their order, with what is wrong with one node and with several, and in two or three words.
-var faults = []struct {
-	fault            Fault
-	one, many, brief string
-}{
-	{Restarts, "does not stay up", "do not stay up", "restarts"},
-	{Clock, "runs, but the others take it for dead: its clock is wrong", "run, but the others take them for dead: their clocks are wrong", "wrong clock"},
-	{CutOff, "runs, and is cut off from other nodes", "run, and are cut off from other nodes", "cut off"},
-	{Unreached, "runs, but other nodes cannot reach it", "run, but other nodes cannot reach them", "not reached"},
-	{Closed, "takes no log records: its disk was full or failed", "take no log records: their disks were full or failed", "disk full"},
-	{NoLogServer, "runs no log server, and logs write to it", "run no log server, and logs write to them", "no log server"},
-	{NoVote, "does not vote in the metadata store", "do not vote in the metadata store", "no metadata vote"},
-	{NoStore, "does not reach the metadata store, and others do", "do not reach the metadata store, and others do", "no metadata"},
-	{Hangs, "hangs: it takes connections, and does not answer in time", "hang: they take connections, and do not answer in time", "hangs"},
-	{Flickers, "answers only now and then", "answer only now and then", "answers at times"},
-	{Hidden, "answers other nodes, and did not answer restatectl", "answer other nodes, and did not answer restatectl", "hidden"},
-	{Doubted, "failed to answer a request, for an unknown reason", "failed to answer requests, for an unknown reason", "failed a request"},
+type faultWords struct {
+	fault       Fault
+	says, brief string
+}
+
+// faults has them in their order, with what is wrong with the nodes, and that in two or three words.
+var faults = []faultWords{
+	{Restarts, "{does|do} not stay up", "restarts"},
+	{Clock, "{runs|run}, but the others take {it|them} for dead: {its clock is|their clocks are} wrong", "wrong clock"},
+	{CutOff, "{runs|run}, and {is|are} cut off from other nodes", "cut off"},
+	{Unreached, "{runs|run}, but other nodes cannot reach {it|them}", "not reached"},
+	{Closed, "{takes|take} no log records: {its disk was|their disks were} full or failed", "disk full"},
+	{NoLogServer, "{runs|run} no log server, and logs write to {it|them}", "no log server"},
+	{NoVote, "{does|do} not vote in the metadata store", "no metadata vote"},
+	{NoStore, "{does|do} not reach the metadata store, and others do", "no metadata"},
+	{Hangs, "{hangs|hang}: {it takes|they take} connections, and {does|do} not answer in time", "hangs"},
+	{Flickers, "{answers|answer} only now and then", "answers at times"},
+	{Hidden, "{answers|answer} other nodes, and did not answer restatectl", "hidden"},
+	{Doubted, "failed to answer {a request|requests}, for an unknown reason", "failed a request"},
+}
+
+func (f Fault) words() faultWords {
+	if i := slices.IndexFunc(faults, func(known faultWords) bool { return known.fault == f }); i >= 0 {
+		return faults[i]
+	}
+	return faultWords{}
 }
 
 // Says is what is wrong with so many nodes, behind their names.
 func (f Fault) Says(nodes int) string {
-	for _, known := range faults {
-		if known.fault == f {
-			return wording.Agree(nodes, known.one, known.many)
-		}
-	}
-	return ""
+	return placeholder().ReplaceAllStringFunc(f.words().says, func(forms string) string { return agree(nodes, forms) })
 }
 
 // Brief is what is wrong in two or three words; empty if nothing is.
-func (f Fault) Brief() string {
-	for _, known := range faults {
-		if known.fault == f {
-			return known.brief
-		}
-	}
-	return ""
-}
+func (f Fault) Brief() string { return f.words().brief }

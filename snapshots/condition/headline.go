@@ -1,218 +1,215 @@
 package condition
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/worlds"
 )
 
-// remembered are the metadata documents that servers keep in memory, with the tables that show them.
-var remembered = []struct {
-	kind        snapshots.Kind
-	name, table string
-}{
-	{snapshots.NodesConfig, "list of nodes", "nodes"}, {snapshots.BifrostConfig, "log metadata", "logs"}, {snapshots.PartitionTable, "partition table", "partitions"},
+// A statement is one thing that a headline says, and its subject. Needs.word has what stands for the placeholders.
+type statement struct {
+	says  string
+	about About
+}
+
+// A headline has statements, the most important first.
+type headline []statement
+
+func (h *headline) say(says string, about About) { *h = append(*h, statement{says, about}) }
+
+// of says something of nodes, if there are any.
+func (h *headline) of(nodes []cluster.NodeID, says string) {
+	if len(nodes) > 0 {
+		h.say(says, Nodes(nodes...))
+	}
+}
+
+func (h headline) words(s *snapshots.Snapshot) string {
+	var sentences []string
+	for _, statement := range h {
+		sentences = append(sentences, Needs{}.fill(statement.says, statement.about, s))
+	}
+	return strings.Join(sentences, " ")
 }
 
 // headline says what does not work, what is wrong with nodes, what the next failure would do, and what is wrong with the data.
-func (j *judge) headline() string {
-	var sentences []string
-	if len(j.now.expected) > 0 {
-		sentences = append(sentences, j.Nodes[0].String()+" made a cluster of its own: no other node joined it.")
+func (j *judge) headline() (h headline) {
+	if j.now.Stray() {
+		h.say("{nodes} made a cluster of its own: no other node joined it.", Nodes(j.Nodes[0].ID))
 	}
-	sentences, unreadable := append(sentences, j.trouble()), false
-	for _, d := range remembered {
-		if j.Unreadable(d.kind) {
-			sentences, unreadable = append(sentences, "No server can read the "+d.name+" in the metadata store. All use the older one in their memory."), true
-		}
+	if says, about := j.trouble(); says != "" {
+		h.say(says, about)
 	}
-	sentences = append(sentences, j.aboutSilent()...)
+	for _, kind := range j.unreadable() {
+		h.say("No server can read the {document} in the metadata store. All use the older one in their memory.", About{Document: kind})
+	}
+	j.aboutSilent(&h)
 	if nodes, partitions := j.unready(); len(nodes) > 0 {
-		sentences = append(sentences, wording.Sentence(wording.Numbered("partition", partitions))+wording.Agree(len(partitions), " has", " have")+" no copy on "+wording.And(j.names(nodes))+" yet.")
+		h.say("{Partition} {has|have} no copy on {nodes} yet.", About{Nodes: nodes, Partitions: partitions})
 	}
-	sentences = append(sentences, j.aboutWeak()...)
-	if cut := j.Cluster.Names(j.cutSequencers()); len(cut) > 0 {
-		sentences = append(sentences, wording.Say(cut, "does", "do")+" not reach enough log servers.")
-	}
+	j.aboutWeak(&h)
+	h.of(j.cutSequencers(), "{nodes} {does|do} not reach enough log servers.")
 	if j.now.Service == Degraded || j.now.Service == Working && !j.onDisk() {
-		reserve := j.aboutReserve(unreadable)
-		if len(reserve) == 1 && strings.Join(sentences, "") == "" {
-			j.now.Topic = j.topic()
-		}
-		sentences = append(sentences, reserve...)
+		j.aboutReserve(&h)
 	}
 	switch {
 	case j.now.Data == Lost:
-		sentences = append(sentences, "Records are lost.")
+		h.say("Records are lost.", About{})
 	case len(j.losses.nodes) > 0:
-		sentences = append(sentences, "Some records have fewer copies than configured: "+wording.Say(j.names(j.losses.nodes), "has none.", "have none."))
-	case len(j.losses.gaps) > 0:
-		sentences = append(sentences, wording.Sentence(wording.Numbered("partition", j.losses.gaps))+wording.Agree(len(j.losses.gaps), " has", " have")+" no usable snapshot.")
+		h.of(sorted(j.losses.nodes), "Some records have fewer copies than configured: {nodes} {has|have} none.")
+	case len(j.now.Snapshots.Missing) > 0:
+		h.say("{Partition} {has|have} no usable snapshot.", Partitions(j.now.Snapshots.Missing...))
+	case len(h) == 0:
+		h.say("Every log and partition works.", About{})
 	}
-	return cmp.Or(strings.TrimSpace(strings.Join(sentences, " ")), "Every log and partition works.")
+	return h
 }
 
-// topic is that of a headline about the reserve alone.
-func (j *judge) topic() Topic {
-	switch {
-	case j.now.spare:
-		return AnyNode
-	case len(j.Cluster.Registered(every)) == 1 && len(j.now.critical) > 0 && len(j.now.Weak) == 0:
-		return SingleNode
-	}
-	return ""
+// silences are what can be known of nodes that do not answer, in the order of saying it.
+var silences = [...]string{
+	"{is|are} dead.", "{is|are} silent.", "{is|are} without {its|their} log data.", "{does|do} not answer.",
+	"{does|do} not answer: {it is|they are} down, or the network to {it|them} is cut.",
 }
 
 // aboutSilent says which nodes do not answer, and what is known of them.
-func (j *judge) aboutSilent() (sentences []string) {
-	dead := make(nodeSet)
-	silent := make(nodeSet)
-	emptied := make(nodeSet)
-	quiet := make(nodeSet)
-	away := make(nodeSet)
-	for id := range j.missed() {
+func (j *judge) aboutSilent(h *headline) {
+	const (
+		dead = iota
+		named
+		emptied
+		quiet
+		away
+	)
+	var nodes [len(silences)][]cluster.NodeID
+	for _, id := range j.missed() {
+		is := dead
 		switch node := j.Node(id); {
 		case j.now.IsWeak(id): // said below
+			continue
 		case node.Storage == cluster.StorageDataLoss:
-			emptied[id] = true
+			is = emptied
 		case node.Runs == worlds.Yes: // somebody asks what happens without it
-			silent[id] = true
+			is = named
 		case node.Runs == worlds.Unknown:
-			away[id] = true
+			is = away
 		case j.unanswered(node):
-			quiet[id] = true
-		default:
-			dead[id] = true
+			is = quiet
+		}
+		nodes[is] = append(nodes[is], id)
+	}
+	for is, says := range silences {
+		if zone := j.zoneOf(nodes[is]); zone != "" {
+			h.say("All nodes of zone {} "+says, About{Nodes: nodes[is], Text: zone})
+		} else {
+			h.of(nodes[is], "{nodes} "+says)
 		}
 	}
-	for _, state := range []struct {
-		nodes     nodeSet
-		one, many string
-	}{
-		{dead, "is dead.", "are dead."}, {silent, "is silent.", "are silent."}, {emptied, "is without its log data.", "are without their log data."}, {quiet, "does not answer.", "do not answer."},
-		{away, "does not answer: it is down, or the network to it is cut.", "do not answer: they are down, or the network to them is cut."},
-	} {
-		if zone := j.zoneOf(state.nodes); zone != "" {
-			sentences = append(sentences, "All nodes of zone "+zone+" "+state.many)
-		} else if len(state.nodes) > 0 {
-			sentences = append(sentences, wording.Say(j.names(state.nodes), state.one, state.many))
-		}
-	}
-	return sentences
 }
 
 // aboutWeak says what is wrong with nodes that run.
-func (j *judge) aboutWeak() (sentences []string) {
+func (j *judge) aboutWeak(h *headline) {
 	for _, known := range faults {
 		nodes := j.weakWith(known.fault)
 		if len(nodes) == 0 {
 			continue
 		}
-		if known.fault == CutOff {
-			sentences = append(sentences, j.cut(), "All of them run.")
-			continue
+		first, ends := j.Node(nodes[0]), j.misses(nodes[0])
+		if len(ends) == 0 && first.Shaky && j.Manifest != nil && j.Manifest.Node != 0 { // only restatectl missed it, beside that node
+			ends = []cluster.NodeID{j.Manifest.Node}
 		}
-		if node := j.Node(first(nodes)); known.fault == Clock && len(nodes) == 1 && node.Ahead > 0 {
-			sentences = append(sentences, fmt.Sprintf("The clock of %v is at least %d s ahead: the others take it for dead.", node.Node, node.Ahead/time.Second))
-			continue
+		link := known.fault == Unreached && len(ends) == 1
+		switch {
+		case known.fault == CutOff:
+			h.say("{cut} All of them run.", About{Groups: j.groups})
+		case known.fault == Clock && len(nodes) == 1 && first.Ahead > 0:
+			h.say("The clock of {nodes} is at least {count} s ahead: the others take it for dead.", About{Nodes: nodes, Count: int(first.Ahead / time.Second)})
+		case link && len(nodes) == 2 && slices.Contains(nodes, ends[0]):
+			h.of(nodes, "{nodes} cannot connect to each other.")
+		case link && len(nodes) == 1 && nodes[0] != ends[0]:
+			h.say("{nodes alone} runs, but {then} does not reach it.", About{Nodes: nodes, Then: ends})
+		default:
+			h.of(nodes, "{nodes} "+known.says+".")
 		}
-		says := wording.Agree(len(nodes), known.one, known.many)
-		if known.fault == Unreached {
-			ends := j.misses(first(nodes))
-			if len(ends) == 0 && j.Node(first(nodes)).Shaky && j.Manifest != nil && j.Manifest.Node != 0 { // only restatectl missed it, beside that node
-				ends = []cluster.NodeID{j.Manifest.Node}
-			}
-			switch {
-			case len(ends) != 1:
-			case len(nodes) == 2 && nodes[ends[0]]:
-				says = "cannot connect to each other"
-			case len(nodes) == 1 && !nodes[ends[0]]:
-				says = "runs, but " + j.Cluster.Names(ends)[0] + " does not reach it"
-			}
-		}
-		sentences = append(sentences, wording.And(j.names(nodes))+" "+says+".")
 	}
-	return sentences
-}
-
-// cut says where the network is cut, if some nodes run on each side.
-func (j *judge) cut() string {
-	var groups []string
-	for _, group := range j.groups() {
-		groups = append(groups, wording.And(j.Cluster.Names(group)))
-	}
-	if len(groups) == 2 {
-		return groups[1] + wording.Agree(len(j.groups()[1]), " is", " are") + " cut off from " + groups[0] + "."
-	}
-	return "These groups are cut off from each other: " + strings.Join(groups, "; ") + "."
 }
 
 // aboutReserve says what the next failure would do.
-func (j *judge) aboutReserve(unreadable bool) (sentences []string) {
-	reserve, whole := "Any one node can be lost.", "Every living node is needed."
-	if j.now.Basis == Configuration {
-		reserve, whole = "Any one node can be lost while all others live.", "Every node is needed."
+func (j *judge) aboutReserve(h *headline) {
+	critical, single := j.now.critical(), len(j.Nodes) == 1
+	members := j.nodes(func(n *worlds.Node) bool { return n.IsMetadataMember() })
+	if !single && len(members) == 1 && j.now.IsCritical(members[0]) {
+		h.of(members, "{nodes} is the only metadata server.")
 	}
-	if j.mayMissStore() {
-		reserve = "Any one node can be lost while all others reach the metadata store."
+	if ingress := j.livingWith(cluster.RoleHTTPIngress); !single && len(ingress) == 1 && j.now.IsCritical(ingress[0]) {
+		h.of(ingress, "Only {nodes} accepts requests.")
 	}
-	all := j.Cluster.Registered(every)
-	if len(all) == 1 {
-		whole = "It is a single node."
-	} else if members := j.Cluster.Registered((*snapshots.Node).IsMetadataMember); len(members) == 1 && j.now.critical[members[0].ID] {
-		sentences = append(sentences, members[0].String()+" is the only metadata server.")
-	}
-	ingress := j.living(func(n *snapshots.Node) bool { return n.Has(cluster.RoleHTTPIngress) })
-	if len(all) > 1 && len(ingress) == 1 && j.now.critical[ingress[0].Node] {
-		sentences = append(sentences, "Only "+j.Cluster.Get(ingress[0].Node).String()+" accepts requests.")
-	}
-	switch len(j.now.critical) {
-	case 0:
-		switch zone := j.neededZone(); {
-		case j.now.Data != Safe && j.now.Data != UndecidedData || unreadable || j.no((*worlds.World).Places):
-		case j.now.unplaced, j.now.Basis == Observed && (j.Live == nil || len(j.Live.Processors) == 0):
-			sentences = append(sentences, "The capture does not show how the partitions are.")
-		case len(j.losses.away) > 0:
-			away := j.Cluster.Names(slices.Sorted(maps.Keys(j.losses.away)))
-			sentences = append(sentences, wording.Say(away, "may have lost records.", "may have lost records."))
-		default:
-			j.now.spare = true
-			if zone != "" {
-				reserve = strings.TrimSuffix(reserve, ".") + ", but not the whole zone " + zone + "."
-			}
-			sentences = append(sentences, reserve)
+	switch {
+	case len(critical) == 0:
+		j.aboutSpare(h)
+	case len(critical) != len(j.living(every)):
+		h.of(critical, "If {any} stops, a part of the cluster stops.")
+	case len(j.now.Weak) > 0:
+		h.of(critical, "{nodes} must keep running.")
+	case single:
+		if len(*h) == 0 {
+			j.now.Topic = SingleNode
 		}
-	case len(j.living(every)):
-		if len(j.now.Weak) > 0 {
-			whole = wording.And(j.names(j.now.critical)) + " must keep running."
-		}
-		sentences = append(sentences, whole)
+		h.say("It is a single node.", About{})
+	case j.now.Basis == Configuration:
+		h.say("Every node is needed.", About{})
 	default:
-		sentences = append(sentences, "If "+wording.Or(j.names(j.now.critical))+" stops, a part of the cluster stops.")
+		h.say("Every living node is needed.", About{})
 	}
-	return sentences
 }
+
+// aboutSpare is for a cluster in which no node is known to be needed. It promises a reserve only where nothing speaks against one.
+func (j *judge) aboutSpare(h *headline) {
+	switch {
+	case j.now.Data == AtRisk || j.now.Data == Lost || len(j.unreadable()) > 0 || j.no((*worlds.World).Places):
+		return
+	case j.unplaced, j.now.Basis == Observed && (j.Live == nil || len(j.Live.Processors) == 0):
+		h.say(unseen, About{})
+		return
+	case len(j.losses.away) > 0:
+		h.of(sorted(j.losses.away), "{nodes} may have lost records.")
+		return
+	}
+	says := "Any one node can be lost"
+	if j.mayMissStore() {
+		says += " while all others reach the metadata store"
+	} else if j.now.Basis == Configuration {
+		says += " while all others live"
+	}
+	zone := j.neededZone()
+	if zone != "" {
+		says += ", but not the whole zone {}"
+	}
+	j.now.spare = true
+	if len(*h) == 0 {
+		j.now.Topic = AnyNode
+	}
+	h.say(says+".", About{Text: zone})
+}
+
+const unseen = "The capture does not show how the partitions are."
 
 // mayMissStore reports whether the metadata is kept outside the cluster, and nobody asked each living node whether it gets there. One that does not takes over
 // nothing.
 func (j *judge) mayMissStore() bool {
-	return j.now.Metadata.Members == 0 && slices.ContainsFunc(j.living(every), func(m cluster.Member) bool { return !j.Manifest.AskedStore(m.Node) })
+	return j.now.Metadata.Members == 0 && slices.ContainsFunc(j.living(every), func(id cluster.NodeID) bool { return !j.Manifest.AskedStore(id) })
 }
 
 // neededZone is a zone whose loss stops a part of the cluster, though the cluster has others; empty where there is none.
 func (j *judge) neededZone() string {
 	zones := make(map[cluster.Location][]cluster.NodeID)
-	for _, member := range j.living(every) {
-		if zone, located := member.Location.Domain(cluster.ZoneScope); located {
-			zones[zone] = append(zones[zone], member.Node)
+	for _, id := range j.living(every) {
+		if zone, located := j.Node(id).Location.Domain(cluster.ZoneScope); located {
+			zones[zone] = append(zones[zone], id)
 		}
 	}
 	if len(zones) < 2 || len(zones) > mostZones || j.named {
@@ -230,89 +227,78 @@ func (j *judge) neededZone() string {
 const mostZones = 16
 
 // trouble says what does not work: logs before partitions, unless more of those stop.
-func (j *judge) trouble() string {
+func (j *judge) trouble() (says string, about About) {
 	logs, partitions := j.now.Logs, j.now.Partitions
+	stopped := About{Count: len(partitions.Stopped), Total: partitions.Total, Text: j.Release().String()}
+	all := func(are func(cluster.PartitionID) bool) bool {
+		return stopped.Count > 0 && !slices.ContainsFunc(partitions.Stopped, func(id cluster.PartitionID) bool { return !are(id) })
+	}
+	unasked := j.now.Metadata.State == Stopped && j.Manifest.StoreSilent() && j.now.Metadata.Members == 0
 	switch {
 	case j.now.Basis == OneWitness:
 		return j.troubleHere()
-	case len(logs.Stopped) > 0 && len(logs.Stopped) >= len(partitions.Stopped):
+	case len(logs.Stopped) > 0 && len(logs.Stopped) >= stopped.Count:
 		return j.silentLogs()
-	case len(partitions.Stopped) > 0 && !j.ReadsSchema(j.Release()):
-		return fmt.Sprintf("%d of %d partitions cannot answer: Restate %v cannot read the service registry.", len(partitions.Stopped), partitions.Total, j.Release())
-	case len(partitions.Stopped) > 0 && j.no((*worlds.World).Serves) && len(j.living(every)) > 0:
-		return "No request comes in: no node that accepts them is up."
-	case len(partitions.Stopped) > 0:
-		return fmt.Sprintf("%d of %d partitions cannot answer%s.", len(partitions.Stopped), partitions.Total, j.because(partitions.Stopped))
-	case j.now.Metadata.State == Stopped && j.Manifest.StoreSilent() && j.now.Metadata.Members == 0:
-		if store := j.store(); store != "" {
-			return "All partitions answer. But the metadata store (" + store + ") does not: no node can restart, and nothing can be changed."
-		}
-		return "The metadata store did not answer: nothing in the cluster can be changed. Nodes may be down that the others still take for alive."
+	case stopped.Count > 0 && !j.ReadsSchema(j.Release()):
+		return "{count} of {total} partitions cannot answer: Restate {} cannot read the service registry.", stopped
+	case stopped.Count > 0 && j.no((*worlds.World).Serves) && len(j.living(every)) > 0:
+		says = "No request comes in: no node that accepts them is up."
+	case all(j.frozen):
+		return "{count} of {total} partitions cannot answer: leader election is frozen.", stopped
+	case j.foreignSnapshots() && all(func(id cluster.PartitionID) bool { return j.Place(id).Stuck }):
+		return "{count} of {total} partitions cannot answer: the snapshots belong to another cluster.", stopped
+	case stopped.Count > 0:
+		return "{count} of {total} partitions cannot answer.", stopped
+	case unasked && j.store() != "":
+		return "All partitions answer. But the metadata store ({}) does not: no node can restart, and nothing can be changed.", About{Text: j.store()}
+	case unasked:
+		says = "The metadata store did not answer: nothing in the cluster can be changed. Nodes may be down that the others still take for alive."
 	case j.now.Metadata.State == Stopped:
-		return "The metadata store has no majority: nothing in the cluster can be changed."
+		says = "The metadata store has no majority: nothing in the cluster can be changed."
 	case j.now.Metadata.State == Undecided:
-		return "The capture does not show whether the metadata store has a majority."
+		says = "The capture does not show whether the metadata store has a majority."
 	case len(j.absent()) > 0:
-		return "The log data of " + wording.And(j.names(j.absent())) + " is missing here. Nobody can tell whether it is intact."
-	case j.now.Service == UndecidedService && j.now.Unseen && len(j.now.Logs.Undecided)+len(j.now.Partitions.Undecided) == 0:
-		return "The capture does not show how the partitions are."
+		return "The log data of {nodes} is missing here. Nobody can tell whether it is intact.", Nodes(j.absent()...)
+	case j.now.Service == UndecidedService && j.now.Unseen && len(logs.Undecided)+len(partitions.Undecided) == 0:
+		says = unseen
 	case j.now.Service == UndecidedService:
-		return "The capture does not show whether every log and partition works."
+		says = "The capture does not show whether every log and partition works."
 	case j.no((*worlds.World).Places):
-		return "There are too few log servers for the log replication. Logs can stop at any time."
+		says = "There are too few log servers for the log replication. Logs can stop at any time."
 	case len(j.sealed()) > 0:
-		return fmt.Sprintf("%d of %d logs are sealed. The next write reopens them.", len(j.sealed()), logs.Total)
+		return "{count} of {total} logs are sealed. The next write reopens them.", About{Count: len(j.sealed()), Total: logs.Total}
 	case j.onDisk():
 		j.now.Topic = OnlyDisks
-		return "These are data directories. If the cluster is down, start all its nodes."
+		says = "These are data directories. If the cluster is down, start all its nodes."
 	case j.now.Basis == Configuration:
-		return "This capture cannot tell which nodes are up."
+		says = "This capture cannot tell which nodes are up."
 	}
-	return ""
-}
-
-// because is what keeps all these partitions from answering, behind a colon; empty where that is no single thing but their nodes.
-func (j *judge) because(stopped []cluster.PartitionID) string {
-	switch {
-	case !slices.ContainsFunc(stopped, func(id cluster.PartitionID) bool { return !j.frozen(id) }):
-		return ": leader election is frozen"
-	case j.foreignSnapshots() && !slices.ContainsFunc(stopped, func(id cluster.PartitionID) bool { return !j.Place(id).Stuck }):
-		return ": the snapshots belong to another cluster"
-	}
-	return ""
+	return says, About{}
 }
 
 // troubleHere says what the nodes that answer cannot do. Others may do it, behind a cut.
-func (j *judge) troubleHere() string {
+func (j *judge) troubleHere() (string, About) {
 	logs, partitions := j.stops(j.worlds[:1])
 	switch {
 	case len(partitions) > 0:
-		return fmt.Sprintf("%d of %d partitions cannot answer here.", len(partitions), j.now.Partitions.Total)
+		return "{count} of {total} partitions cannot answer here.", About{Count: len(partitions), Total: j.now.Partitions.Total}
 	case len(logs) > 0:
-		return fmt.Sprintf("%d of %d logs cannot be written from here.", len(logs), j.now.Logs.Total)
+		return "{count} of {total} logs cannot be written from here.", About{Count: len(logs), Total: j.now.Logs.Total}
 	}
-	return "The metadata store has no majority here."
+	return "The metadata store has no majority here.", About{}
 }
 
 // silentLogs says how many logs cannot be written, and why if no node is missing.
-func (j *judge) silentLogs() string {
-	text := fmt.Sprintf("%d of %d logs cannot be written.", len(j.now.Logs.Stopped), j.now.Logs.Total)
-	if len(j.now.Logs.Stopped) == j.now.Logs.Total && j.now.Logs.Total > 1 {
-		text = "No log can be written."
+func (j *judge) silentLogs() (says string, about About) {
+	says, about = "{count} of {total} logs cannot be written.", About{Count: len(j.now.Logs.Stopped), Total: j.now.Logs.Total}
+	if about.Count == about.Total && about.Total > 1 {
+		says = "No log can be written."
 	}
 	if j.no((*worlds.World).Places) && len(j.missed()) == 0 {
-		copies, servers := j.Snapshot.Logs.DefaultProvider.Replication.Copies(), len(j.living((*snapshots.Node).MayTakeSegments))
-		if copies > servers {
-			text += fmt.Sprintf(" Replication needs %d nodes, there %s %d.", copies, wording.Agree(servers, "is", "are"), servers)
+		about.Nodes, about.Copies = j.living((*snapshots.Node).MayTakeSegments), j.Snapshot.Logs.DefaultProvider.Replication.Copies()
+		if about.Copies > len(about.Nodes) {
+			says += " Replication needs {copies} nodes, there {is|are} {how many}."
 		}
 	}
-	return text
-}
-
-// sorted are nodes in ascending order.
-func sorted(nodes nodeSet) []cluster.NodeID { return slices.Sorted(maps.Keys(nodes)) }
-
-// names are how a sentence names nodes.
-func (j *judge) names(nodes nodeSet) []string {
-	return j.Cluster.Names(sorted(nodes))
+	return says, about
 }

@@ -26,9 +26,9 @@ var mends = []condition.Need{
 
 // open are the steps after which nobody knows yet what to do: somebody has to find out, and ask again. So are those that no need has.
 var open = []condition.Need{
-	0, condition.AskThem, condition.MendNetwork, condition.ReadServerLog, condition.NoMembers, condition.OneCluster, condition.FindDisks, condition.SeeNodes,
+	"", condition.AskThem, condition.MendNetwork, condition.ReadServerLog, condition.NoMembers, condition.OneCluster, condition.FindDisks, condition.SeeNodes,
 	condition.OlderRelease, condition.NewerRelease, condition.Rename, condition.StoreBack, condition.SnapshotGap, condition.OldDisk, condition.LowerReplication,
-	condition.UnfreezeLeadership, condition.ReadAgain, condition.EndInvocation,
+	condition.UnfreezeLeadership, condition.ReadAgain, condition.EndInvocation, condition.SaveMemory, condition.RepairDocument,
 }
 
 // restarts are the steps for which nodes that run have to restart.
