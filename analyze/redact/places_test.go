@@ -17,7 +17,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// texts are of all kinds that are no JSON. What may stay is marked: «…» has a number, an id or a time, ‹…› one of the words that Restate knows.
+// texts are of all kinds that are no JSON. What may stay is marked: «…» has a number, an id or a time, ‹…› one of the words that Restate knows, or that
+// call a value a secret.
 var texts = map[string]string{
 	"restate.toml": `# call 030-1234567
 ‹node-name› = "n1"
@@ -45,7 +46,7 @@ second"""
     environment:
       ‹RESTATE_CLUSTER_NAME›: orders
       ‹RESTATE_SHUTDOWN_TIMEOUT›: «10s»
-      DATABASE_PASSWORD: hunter
+      ‹DATABASE_PASSWORD›: hunter
 `,
 	"compact.log": `«2026-12-22T07:19:37.345291Z»  INFO restate_server: Starting Restate Server «1.8.1» (20efb1b x86_64-unknown-linux-musl) node_name="n1" config_source=/etc/x.toml
 «2026-12-22T07:19:38.345291Z»  WARN restate_worker: Partition processor stopped due to a log gap [5..7], tail lsn offset 4111111111111111 partition_id=«3» err=password hunter
