@@ -89,9 +89,7 @@ func inventory(s *snapshots.Snapshot) Inventory {
 			}
 		}
 		slices.SortFunc(releases, cluster.Release.Compare)
-		for _, release := range slices.Compact(releases) {
-			counts.Releases = append(counts.Releases, release.String())
-		}
+		counts.Releases = slices.Compact(releases)
 	}
 	if s.Logs != nil {
 		counts.Logs = s.Logs.Len()

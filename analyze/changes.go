@@ -185,9 +185,8 @@ func (d *Difference) Of(kind ChangeKind) (findings []rules.Finding) {
 
 // leavesOpen reports whether the rule of a finding could not decide, about something that still exists.
 func (p *Picture) leavesOpen(f *rules.Finding) bool {
-	_, entity, _ := strings.Cut(f.Fingerprint, "@") // "log/3/segment/0"
-	parts := strings.Split(entity+"/", "/")
-	return p.outcomes[f.Rule].State == Undecided && !p.Lacks(parts[0]+" "+parts[1])
+	path := f.Subject.Path()
+	return p.outcomes[f.Rule].State == Undecided && (len(path) == 0 || !p.Lacks(path[0].Kind+" "+path[0].Name))
 }
 
 func (d *Difference) addFindings(before, after *Picture) {

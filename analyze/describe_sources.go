@@ -46,7 +46,7 @@ type StoreDescription struct {
 type MetadataServerDescription struct {
 	Directory snapshots.Untrusted `json:"directory"`
 	// Node is the node's id and NodeName its name, where the directory says so.
-	Node     string              `json:"node,omitempty"`
+	Node     cluster.NodeID      `json:"node,omitempty"`
 	NodeName snapshots.Untrusted `json:"node_name,omitempty"`
 	// ClusterName and Fingerprint are by the member's own nodes_config.
 	ClusterName snapshots.Untrusted `json:"cluster_name"`
@@ -135,10 +135,7 @@ func describeServers(s *snapshots.Snapshot, store *stores.Store) (described []Me
 		m := &raft.Members[i]
 		d := MetadataServerDescription{
 			Directory: s.StoreName(&stores.Store{Name: m.Directory}), NodeName: snapshots.Untrusted(m.NodeName), ClusterName: snapshots.Untrusted(m.Cluster), Fingerprint: m.Fingerprint,
-			Bytes: m.Size, LastEntry: m.Last.Index, Term: m.Last.Term, Used: i == raft.Used, Torn: m.Torn != nil, Standby: m.Standby,
-		}
-		if m.NodeID > 0 {
-			d.Node = cluster.NodeID(m.NodeID).String()
+			Node: cluster.NodeID(m.NodeID), Bytes: m.Size, LastEntry: m.Last.Index, Term: m.Last.Term, Used: i == raft.Used, Torn: m.Torn != nil, Standby: m.Standby,
 		}
 		for _, conflict := range raft.Conflicts {
 			if conflict.Member == i {

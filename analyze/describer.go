@@ -49,11 +49,11 @@ func (w *describer) segment(log *snapshots.Log, i int) SegmentDescription {
 		FromLSN: segment.BaseLSN,
 		ToLSN:   lastLSN(log, i),
 		State:   segmentState(log, i),
-		Kind:    segment.Kind.String(),
+		Kind:    segment.Kind,
 		Defect:  log.Defect(i),
 	}
 	if id, ok := logletOf(log, i); ok {
-		described.Loglet = id.String()
+		described.Loglet = &id
 	}
 	if segment.Placement != nil {
 		described.Replication = replicationOf(segment.Placement)
@@ -75,14 +75,14 @@ func lastLSN(log *snapshots.Log, i int) *cluster.LSN {
 	return &last
 }
 
-func segmentState(log *snapshots.Log, i int) string {
+func segmentState(log *snapshots.Log, i int) SegmentState {
 	switch {
 	case log.Segments[i].Kind == snapshots.SealMarker:
-		return "seal marker"
+		return SealMarker
 	case log.Open(i):
-		return "open"
+		return OpenSegment
 	}
-	return "sealed"
+	return SealedSegment
 }
 
 // logletOf is the loglet id that a segment states, if it states one.
@@ -114,7 +114,7 @@ func (w *describer) run(id cluster.GenerationalNodeID) *SequencerDescription {
 	described := &SequencerDescription{Node: id, Relation: relations[w.member(id.ID).Class]}
 	if described.Relation == CurrentGeneration {
 		if configured := w.snapshot.Nodes.Get(id.ID).Generation; configured.Generation != id.Generation {
-			described.Relation, described.Configured = OlderGeneration, configured.String()
+			described.Relation, described.Configured = OlderGeneration, configured
 			if configured.Generation < id.Generation {
 				described.Relation = NewerGeneration
 			}
@@ -191,7 +191,7 @@ func (w *describer) loglet(id cluster.LogletID) (described *LogletDescription) {
 func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletID) *LogletDescription {
 	segment := w.segment(log, i)
 	described := &LogletDescription{
-		Loglet:      id.String(),
+		Loglet:      id,
 		Raw:         uint64(id),
 		Kind:        segment.Kind,
 		Replication: segment.Replication,
@@ -224,7 +224,7 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 	}
 	if known && placement.Invalid == "" {
 		described.Quorums = &QuorumDescription{
-			Effective: effective, Missing: shortfallWords(checker.Missing()), WriteQuorum: checker.WriteQuorum(writes), FMajority: checker.FMajority(cluster.Member.MayAnswer).String(),
+			Effective: effective, Missing: shortfallWords(checker.Missing()), WriteQuorum: checker.WriteQuorum(writes), FMajority: checker.FMajority(cluster.Member.MayAnswer),
 		}
 		described.Quorums.Now = w.quorumsNow(log, i)
 	}

@@ -39,8 +39,8 @@ type Description struct {
 
 // A ProviderDescription is how new segments are made.
 type ProviderDescription struct {
-	Kind        string `json:"kind"`
-	Replication string `json:"replication,omitempty"`
+	Kind        snapshots.LogletKind `json:"kind"`
+	Replication string               `json:"replication,omitempty"`
 	// TargetNodesetSize is 0 for automatic.
 	TargetNodesetSize uint16 `json:"target_nodeset_size"`
 }
@@ -61,16 +61,26 @@ type SegmentDescription struct {
 	Segment cluster.SegmentIndex `json:"segment"`
 	FromLSN cluster.LSN          `json:"from_lsn"`
 	// ToLSN is the last LSN; below FromLSN for an empty segment, and left out of the last one.
-	ToLSN *cluster.LSN `json:"to_lsn,omitempty"`
-	State string       `json:"state"` // "open", "sealed" or "seal marker"
-	Kind  string       `json:"kind"`
+	ToLSN *cluster.LSN         `json:"to_lsn,omitempty"`
+	State SegmentState         `json:"state"`
+	Kind  snapshots.LogletKind `json:"kind"`
 	// Loglet is left out of a seal marker and of what cannot be decoded.
-	Loglet      string                `json:"loglet,omitempty"`
+	Loglet      *cluster.LogletID     `json:"loglet,omitempty"`
 	Replication string                `json:"replication,omitempty"`
 	Sequencer   *SequencerDescription `json:"sequencer,omitempty"`
 	Nodeset     []MemberDescription   `json:"nodeset,omitzero"`
 	Defect      string                `json:"defect,omitempty"`
 }
+
+// A SegmentState says whether a segment takes records.
+type SegmentState string
+
+// The states of segments.
+const (
+	OpenSegment   SegmentState = "open"
+	SealedSegment SegmentState = "sealed"
+	SealMarker    SegmentState = "seal marker"
+)
 
 // A Relation is how a reference to a process run of a node relates to the nodes configuration.
 type Relation string
@@ -90,7 +100,7 @@ type SequencerDescription struct {
 	Node     cluster.GenerationalNodeID `json:"node"`
 	Relation Relation                   `json:"relation"`
 	// Configured is the run that the nodes configuration has, where it is another one.
-	Configured string `json:"configured,omitempty"`
+	Configured cluster.GenerationalNodeID `json:"configured,omitzero"`
 }
 
 // A MemberDescription is a node as a member of a nodeset or a replica set.
@@ -112,11 +122,11 @@ type MemberDescription struct {
 
 // A LogletDescription is one loglet and what it can do by configuration.
 type LogletDescription struct {
-	Loglet string `json:"loglet"`
-	Raw    uint64 `json:"raw"`
+	Loglet cluster.LogletID `json:"loglet"`
+	Raw    uint64           `json:"raw"`
 	// Uses are the segments that state this loglet: one, unless the metadata is damaged.
 	Uses        []LogletUse           `json:"uses"`
-	Kind        string                `json:"kind"`
+	Kind        snapshots.LogletKind  `json:"kind"`
 	Replication string                `json:"replication,omitempty"`
 	Sequencer   *SequencerDescription `json:"sequencer,omitempty"`
 	Nodeset     []MemberDescription   `json:"nodeset,omitzero"`
@@ -128,7 +138,7 @@ type LogletDescription struct {
 type LogletUse struct {
 	Log     cluster.LogID        `json:"log"`
 	Segment cluster.SegmentIndex `json:"segment"`
-	State   string               `json:"state"`
+	State   SegmentState         `json:"state"`
 	FromLSN cluster.LSN          `json:"from_lsn"`
 	ToLSN   *cluster.LSN         `json:"to_lsn,omitempty"`
 }
@@ -140,8 +150,8 @@ type QuorumDescription struct {
 	Missing []string `json:"missing"`
 	// WriteQuorum tells whether records can be written, FMajority ("success", "success-with-risk", "best-effort" or
 	// "none") whether the loglet can be sealed and its tail be found: with the first two it can.
-	WriteQuorum bool   `json:"write_quorum"`
-	FMajority   string `json:"f_majority"`
+	WriteQuorum bool              `json:"write_quorum"`
+	FMajority   cluster.FMajority `json:"f_majority"`
 	// Now is the same with the nodes as captured; nil where nobody said which of them live.
 	Now *QuorumsNow `json:"now,omitempty"`
 }

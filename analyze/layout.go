@@ -46,16 +46,16 @@ type Forecast struct {
 type NodeDescription struct {
 	Node          cluster.NodeID              `json:"node"`
 	Class         cluster.Class               `json:"class"`
-	Liveness      string                      `json:"liveness,omitempty"` // "alive" or "dead", where the capture says it
+	Liveness      snapshots.Liveness          `json:"liveness,omitempty"` // "alive" or "dead", where the capture says it
 	Name          snapshots.Untrusted         `json:"name,omitempty"`
 	Generation    uint32                      `json:"generation,omitempty"`
 	Address       snapshots.Untrusted         `json:"address,omitempty"`
-	Roles         []string                    `json:"roles,omitempty"`
+	Roles         []cluster.Role              `json:"roles,omitempty"`
 	Location      string                      `json:"location,omitempty"`
 	StorageState  cluster.StorageState        `json:"storage_state,omitempty"`
 	WorkerState   cluster.WorkerState         `json:"worker_state,omitempty"`
 	MetadataState cluster.MetadataServerState `json:"metadata_server_state,omitempty"`
-	Release       string                      `json:"release,omitempty"`
+	Release       cluster.Release             `json:"release,omitzero"`
 
 	// Use is what the logs use the node for; nil when they were not captured or not asked for.
 	Use *NodeUse `json:"use,omitempty"`

@@ -39,14 +39,6 @@ func (list nodeList) has(id cluster.NodeID) bool {
 	return ok
 }
 
-func nodeNames(ids []cluster.NodeID) []string {
-	names := make([]string, len(ids))
-	for i, id := range ids {
-		names[i] = id.String()
-	}
-	return names
-}
-
 // Words that name many nodes.
 var scopeWords = map[string]cluster.Scope{"zone": cluster.ZoneScope, "region": cluster.RegionScope}
 

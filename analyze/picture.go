@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -111,7 +112,7 @@ func (p *Picture) settings(s *snapshots.Snapshot, used *snapshots.Memory) {
 	}
 	if s.Logs != nil && s.Logs.DefaultProvider != nil {
 		provider := describeProvider(s.Logs.DefaultProvider)
-		facts.add("log provider", provider.Kind)
+		facts.add("log provider", provider.Kind.String())
 		facts.known("log replication", provider.Replication)
 		facts.add("nodeset size", fmt.Sprint(provider.TargetNodesetSize))
 	}
@@ -158,17 +159,20 @@ func (p *Picture) nodes(s *snapshots.Snapshot, nodes *snapshots.Nodes, c *condit
 		}
 		described := describeNode(node, cluster.Active)
 		facts.known("name", string(described.Name))
-		facts.add("roles", strings.Join(described.Roles, " "))
+		facts.add("roles", wording.Joined(described.Roles, " "))
 		facts.add("location", orNone(described.Location))
 		facts.known("storage", string(described.StorageState))
 		facts.known("worker", string(described.WorkerState))
 		facts.known("metadata", string(described.MetadataState))
-		facts.add("release", cmp.Or(described.Release, "unknown")) // before 1.6, nodes did not say it
+		facts.add("release", "unknown") // before 1.6, nodes did not say it
+		if !node.Release.IsZero() {
+			facts.add("release", node.Release.String())
+		}
 		facts.known("address", string(described.Address))
 		if described.Generation > 0 {
 			facts.add("run", fmt.Sprint(described.Generation))
 		}
-		facts.known("liveness", liveness(s, c, node.ID))
+		facts.known("liveness", string(liveness(s, c, node.ID)))
 	}
 }
 
@@ -257,7 +261,7 @@ func (p *Picture) logs(s *snapshots.Snapshot, used *snapshots.Memory) {
 const nodesOfSegment = "nodes of segment "
 
 func nodeSet(ids []cluster.NodeID) string {
-	return orNone(strings.Join(nodeNames(slices.Compact(slices.Sorted(slices.Values(ids)))), " "))
+	return orNone(wording.Joined(slices.Compact(slices.Sorted(slices.Values(ids))), " "))
 }
 
 func (p *Picture) partitions(s *snapshots.Snapshot, used *snapshots.Memory) {

@@ -45,7 +45,7 @@ type NodeRemoval struct {
 	// What follows, up to Location, is left out of a node that is not registered.
 	Name         snapshots.Untrusted  `json:"name,omitempty"`
 	Class        cluster.Class        `json:"class"`
-	Roles        []string             `json:"roles,omitempty"`
+	Roles        []cluster.Role       `json:"roles,omitempty"`
 	StorageState cluster.StorageState `json:"storage_state,omitempty"`
 	WorkerState  cluster.WorkerState  `json:"worker_state,omitempty"`
 

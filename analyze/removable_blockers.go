@@ -168,7 +168,7 @@ func (r *remover) anyOf(leaving nodeList, holds func(*snapshots.Node) bool) bool
 
 // logShortage says why no nodeset could be chosen without some nodes; empty when one can, or when they hold no logs.
 func (r *remover) logShortage(leaving nodeList) string {
-	provider := replicatedProvider(r.snapshot)
+	provider := r.snapshot.Logs.Replicates()
 	if provider.Kind != snapshots.Replicated || !r.anyOf(leaving, func(node *snapshots.Node) bool {
 		return node.Has(cluster.RoleLogServer) || node.MayTakeSegments()
 	}) {
@@ -321,7 +321,7 @@ func (r *remover) afterwards(leaving nodeList) *Afterwards {
 		return slices.DeleteFunc(orEmpty(livingNodes(r.snapshot, r.now)), func(id cluster.NodeID) bool { return rest.Without(id).Worst(asks) == worlds.Yes })
 	}
 	a := &Afterwards{}
-	if replicatedProvider(r.snapshot).Kind == snapshots.Replicated {
+	if r.snapshot.Logs.Replicates().Kind == snapshots.Replicated {
 		a.Writes = needed((*worlds.World).Places)
 	}
 	if r.now.Metadata.Members > 0 {

@@ -1,7 +1,6 @@
 package analyze
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -86,21 +85,15 @@ func NewReplicationAnswer(version string, s *snapshots.Snapshot, replication clu
 	}, nil
 }
 
-// replicatedProvider is how new segments are made; the zero value where they are not replicated, or that is not known.
-func replicatedProvider(s *snapshots.Snapshot) snapshots.Provider {
-	if s.Logs == nil || s.Logs.DefaultProvider == nil || s.Logs.DefaultProvider.Kind != snapshots.Replicated {
-		return snapshots.Provider{}
-	}
-	return *s.Logs.DefaultProvider
-}
-
 func nodesetsWith(s *snapshots.Snapshot, replication cluster.Replication, silent nodeList) SelectionAnswer {
-	candidates, provider := candidates(s.Nodes, (*snapshots.Node).MayTakeSegments, silent), replicatedProvider(s)
+	provider := s.Logs.Replicates()
+	candidates := s.Nodes.Candidates(func(node *snapshots.Node) bool { return node.MayTakeSegments() && !silent.has(node.ID) })
 	target := int(provider.TargetNodesetSize)
-	answer := selectionAnswer(replication, provider.Replication, candidates, cluster.SelectNodeset(candidates, replication, target))
+	selection := cluster.SelectNodeset(candidates, replication, target)
+	answer := selectionAnswer(replication, provider.Replication, candidates, selection)
 	answer.Target = target
 	if answer.Possible {
-		nodeset := spread(candidates, replication, answer.Size)
+		nodeset := selection.Nodeset()
 		answer.Example, answer.Survives = memberIDs(nodeset), survival(nodeset, replication)
 	}
 	return answer
@@ -110,7 +103,8 @@ func replicaSetsWith(s *snapshots.Snapshot, replication cluster.Replication, sil
 	if len(s.Nodes.Registered(func(node *snapshots.Node) bool { return node.Has(cluster.RoleWorker) })) == 0 {
 		return nil
 	}
-	candidates := candidates(s.Nodes, s.Nodes.TakesPartitions(), silent)
+	takes := s.Nodes.TakesPartitions()
+	candidates := s.Nodes.Candidates(func(node *snapshots.Node) bool { return takes(node) && !silent.has(node.ID) })
 	now := cluster.Replication{}
 	if s.Partitions != nil {
 		now = s.Partitions.Replication
@@ -130,16 +124,6 @@ func selectionAnswer(replication, now cluster.Replication, candidates []cluster.
 	return answer
 }
 
-// candidates are the registered nodes that can be chosen for something, without the silent ones.
-func candidates(nodes *snapshots.Nodes, takes func(*snapshots.Node) bool, silent nodeList) (members []cluster.Member) {
-	for _, node := range nodes.Registered(takes) {
-		if !silent.has(node.ID) {
-			members = append(members, nodes.Member(node.ID))
-		}
-	}
-	return members
-}
-
 func memberIDs(members []cluster.Member) nodeList {
 	ids := make(nodeList, len(members))
 	for i, member := range members {
@@ -155,35 +139,6 @@ func shortfallWords(shortfalls []cluster.Shortfall) []string {
 		words[i] = fmt.Sprintf("%d of %s", shortfall.Have, wording.Count(shortfall.Want, shortfall.Scope.String()))
 	}
 	return words
-}
-
-// spread takes members in turn from the domain that has given fewest, as Restate does, but in the order of ids.
-func spread(candidates []cluster.Member, replication cluster.Replication, size int) (chosen []cluster.Member) {
-	across := cluster.NodeScope
-	for _, scope := range []cluster.Scope{cluster.ZoneScope, cluster.RegionScope} {
-		if _, constrained := replication.Factor(scope); constrained {
-			across = scope
-		}
-	}
-	picks := make(map[cluster.Location]int)
-	rest := slices.Clone(candidates)
-	domainOf := func(member cluster.Member) cluster.Location { // one for all at the scope of nodes
-		domain, _ := member.Location.Domain(across)
-		return domain
-	}
-	for len(chosen) < size {
-		best := 0
-		for i := range rest {
-			if picks[domainOf(rest[i])] < picks[domainOf(rest[best])] {
-				best = i
-			}
-		}
-		picks[domainOf(rest[best])]++
-		chosen = append(chosen, rest[best])
-		rest = slices.Delete(rest, best, best+1)
-	}
-	slices.SortFunc(chosen, func(a, b cluster.Member) int { return cmp.Compare(a.Node, b.Node) })
-	return chosen
 }
 
 func survival(nodeset []cluster.Member, replication cluster.Replication) *Survival {

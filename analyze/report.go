@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/timeline"
@@ -151,12 +152,12 @@ type Outcome struct {
 
 // An Inventory counts what a capture holds. A count of something that was not captured is -1.
 type Inventory struct {
-	Nodes           int      `json:"nodes"` // with the removed ones
-	Removed         int      `json:"removed"`
-	Logs            int      `json:"logs"`
-	Partitions      int      `json:"partitions"`
-	Releases        []string `json:"releases,omitempty"`         // distinct, ascending
-	ReleasesUnknown bool     `json:"releases_unknown,omitempty"` // some registered node does not say its release
+	Nodes           int               `json:"nodes"` // with the removed ones
+	Removed         int               `json:"removed"`
+	Logs            int               `json:"logs"`
+	Partitions      int               `json:"partitions"`
+	Releases        []cluster.Release `json:"releases,omitempty"`         // distinct, ascending
+	ReleasesUnknown bool              `json:"releases_unknown,omitempty"` // some registered node does not say its release
 }
 
 // Locate fills in the line and column of every position, and reads each source once.

@@ -144,12 +144,12 @@ func uncommitted(pass *Pass, store *stores.Store) Finding {
 		Subject:  Subject{Part: "uncommitted"},
 		Title:    fmt.Sprintf("No majority of the metadata servers has %s of the log", entries),
 		Observed: fmt.Sprintf("agreed on up to entry %d, the log of %s ends with %d", raft.Committed, memberName(raft, used), last),
-		Expected: fmt.Sprintf("all entries on %d of %d voters", len(used.Voters)/2+1, len(used.Voters)),
+		Expected: fmt.Sprintf("all entries on %d of %d voters", cluster.Majority(len(used.Voters)), len(used.Voters)),
 		Why:      "What was written there was never acknowledged. It may be dropped when the servers start again.",
 		At:       pass.Snapshot.ProblemAt(store, stores.Problem{Source: used.Directory}),
 		Steps: []Step{
 			{Do: "Copy the directories of all metadata servers while they are stopped, and keep the copies."},
-			{Do: fmt.Sprintf("Start at least %d of %s, each with its own directory: they settle the end of the log among themselves.", len(used.Voters)/2+1, voterList(used.Voters))},
+			{Do: fmt.Sprintf("Start at least %d of %s, each with its own directory: they settle the end of the log among themselves.", cluster.Majority(len(used.Voters)), voterList(used.Voters))},
 		},
 	}
 	if keys := changedSince(store, raft.Committed); len(keys) > 0 {
@@ -167,7 +167,7 @@ func uncommitted(pass *Pass, store *stores.Store) Finding {
 
 // voterList names the voters of the metadata servers by their node ids.
 func voterList(voters []uint64) string {
-	return wording.And(mapped(slices.Sorted(slices.Values(voters)), func(id uint64) string { return fmt.Sprintf("N%d", id) }))
+	return wording.And(mapped(slices.Sorted(slices.Values(voters)), func(id uint64) cluster.NodeID { return cluster.NodeID(id) }))
 }
 
 // changedSince names the keys whose values are of later entries.
@@ -229,5 +229,5 @@ func ownName(member *stores.Member) string {
 	case member.NodeID == 0:
 		return member.NodeName
 	}
-	return wording.Node(fmt.Sprintf("N%d", member.NodeID), member.NodeName)
+	return wording.Node(cluster.NodeID(member.NodeID), member.NodeName)
 }

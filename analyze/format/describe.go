@@ -93,7 +93,7 @@ func serverRow(m *analyze.MetadataServerDescription) []string {
 	remark(m.Behind > 0, fmt.Sprintf("%d behind", m.Behind))
 	remark(m.Torn, "ends within a record")
 	remark(m.Standby, "standby")
-	return []string{m.Directory.String(), m.Node, m.NodeName.String(), m.ClusterName.String(), fmt.Sprint(m.LastEntry), fmt.Sprint(m.Term), wording.Thousands(int(m.Bytes)), strings.Join(remarks, ", ")}
+	return []string{m.Directory.String(), positive(m.Node), m.NodeName.String(), m.ClusterName.String(), fmt.Sprint(m.LastEntry), fmt.Sprint(m.Term), wording.Thousands(int(m.Bytes)), strings.Join(remarks, ", ")}
 }
 
 // part prints the heading of what one kind of document says.
@@ -114,15 +114,15 @@ func (p *page) nodes(d *analyze.Description) {
 		if n.Use != nil {
 			use = []string{strconv.Itoa(n.Use.Open), strconv.Itoa(n.Use.Sealed), strconv.Itoa(n.Use.Sequencer)}
 		}
-		state := []string{n.Node.String(), n.Name.String(), n.Class.String(), n.Liveness, positive(n.Generation), string(n.StorageState), string(n.WorkerState), string(n.MetadataState), n.Location, n.Release}
-		return slices.Concat(state, use, []string{strings.Join(n.Roles, ","), n.Address.String()})
+		state := []string{n.Node.String(), n.Name.String(), n.Class.String(), string(n.Liveness), positive(n.Generation), string(n.StorageState), string(n.WorkerState), string(n.MetadataState), n.Location, positive(n.Release)}
+		return slices.Concat(state, use, []string{wording.Joined(n.Roles, ","), n.Address.String()})
 	}, allShows)
 }
 
 func (p *page) logs(d *analyze.Description) {
 	p.part("logs", snapshots.BifrostConfig, d.Documents)
 	if d.Provider != nil {
-		text := "new segments: " + d.Provider.Kind
+		text := "new segments: " + d.Provider.Kind.String()
 		if d.Provider.Replication != "" {
 			size := "automatic"
 			if d.Provider.TargetNodesetSize > 0 {
@@ -182,7 +182,11 @@ func (p *page) segmentCells(s *analyze.SegmentDescription) []string {
 	if s.Defect != "" {
 		nodeset = "cannot be decoded: " + s.Defect
 	}
-	return []string{s.State, s.Kind, s.Loglet, s.Replication, runWithRelation(s.Sequencer), nodeset}
+	loglet := ""
+	if s.Loglet != nil {
+		loglet = s.Loglet.String()
+	}
+	return []string{string(s.State), s.Kind.String(), loglet, s.Replication, runWithRelation(s.Sequencer), nodeset}
 }
 
 // runWithRelation is "N1:2" for a current one, and "N1:2 (older generation)" otherwise.
@@ -257,7 +261,7 @@ func policies(described *analyze.PolicyDescription) string {
 }
 
 func (p *page) loglet(l *analyze.LogletDescription) {
-	p.title("loglet "+l.Loglet, fmt.Sprintf(" (raw %d)", l.Raw))
+	p.title("loglet "+l.Loglet.String(), fmt.Sprintf(" (raw %d)", l.Raw))
 	fact := func(name, text string) { p.fact(12, name, labelsKept(text)) }
 	for _, use := range l.Uses {
 		lsns := fmt.Sprintf("LSN %d to …", use.FromLSN)
@@ -268,10 +272,10 @@ func (p *page) loglet(l *analyze.LogletDescription) {
 		}
 		fact("used in", fmt.Sprintf("log %d, segment %d, %s, %s", use.Log, use.Segment, use.State, lsns))
 	}
-	fact("kind", l.Kind)
+	fact("kind", l.Kind.String())
 	sequencer := runWithRelation(l.Sequencer)
-	if l.Sequencer != nil && l.Sequencer.Configured != "" {
-		sequencer += ", the nodes configuration has " + l.Sequencer.Configured
+	if l.Sequencer != nil && l.Sequencer.Configured.Generation > 0 {
+		sequencer += ", the nodes configuration has " + l.Sequencer.Configured.String()
 	}
 	fact("sequencer", sequencer)
 	fact("replication", l.Replication)
@@ -301,11 +305,11 @@ func known(b *bool) string {
 }
 
 // majorityWords say what an f-majority means for the loglet.
-var majorityWords = map[string]string{
-	cluster.Success.String():         "possible: it can be sealed and its tail be found",
-	cluster.SuccessWithRisk.String(): "possible only by counting members that lost data: records may be missed",
-	cluster.BestEffort.String():      "not possible, although every member that may have records can answer: it cannot be sealed, nor its tail be found",
-	cluster.None.String():            "not possible: it cannot be sealed, nor its tail be found",
+var majorityWords = map[cluster.FMajority]string{
+	cluster.Success:         "possible: it can be sealed and its tail be found",
+	cluster.SuccessWithRisk: "possible only by counting members that lost data: records may be missed",
+	cluster.BestEffort:      "not possible, although every member that may have records can answer: it cannot be sealed, nor its tail be found",
+	cluster.None:            "not possible: it cannot be sealed, nor its tail be found",
 }
 
 func (p *page) quorums(l *analyze.LogletDescription) {
@@ -335,5 +339,5 @@ func (p *page) quorums(l *analyze.LogletDescription) {
 		writes = "not possible: no record can be written"
 	}
 	fact("write quorum", q.WriteQuorum, writes)
-	fact("f-majority", q.FMajority == cluster.Success.String(), majorityWords[q.FMajority])
+	fact("f-majority", q.FMajority == cluster.Success, majorityWords[q.FMajority])
 }

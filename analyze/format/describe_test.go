@@ -167,10 +167,10 @@ func TestDescribeOfHostileTextDoesNoHarm(t *testing.T) {
 	d.Log, d.Loglet = log.Log, loglet.Loglet
 	d.ClusterName = hostile
 	d.Nodes[0].Name, d.Nodes[0].Address, d.Nodes[0].Location, d.Nodes[0].StorageState = hostile, hostile, hostile, hostile
-	d.Nodes[0].WorkerState, d.Nodes[0].MetadataState, d.Nodes[0].Roles, d.Nodes[0].Release = hostile, hostile, []string{hostile}, hostile
-	d.Logs[0].Tail.Kind, d.Logs[0].Tail.Defect, d.Logs[0].Tail.Replication = hostile, hostile, hostile
-	d.Log.Chain[0].Kind, d.Log.Chain[0].Defect = hostile, hostile
-	d.Loglet.Kind, d.Loglet.Defect, d.Loglet.Replication = hostile, hostile, hostile
+	d.Nodes[0].WorkerState, d.Nodes[0].MetadataState, d.Nodes[0].Roles, d.Nodes[0].Release = hostile, hostile, []cluster.Role{hostile}, cluster.Release{Major: 1, Pre: hostile}
+	d.Logs[0].Tail.Defect, d.Logs[0].Tail.Replication = hostile, hostile
+	d.Log.Chain[0].Defect = hostile
+	d.Loglet.Defect, d.Loglet.Replication = hostile, hostile
 	d.Loglet.Nodeset[0].Name, d.Loglet.Nodeset[0].Label, d.Loglet.Nodeset[0].Location = hostile, hostile, hostile
 	d.Partitions[0].Replication, d.Partitions[0].ReplicaSet[0].Label = hostile, hostile
 	var text, json bytes.Buffer

@@ -42,7 +42,10 @@ func inventoryText(clusterName snapshots.Untrusted, counts *analyze.Inventory) s
 		name = cmp.Or(name, "cluster of unknown name")
 	}
 	if counts.Nodes > 0 {
-		releases := slices.Clip(counts.Releases)
+		var releases []any
+		for _, release := range counts.Releases {
+			releases = append(releases, release)
+		}
 		if counts.ReleasesUnknown || len(releases) == 0 {
 			releases = append(releases, "unknown version")
 		}

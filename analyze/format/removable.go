@@ -72,13 +72,13 @@ func inTheWay(n *analyze.NodeRemoval) string {
 }
 
 func (p *page) removal(n *analyze.NodeRemoval) {
-	p.title(wording.Node(n.Node.String(), n.Name), ": ", verdictStyles[n.Verdict].of(verdictWords(n))).Main = true
+	p.title(wording.Node(n.Node, n.Name), ": ", verdictStyles[n.Verdict].of(verdictWords(n))).Main = true
 	facts := []string{n.Class.String()}
 	if n.Class == cluster.Undetermined {
 		facts[0] = "its entry in nodes_config cannot be read"
 	}
 	if len(n.Roles) > 0 {
-		facts = append(facts, strings.Join(n.Roles, ", "), "storage "+string(n.StorageState), "worker "+string(n.WorkerState))
+		facts = append(facts, wording.Joined(n.Roles, ", "), "storage "+string(n.StorageState), "worker "+string(n.WorkerState))
 	}
 	p.below(2, strings.Join(facts, " · "))
 	before, todo := "in the way:", "To remove it"

@@ -9,6 +9,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 )
 
 // RuleTable lists rules with their severities, and what each finds.
@@ -32,7 +33,7 @@ type ruleJSON struct {
 	Category rules.Category   `json:"category"`
 	Summary  string           `json:"summary"`
 	Needs    []snapshots.Kind `json:"needs"`
-	Since    string           `json:"since,omitempty"`
+	Since    cluster.Release  `json:"since,omitzero"`
 	Options  []rules.Option   `json:"options,omitempty"`
 	Doc      rules.Doc        `json:"doc"`
 }
@@ -41,11 +42,7 @@ type ruleJSON struct {
 func RulesJSON(w *bytes.Buffer, profile *analyze.Profile, list []*rules.Rule) error {
 	all := []ruleJSON{}
 	for _, rule := range list {
-		r := ruleJSON{rule.ID, rule.Severity, rule.Category, rule.Summary, append([]snapshots.Kind{}, rule.Needs...), "", rule.Options, rule.Doc}
-		if !rule.Since.IsZero() {
-			r.Since = rule.Since.String()
-		}
-		all = append(all, r)
+		all = append(all, ruleJSON{rule.ID, rule.Severity, rule.Category, rule.Summary, append([]snapshots.Kind{}, rule.Needs...), rule.Since, rule.Options, rule.Doc})
 	}
 	return EncodeJSON(w, struct {
 		Profile *analyze.Profile `json:"profile,omitempty"`

@@ -3,9 +3,9 @@ package format
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"restate-lint/analyze/upgrade"
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/condition"
 )
 
@@ -15,7 +15,7 @@ func Upgrade(r *upgrade.Report) Answer { return answer(r, (*page).upgrade) }
 func (p *page) upgrade(r *upgrade.Report) {
 	p.heading(3, goOrNot(r), " of cluster ", cmp.Or(r.ClusterName.String(), "of unknown name")).Main = true
 	p.blank()
-	p.fact(8, "running", strings.Join(r.Running, "; "))
+	p.fact(8, "running", wording.Joined(r.Running, "; "))
 	p.fact(8, "way back", r.WayBack)
 	p.reasons(r)
 	if other := r.Instead; other != nil {
@@ -31,12 +31,12 @@ func goOrNot(r *upgrade.Report) words {
 	} else if len(r.Undecided) > 0 {
 		verdict += ", as far as the capture shows"
 	}
-	what := ": upgrade to " + r.To
+	what := ": upgrade to " + r.To.String()
 	switch {
-	case r.To == "":
-		what = ": rollback to " + r.RollbackTo
-	case r.RollbackTo != "":
-		what += " with a way back to " + r.RollbackTo
+	case r.To.IsZero():
+		what = ": rollback to " + r.RollbackTo.String()
+	case !r.RollbackTo.IsZero():
+		what += " with a way back to " + r.RollbackTo.String()
 	}
 	return phrase(colour.of(verdict), what)
 }
@@ -44,7 +44,7 @@ func goOrNot(r *upgrade.Report) words {
 func (p *page) reasons(r *upgrade.Report) {
 	if len(r.Steps) == 0 && r.Verdict == upgrade.Go {
 		p.blank()
-		p.say("All nodes run ", cmp.Or(r.To, r.RollbackTo), " already.")
+		p.say("All nodes run ", cmp.Or(r.To, r.RollbackTo).String(), " already.")
 	}
 	p.steps("What to do", r.Steps)
 	for _, item := range r.Blockers {

@@ -67,7 +67,7 @@ func TestUpgradeStepsCanBeCopied(t *testing.T) {
 	step := []condition.Step{{Do: prose, Command: command, Danger: prose}}
 	var text bytes.Buffer
 	if err := (format.Text{}).Print(&text, format.Upgrade(&upgrade.Report{
-		Verdict: upgrade.NoGo, To: "1.7", Warnings: []upgrade.Item{{Check: "c", Message: "m", Steps: []condition.Step{{Do: prose, Command: command}}}}, Steps: step,
+		Verdict: upgrade.NoGo, To: cluster.Release{Major: 1, Minor: 7}, Warnings: []upgrade.Item{{Check: "c", Message: "m", Steps: []condition.Step{{Do: prose, Command: command}}}}, Steps: step,
 	})); err != nil {
 		t.Fatal(err)
 	}

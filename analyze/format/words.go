@@ -75,9 +75,9 @@ func bracketed(remark string) string {
 	return " (" + remark + ")"
 }
 
-// positive is a number, and nothing for 0.
-func positive[T ~int | ~uint32 | ~uint64](n T) string {
-	if n == 0 {
+// positive prints a number or an id, and nothing for its zero value.
+func positive[T comparable](n T) string {
+	if n == *new(T) {
 		return ""
 	}
 	return fmt.Sprint(n)

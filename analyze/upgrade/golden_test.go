@@ -53,7 +53,7 @@ func TestWaysOfRealClusters(t *testing.T) {
 		for i, release := range releases {
 			for _, request := range []Request{{RollbackTo: release.newest}, {To: release.newest}} {
 				report, err := Judge("test", s, request)
-				if err != nil || report.To == "" && (i+1 == len(releases) || !strings.HasPrefix(report.From, fmt.Sprintf("1.%d.", releases[i+1].newest.Minor))) {
+				if err != nil || report.To.IsZero() && (i+1 == len(releases) || !strings.HasPrefix(report.From.String(), fmt.Sprintf("1.%d.", releases[i+1].newest.Minor))) {
 					continue
 				}
 				if encoded, err := json.Marshal(report); err != nil || bytes.Contains(encoded, []byte(`":null`)) {
@@ -61,7 +61,7 @@ func TestWaysOfRealClusters(t *testing.T) {
 				}
 				for ; report != nil; report = report.Instead {
 					title := fmt.Sprintf("%s to %s", report.From, report.To)
-					if report.To == "" {
+					if report.To.IsZero() {
 						title = fmt.Sprintf("%s back to %s", report.From, report.RollbackTo)
 					}
 					fmt.Fprintf(&text, "%s: %s", title, report.Verdict)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
+	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -49,11 +50,11 @@ type Report struct {
 	Capture       snapshots.Untrusted `json:"snapshot"`
 	ClusterName   snapshots.Untrusted `json:"cluster_name"`
 	// From is the oldest release that the cluster runs, and Running which nodes run what.
-	From       string   `json:"from"`
-	Running    []string `json:"running"`
-	To         string   `json:"to,omitempty"`
-	RollbackTo string   `json:"rollback_to,omitempty"`
-	Verdict    Verdict  `json:"verdict"`
+	From       cluster.Release `json:"from"`
+	Running    []Run           `json:"running"`
+	To         cluster.Release `json:"to,omitzero"`
+	RollbackTo cluster.Release `json:"rollback_to,omitzero"`
+	Verdict    Verdict         `json:"verdict"`
 	// WayBack says where one can go back to once To runs.
 	WayBack   string `json:"way_back,omitempty"`
 	Blockers  []Item `json:"blockers"`
@@ -67,6 +68,29 @@ type Report struct {
 	// Crashed are rules that panicked.
 	Crashed []string `json:"-"`
 }
+
+// A Run is a release with the nodes that run it.
+type Run struct {
+	Release cluster.Release
+	Nodes   []cluster.NodeID
+	// Assumed is true if nothing states the release. It is then the first of a minor release.
+	Assumed bool
+}
+
+// String is "1.7.12 on N1 and N2".
+func (r Run) String() string {
+	if !r.Assumed {
+		return r.Release.String() + " on " + wording.And(r.Nodes)
+	}
+	release := "1.5"
+	if !r.Release.AtLeast(1, 5, 0) {
+		release = "1.4 or older"
+	}
+	return release + " (assumed: " + wording.Say(r.Nodes, "reports no version)", "report no version)")
+}
+
+// MarshalText prints it in reports.
+func (r Run) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
 // An Item is one reason for or against.
 type Item struct {

@@ -12,6 +12,7 @@ import (
 	"github.com/sebdah/goldie/v2"
 	"golang.org/x/tools/txtar"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
@@ -122,7 +123,7 @@ func TestRealClustersGetTheAnswerThatTheyProvedRight(t *testing.T) {
 			t.Errorf("%s: the steps are\n%s\nwithout %q", name, text, c.step)
 		}
 		half := strings.HasPrefix(c.capture, "upgrade") || c.capture == "half-rolled-back"
-		if (report.Instead != nil) != half || half && (report.Instead.Verdict != Go || (report.Instead.To == "") != (c.to != "")) {
+		if (report.Instead != nil) != half || half && (report.Instead.Verdict != Go || (report.Instead.To.IsZero()) != (c.to != "")) {
 			t.Errorf("%s: the other way out is %+v", name, report.Instead)
 		}
 	}
@@ -346,7 +347,7 @@ func TestAReleaseThatIsNotKnownIsUndecided(t *testing.T) {
 				continue // the request makes no sense for this cluster
 			}
 			for _, r := range []*Report{report, report.Instead} {
-				if r != nil && (r.To == "1.9.0" || r.To == "2.0.0" || r.To == "1.10.0" || r.To == "" && running > "1.9") && !slices.Contains(rows(r.Undecided), "unknown-release") {
+				if r != nil && (r.To.String() == "1.9.0" || r.To.String() == "2.0.0" || r.To.String() == "1.10.0" || r.To.IsZero() && running > "1.9") && !slices.Contains(rows(r.Undecided), "unknown-release") {
 					t.Errorf("%s to %s, or back to %s: undecided is %q", running, r.To, r.RollbackTo, rows(r.Undecided))
 				}
 			}
@@ -373,7 +374,7 @@ func TestOldNodesDoNotStateTheirRelease(t *testing.T) {
 	config := strings.Replace(files["nodes_config.json"], `, "binary_version": "1.7.12"`, "", 1)
 	for fingerprint, want := range map[string]string{"7": "1.5 (assumed: N1 reports no version)", "0": "1.4 or older (assumed: N1 reports no version)"} {
 		files["nodes_config.json"] = strings.Replace(config, `"cluster_fingerprint": 7`, `"cluster_fingerprint": `+fingerprint, 1)
-		if report := ask(t, files, "1.6", ""); !slices.Equal(report.Running, []string{want}) || report.From != want[:3]+".0" {
+		if report := ask(t, files, "1.6", ""); wording.Joined(report.Running, ";") != want || report.From.String() != want[:3]+".0" {
 			t.Errorf("%s, and runs %q", report.From, report.Running)
 		}
 	}
@@ -384,7 +385,7 @@ func TestSomebodyKnowsWhatOldNodesRun(t *testing.T) {
 	files := oneNode("1.7.12")
 	files["nodes_config.json"] = strings.Replace(files["nodes_config.json"], `, "binary_version": "1.7.12"`, "", 1)
 	report, err := Judge("test", snapshotOf(t, files), Request{From: version(5, 3), To: version(6, 2)})
-	if err != nil || !slices.Equal(report.Running, []string{"1.5.3 on N1"}) {
+	if err != nil || wording.Joined(report.Running, ";") != "1.5.3 on N1" {
 		t.Errorf("%v, and runs %q", err, report.Running)
 	}
 }

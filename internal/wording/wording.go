@@ -61,10 +61,10 @@ func list[T any](things []T, conjunction string) string {
 }
 
 // Joined are things with a separator, as commands and tables have them: "N1,N2".
-func Joined[T fmt.Stringer](things []T, separator string) string {
+func Joined[T any](things []T, separator string) string {
 	words := make([]string, len(things))
 	for i, thing := range things {
-		words[i] = thing.String()
+		words[i] = fmt.Sprint(thing)
 	}
 	return strings.Join(words, separator)
 }
@@ -80,11 +80,11 @@ func Say[T any](things []T, one, several string) string {
 }
 
 // Node is how a sentence names a node: "N3 (restate-2)", or "N3" where the name says no more, or too much.
-func Node[Name ~string](id string, name Name) string {
-	if name == "" || len(name) >= 64 || string(name) == strings.ToLower(id) {
-		return id
+func Node[Name ~string](id cluster.NodeID, name Name) string {
+	if name == "" || len(name) >= 64 || string(name) == strings.ToLower(id.String()) {
+		return id.String()
 	}
-	return fmt.Sprintf("%s (%v)", id, name)
+	return fmt.Sprintf("%v (%v)", id, name)
 }
 
 // ranges is how many ranges of numbers are listed.

@@ -29,7 +29,7 @@ func TestALoweredReplicationIsTheStrictestThatCanBeMet(t *testing.T) {
 			possible func(Replication) bool
 			most     func(int) int
 		}{
-			{LowerForLogs, func(p Replication) bool { return SelectNodeset(members, p, 0).Possible() }, mostForLogs},
+			{LowerForLogs, func(p Replication) bool { return SelectNodeset(members, p, 0).Possible() }, MostCopies},
 			{LowerForPartitions, func(p Replication) bool { return SelectReplicas(members, p).Possible() }, mostForPartitions},
 		} {
 			if kind.possible(asked) {

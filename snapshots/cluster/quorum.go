@@ -49,6 +49,12 @@ func (majority FMajority) String() string {
 	return [...]string{"none", "best-effort", "success-with-risk", "success"}[majority]
 }
 
+// MarshalText prints the result in reports.
+func (majority FMajority) MarshalText() ([]byte, error) { return []byte(majority.String()), nil }
+
+// Majority is how many of the voters of the metadata store must agree.
+func Majority(voters int) int { return voters/2 + 1 }
+
 // Checker answers which sets of nodes are quorums of one nodeset under one replication property, as Restate's own checker
 // does since 1.2; that checker's answers for 3,000 clusters are among the tests. A Checker does not change once made, so
 // goroutines may share it.

@@ -63,3 +63,12 @@ func (release Release) String() string {
 	}
 	return printed
 }
+
+// MarshalText prints the release in reports.
+func (release Release) MarshalText() ([]byte, error) { return []byte(release.String()), nil }
+
+// UnmarshalText reads it from a saved report.
+func (release *Release) UnmarshalText(text []byte) (err error) {
+	*release, err = ParseRelease(string(text))
+	return err
+}

@@ -1,6 +1,9 @@
 package cluster
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // MaxNodesetSize is the most members that Restate gives to a nodeset, and the highest target size it reads.
 const MaxNodesetSize = 128
@@ -15,6 +18,9 @@ type Selection struct {
 	// Unlocated are the candidates without a label that the choice looks at, in the order of the candidates. A single
 	// one makes the choice of a nodeset fail; the choice of a replica set passes them over.
 	Unlocated []NodeID
+
+	candidates []Member
+	across     Scope // the biggest one that the property constrains
 }
 
 // Possible reports whether the choice succeeds.
@@ -39,7 +45,7 @@ func SelectNodeset(candidates []Member, replication Replication, target int) Sel
 			across, factor = scope, given
 		}
 	}
-	selection := Selection{Missing: shortfalls(candidates, replication)}
+	selection := Selection{Missing: shortfalls(candidates, replication), candidates: candidates, across: across}
 	perDomain := make(map[Location]int)
 	for _, candidate := range candidates {
 		domain, located := candidate.Location.Domain(across)
@@ -59,6 +65,25 @@ func SelectNodeset(candidates []Member, replication Replication, target int) Sel
 	}
 	selection.Size = min(max(selection.Size, min(NodesetSize(replication, target), len(candidates))), MaxNodesetSize)
 	return selection
+}
+
+// Nodeset is one that Restate might choose, in ascending order. It takes members in turn from the domain that has given fewest, as Restate
+// does, but in the order of the candidates.
+func (selection Selection) Nodeset() (chosen []Member) {
+	picks := make(map[Location]int)
+	domainOf := func(member Member) Location { // one for all at the scope of nodes
+		domain, _ := member.Location.Domain(selection.across)
+		return domain
+	}
+	rest := slices.Clone(selection.candidates)
+	for len(rest) > 0 && len(chosen) < selection.Size {
+		next := slices.MinFunc(rest, func(a, b Member) int { return picks[domainOf(a)] - picks[domainOf(b)] })
+		picks[domainOf(next)]++
+		chosen = append(chosen, next)
+		rest = slices.DeleteFunc(rest, func(member Member) bool { return member == next })
+	}
+	slices.SortFunc(chosen, func(a, b Member) int { return cmp.Compare(a.Node, b.Node) })
+	return chosen
 }
 
 // NodesetSize is the number of nodes that Restate wants in a nodeset when there are enough: the target, if it is no less
@@ -132,7 +157,7 @@ func (replication Replication) implied() (domains [len(scopes)]int) {
 // stay. The others are lowered until one domain may be lost: two of three zones, three of five nodes, at least two. Where all
 // log servers have a zone, the result names zones even if only nodes were asked for: fewer copies should not lie together.
 func LowerForLogs(replication Replication, servers []Member) (Replication, bool) {
-	lowered := lower(replication, servers, mostForLogs)
+	lowered := lower(replication, servers, MostCopies)
 	return lowered, SelectNodeset(servers, lowered, 0).Possible()
 }
 
@@ -142,7 +167,8 @@ func LowerForPartitions(replication Replication, workers []Member) (Replication,
 	return lowered, SelectReplicas(workers, lowered).Possible()
 }
 
-func mostForLogs(have int) int { return max(min(have, 2), (have+1)/2) }
+// MostCopies is how many copies of a record so many log servers or domains should hold at most: from three on, one of them may then be lost.
+func MostCopies(have int) int { return max(min(have, 2), (have+1)/2) }
 
 func mostForPartitions(have int) int { return min(have, 2) }
 

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/stores"
 )
 
@@ -82,7 +83,7 @@ func settle(r *stores.Raft, used *replica, replicas []*replica) {
 		r.Committed = max(r.Committed, m.Snapshot.Index, min(m.Commit, m.Last.Index))
 	}
 	voters := used.Voters
-	majority := len(voters)/2 + 1
+	majority := cluster.Majority(len(voters))
 	known := voterReplicas(replicas, voters)
 	r.Committed = min(r.Committed, used.Last.Index)
 	r.Settled = len(voters) > 0
