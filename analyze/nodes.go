@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"restate-lint/internal/wording"
-	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/references"
 )
 
 // ErrNoNodes says that the nodes configuration was not captured as a whole, which every question about quorums needs.
@@ -166,11 +166,8 @@ func strangers(s *snapshots.Snapshot, ids nodeList) nodeList {
 	if len(unregistered) == 0 {
 		return nil
 	}
-	references := rules.NewReferences(s, unregistered)
-	return slices.DeleteFunc(unregistered, func(id cluster.NodeID) bool {
-		named := references.Of(id)
-		return named.Any() || len(named.Trimmed.IDs) > 0
-	})
+	index := references.To(s, unregistered...)
+	return slices.DeleteFunc(unregistered, func(id cluster.NodeID) bool { return index.Of(id).Used() })
 }
 
 // knownNodes are those of the nodes configuration, shortened.

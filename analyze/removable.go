@@ -9,6 +9,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/references"
 )
 
 // A Verdict says whether a node may be removed from its cluster.
@@ -77,7 +78,7 @@ func NewRemovable(version string, s *snapshots.Snapshot, words []string) (*Remov
 			ids = append(ids, node.ID)
 		}
 	}
-	r := &remover{snapshot: s, now: condition.Of(s), undecided: undecidedParts{}, references: rules.NewReferences(s, ids)}
+	r := &remover{snapshot: s, now: condition.Of(s), undecided: undecidedParts{}, references: references.To(s, ids...)}
 	r.worlds = r.now.Evidence().Worlds()
 	r.lacks()
 	if all && len(ids) > nodesOfMany {
@@ -149,7 +150,7 @@ func (r *remover) removal(id cluster.NodeID) NodeRemoval {
 	switch {
 	case node != nil && node.Unreadable:
 		removal.Verdict = NotKnown // it may be a node or a tombstone
-	case node != nil && node.Removed && named.Any():
+	case node != nil && node.Removed && named.Needed():
 		removal.Verdict = RemovedTooEarly
 	case len(blockers) > 0:
 		removal.Verdict = Blocked
@@ -176,8 +177,8 @@ func (r *remover) removal(id cluster.NodeID) NodeRemoval {
 		steps = append(steps, needs.Steps(r.snapshot)...)
 	case node != nil && node.Unreadable:
 		steps = []condition.Step{{Do: "See what it is.", Command: "restatectl nodes list"}}
-	case named.Any():
-		steps = r.references.Needs(named, r.now, true).Steps(r.snapshot)
+	case named.Needed():
+		steps = rules.ToLeave(r.now, r.references, named, true).Steps(r.snapshot)
 	}
 	removal.Steps = orEmpty(steps)
 	return removal

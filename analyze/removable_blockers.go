@@ -11,6 +11,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/references"
 	"restate-lint/snapshots/worlds"
 )
 
@@ -55,7 +56,7 @@ type remover struct {
 	now        *condition.Condition
 	worlds     worlds.Worlds
 	undecided  undecidedParts
-	references *rules.References
+	references *references.Index
 	gone       nodeList // the nodes that the steps so far take out of the metadata store
 	restKnown  bool     // it can be told what would be left
 }
@@ -69,9 +70,9 @@ func (b *blockers) when(is bool, kind BlockerKind, message string) {
 }
 
 // loglets says what the node has to do with some segments: "it is the sequencer of 2 open segments".
-func (b *blockers) loglets(kind BlockerKind, list *rules.Loglets, is, noun string) {
-	if count := len(list.IDs); count > 0 {
-		*b = append(*b, Blocker{Kind: kind, Count: count, Loglets: list.IDs, Message: is + " " + wording.Count(count, noun)})
+func (b *blockers) loglets(kind BlockerKind, list references.Segments, is, noun string) {
+	if count := len(list); count > 0 {
+		*b = append(*b, Blocker{Kind: kind, Count: count, Loglets: list.IDs(), Message: is + " " + wording.Count(count, noun)})
 	}
 }
 
@@ -82,7 +83,7 @@ func (b *blockers) partitions(kind BlockerKind, ids []cluster.PartitionID, is st
 }
 
 // inTheWay is everything that is in the way of a node; of one that is not registered, what names it.
-func (r *remover) inTheWay(node *snapshots.Node, named *rules.NodeReferences, registered bool) blockers {
+func (r *remover) inTheWay(node *snapshots.Node, named *references.Node, registered bool) blockers {
 	var b blockers
 	if registered {
 		if r.now.Service == condition.Outage {
@@ -98,9 +99,9 @@ func (r *remover) inTheWay(node *snapshots.Node, named *rules.NodeReferences, re
 		b.when(node.Has(cluster.RoleWorker) && node.Worker == cluster.WorkerActive && !r.now.IsSilent(node.ID), BlockedByWorkerState, "its worker state is active: it is still chosen for replica sets")
 		b.when(isMetadataServer(node), BlockedByMetadata, "it is a member of the metadata store")
 	}
-	b.loglets(BlockedByOpenNodeset, &named.Open, "it is in the nodeset of", "open segment")
-	b.loglets(BlockedBySealedNodeset, &named.Sealed, "it is in the nodeset of", "sealed segment")
-	b.loglets(BlockedBySequencer, &named.Sequences, "it is the sequencer of", "open segment")
+	b.loglets(BlockedByOpenNodeset, named.Nodesets.Only(references.Open), "it is in the nodeset of", "open segment")
+	b.loglets(BlockedBySealedNodeset, named.Nodesets.Only(references.Sealed), "it is in the nodeset of", "sealed segment")
+	b.loglets(BlockedBySequencer, named.Sequences.Only(references.Open), "it is the sequencer of", "open segment")
 	b.partitions(BlockedByReplicaSet, named.Current, "it is in the replica set of")
 	b.partitions(BlockedByNextReplicaSet, named.Next, "it is in the pending replica set of")
 	b.partitions(BlockedByPin, named.Pinned, "it is pinned as the leader of")
@@ -109,12 +110,12 @@ func (r *remover) inTheWay(node *snapshots.Node, named *rules.NodeReferences, re
 		return b
 	}
 	// Nobody needs trimmed segments, but restatectl refuses to remove a node for them.
-	b.loglets(BlockedByTrimmedNodeset, &named.Trimmed, "until the next trim it is in the nodeset of", "trimmed segment")
+	b.loglets(BlockedByTrimmedNodeset, named.Nodesets.Only(references.Trimmed), "until the next trim it is in the nodeset of", "trimmed segment")
 	if logs := r.snapshot.Logs; logs != nil {
 		if p := logs.DefaultProvider; p != nil {
 			b.when(p.Kind == snapshots.Local || p.Kind == snapshots.InMemory, BlockedByProvider, fmt.Sprintf("new segments are of kind %v: a single node holds them", p.Kind))
 		}
-		b.loglets(BlockedByLocalLoglet, &r.references.Local, "the metadata does not tell which node holds", "local segment")
+		b.loglets(BlockedByLocalLoglet, r.references.Local, "the metadata does not tell which node holds", "local segment")
 	}
 	return append(b, r.shortages(nodeList{node.ID})...)
 }
@@ -202,8 +203,8 @@ func shortage(leaving nodeList, candidates, what string, replication cluster.Rep
 }
 
 // needs are what has to be done before a registered node can leave, and how it leaves.
-func (r *remover) needs(node *snapshots.Node, named *rules.NodeReferences, blockers []Blocker) condition.Needs {
-	needs, it := r.references.Needs(named, r.now, r.now.IsSilent(node.ID)), condition.Nodes(node.ID)
+func (r *remover) needs(node *snapshots.Node, named *references.Node, blockers []Blocker) condition.Needs {
+	needs, it := rules.ToLeave(r.now, r.references, named, r.now.IsSilent(node.ID)), condition.Nodes(node.ID)
 	var shortages []string
 	for _, b := range blockers {
 		switch b.Kind {

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/references"
 )
 
 // A Ground is why `restatectl nodes remove` refuses a node, or why it accepts one without looking further.
@@ -37,7 +37,7 @@ type RestatectlAnswer struct {
 
 // restatectl is what `restatectl nodes remove` would do, in the order in which it looks. The messages are those of Restate
 // 1.7.12 (tools/restatectl/src/commands/node/disable_node_checker.rs).
-func (r *remover) restatectl(node *snapshots.Node, named *rules.NodeReferences) RestatectlAnswer {
+func (r *remover) restatectl(node *snapshots.Node, named *references.Node) RestatectlAnswer {
 	yes, no := true, false
 	refuses := func(ground Ground, messages ...string) RestatectlAnswer {
 		return RestatectlAnswer{Accepts: &no, Ground: ground, Refusals: messages}
@@ -63,7 +63,7 @@ func (r *remover) restatectl(node *snapshots.Node, named *rules.NodeReferences) 
 			return refuses(GroundLoglet, refusals...)
 		}
 		switch {
-		case len(r.references.Unaddressable.IDs) > 0:
+		case r.references.Unaddressable:
 			return refuses(GroundPanic, "to be present")
 		case !r.snapshot.Captured(snapshots.BifrostConfig) || r.references.Undecodable > 0:
 			accepts.Accepts = nil
@@ -75,24 +75,15 @@ func (r *remover) restatectl(node *snapshots.Node, named *rules.NodeReferences) 
 	return accepts
 }
 
-// logletRefusals are the messages about loglets, one for each log that has one.
-func (r *remover) logletRefusals(named *rules.NodeReferences) (messages []string) {
-	nodesets := make(map[cluster.LogID]bool, len(named.Refusals))
-	all := slices.Clone(named.Refusals)
-	for _, refusal := range named.Refusals {
-		nodesets[refusal.Loglet.Log()] = true
-	}
-	for _, refusal := range r.references.LocalRefusals {
-		if !nodesets[refusal.Loglet.Log()] {
-			all = append(all, refusal)
-		}
-	}
-	slices.SortFunc(all, func(a, b rules.Refusal) int { return cmp.Compare(a.Loglet, b.Loglet) })
-	for _, refusal := range all {
-		if refusal.Kind == snapshots.Replicated {
-			messages = append(messages, fmt.Sprintf("log server is part of a node set of loglet %v. You need to trim this loglet before disabling the log server", refusal.Loglet))
+// logletRefusals are the messages about loglets. restatectl stops at the first segment of a log that is local or lists the node.
+func (r *remover) logletRefusals(named *references.Node) (messages []string) {
+	all := slices.Concat(named.Nodesets, r.references.Local)
+	slices.SortFunc(all, func(a, b references.Segment) int { return cmp.Or(cmp.Compare(a.Log.ID, b.Log.ID), a.Place-b.Place) })
+	for _, first := range slices.CompactFunc(all, func(a, b references.Segment) bool { return a.Log.ID == b.Log.ID }) {
+		if first.Get().Kind == snapshots.Replicated {
+			messages = append(messages, fmt.Sprintf("log server is part of a node set of loglet %v. You need to trim this loglet before disabling the log server", first))
 		} else {
-			messages = append(messages, fmt.Sprintf("loglet %v of kind %v requires node %v. You need to trim this loglet before disabling the node", refusal.Loglet, refusal.Kind, named.Node))
+			messages = append(messages, fmt.Sprintf("loglet %v of kind %v requires node %v. You need to trim this loglet before disabling the node", first, first.Get().Kind, named.ID))
 		}
 	}
 	return messages

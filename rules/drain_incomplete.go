@@ -6,6 +6,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/references"
 )
 
 var _ = register(Rule{
@@ -15,40 +16,37 @@ var _ = register(Rule{
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
 	Run: func(pass *Pass) {
 		leaving := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool { return node.Storage == cluster.StorageReadOnly || workerLeaves(node) })
-		references := NewReferences(pass.Snapshot, mapped(leaving, func(node *snapshots.Node) cluster.NodeID { return node.ID }))
+		index := referencesTo(pass, leaving)
 		for _, node := range leaving {
-			uses := NodeReferences{Node: node.ID}
-			if of := references.Of(node.ID); workerLeaves(node) {
-				uses.Current = of.Current
-				uses.Next = of.Next
+			of, uses := index.Of(node.ID), &references.Node{ID: node.ID}
+			if workerLeaves(node) {
+				uses.Current, uses.Next = of.Current, of.Next
 				uses.PartitionAt = of.PartitionAt
-				pass.Has(snapshots.EpochMetadata)
-				if pass.Snapshot.Partitions == nil { // nobody knows how many epochs there should be
-					pass.Lacks(snapshots.PartitionTable)
-				}
+				pass.Has(snapshots.EpochMetadata, snapshots.PartitionTable) // which tells how many epochs there should be
 			}
-			if of := references.Of(node.ID); node.Storage == cluster.StorageReadOnly {
-				uses.Open, uses.Sealed = of.Open, of.Sealed
+			if node.Storage == cluster.StorageReadOnly {
+				uses.Nodesets = of.Nodesets.Only(references.Untrimmed)
 				pass.Has(snapshots.BifrostConfig)
 			}
-			if uses.Any() {
-				pass.Report(stillNeeded(pass, node, references, &uses))
+			if uses.Needed() {
+				pass.Report(stillNeeded(pass, node, index, uses))
 			}
 		}
 	},
 })
 
-func stillNeeded(pass *Pass, node *snapshots.Node, references *References, uses *NodeReferences) Finding {
+func stillNeeded(pass *Pass, node *snapshots.Node, index *references.Index, uses *references.Node) Finding {
+	listed, places := usesOf(uses)
 	f := Finding{
 		Subject:  subjectNode(node),
 		Title:    "Do not remove " + node.String() + " yet: " + whatNeeds(pass, uses, "it"),
-		Observed: fmt.Sprintf("log server %s, worker %s; listed by %s", node.Storage, node.Worker, usesOf(uses)),
+		Observed: fmt.Sprintf("log server %s, worker %s; listed by %s", node.Storage, node.Worker, listed),
 		Expected: "nothing that needs a node on its way out",
 		Why:      "Its copies would be lost.",
 		At:       node.StorageAt,
-		Related:  placesOf(uses),
+		Related:  places,
 	}
-	needs := references.Needs(uses, pass.Condition, pass.Condition.IsSilent(node.ID))
+	needs := ToLeave(pass.Condition, index, uses, pass.Condition.IsSilent(node.ID))
 	needs[condition.AskAgain] = condition.Nodes(node.ID)
 	if len(uses.Current)+len(uses.Next) > 0 {
 		f.At = node.WorkerAt
@@ -56,7 +54,7 @@ func stillNeeded(pass *Pass, node *snapshots.Node, references *References, uses 
 			f.Why += fmt.Sprintf(" They cannot move: the other workers cannot hold the partition replication %v.", table.Replication)
 			needs = condition.Needs{condition.KeepWorker: condition.Nodes(node.ID)}
 		}
-	} else if len(uses.Open.IDs) == 0 {
+	} else if len(uses.Nodesets.Only(references.Open)) == 0 {
 		f.Severity = Note
 	}
 	f.Steps = needs.Steps(pass.Snapshot)

@@ -16,7 +16,7 @@ var _ = register(Rule{
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
 	Run: func(pass *Pass) {
 		byAddress := make(map[endpoint][]*snapshots.Node)
-		for _, node := range pass.Snapshot.Nodes.Registered(everyNode) {
+		for _, node := range pass.nodes() {
 			if address, ok := parseEndpoint(node.Address); ok && address.scheme != "unix" {
 				address.scheme = ""
 				byAddress[address] = append(byAddress[address], node)

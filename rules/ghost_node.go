@@ -18,7 +18,7 @@ var _ = register(Rule{
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
 	Run: func(pass *Pass) {
-		nodes := pass.Snapshot.Nodes.Registered(everyNode)
+		nodes := pass.nodes()
 		left := leftOver(pass, nodes)
 		for _, node := range nodes {
 			switch why := left[node.ID]; {
@@ -62,13 +62,9 @@ func leftOver(pass *Pass, nodes []*snapshots.Node) map[cluster.NodeID]string {
 			left[node.ID] = "does not run"
 		}
 	}
-	references := NewReferences(pass.Snapshot, slices.Collect(maps.Keys(left)))
-	if references.Undecodable > 0 {
-		pass.Lacks(snapshots.BifrostConfig)
-	}
+	index := referencesTo(pass, those(nodes, func(node *snapshots.Node) bool { return left[node.ID] != "" }))
 	maps.DeleteFunc(left, func(id cluster.NodeID, _ string) bool {
-		uses := references.Of(id)
-		return uses.Any() || len(uses.Trimmed.IDs) > 0 || !inService(pass.Snapshot.Nodes.Get(id)) || !pass.Whole(snapshots.BifrostConfig)
+		return index.Of(id).Used() || !inService(pass.Snapshot.Nodes.Get(id)) || !pass.Whole(snapshots.BifrostConfig)
 	})
 	return left
 }

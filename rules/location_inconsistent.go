@@ -15,7 +15,7 @@ var _ = register(Rule{
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
 	Run: func(pass *Pass) {
 		var with, without []*snapshots.Node
-		for _, node := range pass.Snapshot.Nodes.Registered(everyNode) {
+		for _, node := range pass.nodes() {
 			_, located := node.Location.Domain(cluster.ZoneScope)
 			switch {
 			case !node.Has(cluster.RoleLogServer) && !isWorker(node):
@@ -25,7 +25,7 @@ var _ = register(Rule{
 				without = append(without, node)
 			}
 		}
-		choice, _ := selectDefault(pass)
+		choice := selectNodeset(pass, defaultReplication(pass))
 		if len(with) == 0 || len(without) == 0 || len(choice.Unlocated) > 0 { // replication-unsatisfiable reports the last
 			return
 		}

@@ -7,6 +7,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/references"
 )
 
 var _ = register(Rule{
@@ -19,23 +20,24 @@ var _ = register(Rule{
 		lost := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
 			return node.Storage == cluster.StorageDataLoss || node.Storage == cluster.StorageGone || emptied[node.ID] != nil
 		})
-		named := namedBy(pass, lost)
+		index := referencesTo(pass, lost)
 		for _, node := range lost {
+			named := index.Of(node.ID).Nodesets
 			f := Finding{
 				Subject:  subjectNode(node),
 				Says:     "lost its log data",
 				Together: "lost their log data",
-				Observed: fmt.Sprintf("storage state %s; it is in the nodeset of %s", node.Storage, named[node.ID].in(pass)),
+				Observed: fmt.Sprintf("storage state %s; %s", node.Storage, inNodesets(pass, named)),
 				Expected: "a log server with its data",
 				Why:      "Every log segment that lists it has one copy fewer. Its log server refuses to start.",
 				At:       node.StorageAt,
 			}
 			needs := condition.Needs{}
-			if open := named[node.ID].open.Logs(); len(open) > 0 {
+			if open := references.Logs(named.Only(references.Open)); len(open) > 0 {
 				needs[condition.WriteElsewhere] = condition.Logs(open...)
 			}
-			if named[node.ID].count() > 0 {
-				needs.AddTrim(condition.NewCopies, pass.Snapshot, named[node.ID].logs()...)
+			if len(named) > 0 {
+				needs.AddTrim(condition.NewCopies, pass.Snapshot, references.Logs(named)...)
 			}
 			switch node.Storage {
 			case cluster.StorageGone:
@@ -43,7 +45,8 @@ var _ = register(Rule{
 				f.Why = "Every log segment that lists it has one copy fewer."
 				needs[condition.AskAgain] = condition.Nodes(node.ID)
 			case cluster.StorageDataLoss:
-				if needs.AddEmptyDisk(pass.Condition, node); named[node.ID].count() > 0 {
+				needs.AddEmptyDisk(pass.Condition, node)
+				if len(named) > 0 {
 					needs[condition.OldDisk] = condition.Nodes(node.ID)
 				}
 			default:
@@ -52,7 +55,7 @@ var _ = register(Rule{
 				f.Observed = fmt.Sprintf("no record of %s: %s", wording.Count(len(segments), "sealed segment"), wording.And(segments))
 				f.Why = fmt.Sprintf("%s still count on it, and Restate does not notice. If another node stops now, records can be lost.", wording.Count(len(segments), "log segment"))
 				needs = condition.Needs{}
-				needs.AddTrim(condition.NewCopies, pass.Snapshot, logsOf(&Loglets{IDs: segments})...)
+				needs.AddTrim(condition.NewCopies, pass.Snapshot, ascending(mapped(segments, cluster.LogletID.Log))...)
 			}
 			f.Steps = needs.Steps(pass.Snapshot)
 			pass.Report(f)

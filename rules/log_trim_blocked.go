@@ -2,7 +2,6 @@ package rules
 
 import (
 	"fmt"
-	"slices"
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -33,25 +32,3 @@ var _ = register(Rule{
 		})
 	},
 })
-
-// trimsWaitFor are the nodes that are down, and without which some of the given logs cannot be trimmed. There are none where something else is in the way, or
-// during an outage: its steps come first.
-func trimsWaitFor(s *snapshots.Snapshot, now *condition.Condition, logs []cluster.LogID) []*snapshots.Node {
-	if now.Service == condition.Outage {
-		return nil
-	}
-	down := make(map[cluster.NodeID]bool)
-	for _, id := range now.Untrimmable() {
-		if !slices.Contains(logs, id) {
-			continue
-		}
-		for _, segment := range s.Logs.Get(id).Segments {
-			if segment.Placement != nil {
-				for _, node := range segment.Placement.Nodeset {
-					down[node] = now.IsSilent(node)
-				}
-			}
-		}
-	}
-	return s.Nodes.Registered(func(n *snapshots.Node) bool { return down[n.ID] })
-}

@@ -20,7 +20,7 @@ var _ = register(Rule{
 		if now.State != condition.Stopped {
 			return
 		}
-		nodes := pass.Snapshot.Nodes.Registered(everyNode)
+		nodes := pass.nodes()
 		members := pass.Snapshot.Nodes.Registered((*snapshots.Node).IsMetadataMember)
 		f := Finding{
 			Subject:  Subject{Document: string(snapshots.NodesConfig), Part: "metadata-servers"},

@@ -22,7 +22,7 @@ var _ = register(Rule{
 			return
 		}
 		var dead []*snapshots.Node
-		for _, node := range pass.Snapshot.Nodes.Registered(everyNode) {
+		for _, node := range pass.nodes() {
 			switch said := live.Node(node.ID); {
 			case said == nil || said.Generation != 0 && said.Generation < node.Generation.Generation:
 				pass.Lacks(snapshots.LiveNodes)
@@ -32,7 +32,7 @@ var _ = register(Rule{
 				pass.Lacks(snapshots.LiveNodes)
 			}
 		}
-		named, severity := namedBy(pass, dead), Warning
+		index, severity := referencesTo(pass, dead), Warning
 		if pass.Condition.Basis == condition.OneWitness { // it may be the one that was cut off
 			severity = Error
 		}
@@ -43,7 +43,7 @@ var _ = register(Rule{
 				Severity: severity,
 				Says:     says,
 				Together: together,
-				Observed: "it is in the nodeset of " + named[node.ID].in(pass),
+				Observed: inNodesets(pass, index.Of(node.ID).Nodesets),
 				Expected: "a node that lives",
 				Why:      withoutDead(pass),
 				At:       live.Node(node.ID).At(),
@@ -74,8 +74,7 @@ var _ = register(Rule{
 
 // withoutDead says how the cluster does without its dead nodes.
 func withoutDead(pass *Pass) string {
-	critical := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return pass.Condition.IsCritical(n.ID) })
-	switch {
+	switch critical := pass.critical(); {
 	case pass.Condition.Service == condition.Outage:
 		return "A part of the cluster does not work."
 	case len(critical) > 0:

@@ -18,7 +18,7 @@ var _ = register(Rule{
 	Run: func(pass *Pass) {
 		nodes := pass.Snapshot.Nodes
 		owners := make(map[snapshots.Untrusted][]*snapshots.Node)
-		for _, node := range nodes.Registered(everyNode) {
+		for _, node := range pass.nodes() {
 			owners[node.Name] = append(owners[node.Name], node)
 		}
 		if len(nodes.NameLookup) == 0 && len(owners) > 0 {

@@ -2,7 +2,6 @@ package rules
 
 import (
 	"fmt"
-	"slices"
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -22,7 +21,7 @@ var _ = register(Rule{
 				continue
 			}
 			members := pass.Snapshot.Nodes.Members(placement.Nodeset)
-			answering := len(slices.DeleteFunc(slices.Clone(members), func(member cluster.Member) bool { return !answers(member) }))
+			answering := len(those(members, cluster.Member.MayAnswer))
 			for _, member := range members {
 				if member.Class != cluster.Unknown {
 					continue

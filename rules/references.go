@@ -3,162 +3,31 @@ package rules
 import (
 	"cmp"
 	"slices"
+	"strings"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/references"
 )
 
-// References are what a snapshot names some nodes for. They are why a node cannot leave yet, and what shows that one left
-// too early.
-type References struct {
-	snapshot *snapshots.Snapshot
-	nodes    map[cluster.NodeID]*NodeReferences
-
-	// Local are the segments that a single node holds without being named, in files of its own or in memory.
-	Local Loglets
-	// Unaddressable are the segments whose loglet does not have the id that restatectl composes of log and index.
-	Unaddressable Loglets
-	// Undecodable counts the segments whose nodeset cannot be decoded. A log without segments is damaged, and counts as one.
-	Undecodable int
-	// LocalRefusals are the first segments of kind local or in-memory of each log.
-	LocalRefusals []Refusal
+// referencesTo finds what names some nodes. What cannot be read of the logs leaves the rule undecided, unless it finds something.
+func referencesTo(pass *Pass, nodes []*snapshots.Node) *references.Index {
+	if len(nodes) == 0 {
+		return new(references.Index)
+	}
+	index := references.To(pass.Snapshot, idsOf(nodes)...)
+	if index.Undecodable > 0 {
+		pass.Lacks(snapshots.BifrostConfig)
+	}
+	return index
 }
 
-// A NodeReferences is what a snapshot names one node for.
-type NodeReferences struct {
-	Node cluster.NodeID
-	// Open and Sealed are the segments whose nodeset names the node, without Trimmed: sealed ones below the trim point of
-	// their log, as captured log servers show. Nobody needs those, and the next trim drops them. Sequences are the open
-	// segments that the node sequences.
-	Open, Sealed, Trimmed, Sequences Loglets
-	// Current and Next are the partitions whose replica set it is in. Pinned are those whose leader ought to be the node,
-	// Frozen those that it led last and whose elections are frozen. All are ascending.
-	Current, Next, Pinned, Frozen []cluster.PartitionID
-	// Refusals are the first segments of each log that name it in their nodeset, unless one of kind local comes before.
-	Refusals []Refusal
-	// PartitionAt is the first replica set or policy that names it.
-	PartitionAt snapshots.Position
-}
-
-// A Refusal is a segment for which restatectl refuses to remove a node. It stops at the first one, of a log that differs
-// from run to run.
-type Refusal struct {
-	Loglet cluster.LogletID // composed of log and segment index, as restatectl does
-	Kind   snapshots.LogletKind
-}
-
-// NewReferences looks for references to some nodes.
-func NewReferences(snapshot *snapshots.Snapshot, nodes []cluster.NodeID) *References {
-	r := &References{snapshot: snapshot, nodes: make(map[cluster.NodeID]*NodeReferences, len(nodes))}
-	for _, id := range nodes {
-		r.nodes[id] = &NodeReferences{Node: id}
-	}
-	for log := range snapshot.Logs.All() {
-		r.ofLog(log)
-	}
-	for _, epoch := range snapshot.Epochs {
-		if snapshot.Partitions.Len() == 0 || !snapshot.Captured(snapshots.PartitionTable) || snapshot.Partitions.Get(epoch.Partition) != nil {
-			r.ofEpoch(epoch) // others are left over: there is no such partition
-		}
-	}
-	return r
-}
-
-// Of returns what names a node; nil unless it was asked for.
-func (r *References) Of(id cluster.NodeID) *NodeReferences { return r.nodes[id] }
-
-// Any reports whether anything that counts names the node: what is trimmed does not.
-func (n *NodeReferences) Any() bool {
-	return len(n.Open.IDs)+len(n.Sealed.IDs)+len(n.Sequences.IDs)+len(n.Current)+len(n.Next)+len(n.Pinned)+len(n.Frozen) > 0
-}
-
-func (r *References) ofLog(log *snapshots.Log) {
-	trimmed := r.snapshot.Live.TrimPoint(log)
-	local := false
-	if len(log.Segments) == 0 {
-		r.Undecodable++
-	}
-	for i := range log.Segments {
-		segment := &log.Segments[i]
-		id := cluster.NewLogletID(log.ID, segment.Index)
-		switch {
-		case segment.Kind == snapshots.Local || segment.Kind == snapshots.InMemory:
-			if !local {
-				r.LocalRefusals = append(r.LocalRefusals, Refusal{id, segment.Kind})
-			}
-			local = true
-			r.Local.add(log, i, log.SegmentAt)
-			continue
-		case segment.Kind != snapshots.Replicated:
-			continue
-		case segment.Placement == nil:
-			r.Undecodable++
-			continue
-		case segment.Loglet != id:
-			r.Unaddressable.add(log, i, log.LogletAt)
-		}
-		for k, member := range segment.Placement.Nodeset {
-			n := r.nodes[member]
-			if n == nil {
-				continue
-			}
-			list := &n.Sealed
-			switch {
-			case log.Open(i):
-				list = &n.Open
-			case below(log, i, trimmed):
-				list = &n.Trimmed
-			}
-			if last := len(list.IDs) - 1; last >= 0 && list.IDs[last] == id {
-				continue // it names the node twice
-			}
-			list.add(log, i, func(i int) snapshots.Position { return log.MemberAt(i, k) })
-			if last := len(n.Refusals) - 1; !local && (last < 0 || n.Refusals[last].Loglet.Log() != log.ID) {
-				n.Refusals = append(n.Refusals, Refusal{id, segment.Kind})
-			}
-		}
-		if n := r.nodes[segment.Sequencer.ID]; n != nil && log.Open(i) {
-			n.Sequences.add(log, i, log.SequencerAt)
-		}
-	}
-}
-
-func (r *References) ofEpoch(epoch *snapshots.Epoch) {
-	node := func(id cluster.NodeID, at snapshots.Position) *NodeReferences {
-		n := cmp.Or(r.nodes[id], new(NodeReferences)) // nobody asked for the latter
-		if n.PartitionAt.Source == nil {
-			n.PartitionAt = at
-		}
-		return n
-	}
-	note := func(list *[]cluster.PartitionID) {
-		if !slices.Contains(*list, epoch.Partition) {
-			*list = append(*list, epoch.Partition)
-		}
-	}
-	if epoch.Current != nil {
-		for _, id := range epoch.Current.ReplicaSet {
-			note(&node(id, epoch.Current.At).Current)
-		}
-	}
-	if epoch.Next != nil {
-		for _, id := range epoch.Next.ReplicaSet {
-			note(&node(id, epoch.Next.At).Next)
-		}
-	}
-	if epoch.Affinity != nil && epoch.Affinity.Location == "" {
-		note(&node(epoch.Affinity.Node, epoch.Affinity.At).Pinned)
-	}
-	if epoch.LeadershipFreeze != nil && epoch.Leader != nil {
-		note(&node(epoch.Leader.Node.ID, epoch.LeadershipFreeze.At).Frozen)
-	}
-}
-
-// Needs are what has to be done before nothing needs a node: other nodes lead and run its partitions, and no log has a segment that counts on it.
+// ToLeave is what has to be done before nothing needs a node: other nodes lead and run its partitions, and no log has a segment that counts on it.
 // The copies of its records may be lost, or out of reach.
-func (r *References) Needs(n *NodeReferences, now *condition.Condition, lost bool) condition.Needs {
-	needs := make(condition.Needs)
+func ToLeave(now *condition.Condition, index *references.Index, n *references.Node, lost bool) condition.Needs {
+	s, needs := now.Evidence().Snapshot, make(condition.Needs)
 	add := func(need condition.Need, ids []cluster.PartitionID) {
 		if len(ids) > 0 {
 			needs[need] = condition.Partitions(ids...)
@@ -166,28 +35,113 @@ func (r *References) Needs(n *NodeReferences, now *condition.Condition, lost boo
 	}
 	add(condition.Unpin, n.Pinned)
 	add(condition.UnfreezeLeadership, n.Frozen)
-	replicas := slices.Concat(n.Current, n.Next)
+	replicas := ascending(n.Current, n.Next)
 	if len(replicas) > 0 {
-		needs[condition.PartitionsMove] = condition.Nodes(n.Node)
+		needs[condition.PartitionsMove] = condition.Nodes(n.ID)
 	}
-	slices.Sort(replicas)
-	add(condition.UnfreezePlacement, slices.DeleteFunc(slices.Compact(replicas), func(id cluster.PartitionID) bool {
-		epoch := r.snapshot.Epoch(id)
-		return epoch == nil || epoch.PlacementFreeze == nil
-	}))
-	if open := logsOf(&n.Open, &n.Sequences); len(open) > 0 {
+	add(condition.UnfreezePlacement, those(replicas, func(id cluster.PartitionID) bool { return s.Epoch(id).PlacementFreeze != nil }))
+	if open := references.Logs(n.Nodesets.Only(references.Open), n.Sequences.Only(references.Open)); len(open) > 0 {
 		needs[condition.WriteElsewhere] = condition.Logs(open...)
 	}
-	if named := logsOf(&n.Open, &n.Sealed, &n.Trimmed, &r.Local); len(named) > 0 {
+	if named := references.Logs(n.Nodesets, index.Local); len(named) > 0 {
 		trim := condition.Trim
 		if lost {
 			trim = condition.NewCopies
 		}
-		needs.AddTrim(trim, r.snapshot, named...)
-		if down := trimsWaitFor(r.snapshot, now, named); len(down) > 0 {
+		needs.AddTrim(trim, s, named...)
+		if down := trimsWaitFor(s, now, named); len(down) > 0 {
 			needs.AddStart(now, down[0].ID)
 			needs[condition.ComeBackEmpty] = condition.Nodes(down[0].ID)
 		}
 	}
 	return needs
+}
+
+// trimsWaitFor are the nodes that are down, and without which some of the given logs cannot be trimmed. There are none where something else is in the way, or
+// during an outage: its steps come first.
+func trimsWaitFor(s *snapshots.Snapshot, now *condition.Condition, logs []cluster.LogID) []*snapshots.Node {
+	if now.Service == condition.Outage || len(now.Untrimmable()) == 0 {
+		return nil
+	}
+	waits := func(log cluster.LogID) bool {
+		return slices.Contains(logs, log) && slices.Contains(now.Untrimmable(), log)
+	}
+	index := references.To(s, now.Silent...)
+	return s.Nodes.Registered(func(n *snapshots.Node) bool {
+		return slices.ContainsFunc(references.Logs(index.Of(n.ID).Nodesets), waits)
+	})
+}
+
+// whatNeeds says how much needs a node: "6 log segments still need it". Where not everything could be read, there may be more.
+func whatNeeds(pass *Pass, n *references.Node, it string) string {
+	count, noun := len(n.Nodesets.Only(references.Untrimmed)), "log segment"
+	if count == 0 {
+		count, noun = cmp.Or(max(len(n.Current), len(n.Next), len(n.Pinned), len(n.Frozen)), len(n.Sequences.Only(references.Open))), "partition"
+	}
+	needs := wording.Counted(count, noun, "still needs ", "still need ") + it
+	if !pass.Whole(snapshots.BifrostConfig) || !pass.Whole(snapshots.EpochMetadata) {
+		return "at least " + needs
+	}
+	return needs
+}
+
+// usesOf says briefly what names a node, and where the first thing of each kind does.
+func usesOf(n *references.Node) (text string, places []Related) {
+	var uses []string
+	if open := n.Nodesets.Only(references.Open); len(open) > 0 {
+		uses = append(uses, listed(open, "open segment", ""))
+		places = append(places, Related{"an open segment that lists it", open[0].MemberAt(n.ID)})
+	}
+	if sealed := n.Nodesets.Only(references.Sealed); len(sealed) > 0 {
+		uses = append(uses, listed(sealed, "sealed segment", ""))
+		places = append(places, Related{"a sealed segment that lists it", sealed[0].MemberAt(n.ID)})
+	}
+	if open := n.Sequences.Only(references.Open); len(open) > 0 {
+		uses = append(uses, listed(open, "open segment", " that it sequences"))
+		places = append(places, Related{"an open segment that it sequences", open[0].Log.SequencerAt(open[0].Place)})
+	}
+	partitions := func(ids []cluster.PartitionID, before string) {
+		if len(ids) > 0 {
+			uses = append(uses, before+" of "+wording.Numbered("partition", ids))
+		}
+	}
+	partitions(n.Current, "the replica set")
+	partitions(n.Next, "the pending replica set")
+	partitions(n.Pinned, "the leadership pin")
+	partitions(n.Frozen, "the frozen leadership")
+	if n.PartitionAt.Source != nil {
+		places = append(places, Related{"a partition that names it", n.PartitionAt})
+	}
+	return wording.And(uses), places
+}
+
+// listed is "2 open segments (1_1 and 3_1)".
+func listed(segments references.Segments, noun, after string) string {
+	return wording.Count(len(segments), noun) + after + " (" + wording.And(segments) + ")"
+}
+
+// tally is "2 open tails (1_1 and 3_1) and 9 sealed segments (0_0, 1_0 and 7 more)".
+func tally(segments references.Segments) string {
+	var parts []string
+	if open := segments.Only(references.Open); len(open) > 0 {
+		parts = append(parts, listed(open, "open tail", ""))
+	}
+	if sealed := segments.Only(references.Sealed | references.Trimmed); len(sealed) > 0 {
+		parts = append(parts, listed(sealed, "sealed segment", ""))
+	}
+	return cmp.Or(strings.Join(parts, " and "), "no segment")
+}
+
+// inNodesets says which nodesets a node is in. Where not all logs could be read there may be more.
+func inNodesets(pass *Pass, segments references.Segments) string {
+	const in = "it is in the nodeset of "
+	switch {
+	case pass.Whole(snapshots.BifrostConfig):
+		return in + tally(segments)
+	case pass.Snapshot.Logs == nil:
+		return in + "segments that are not known: the log metadata was not captured"
+	case len(segments) == 0:
+		return in + "segments that are not known: not all of the log metadata could be read"
+	}
+	return in + "at least " + tally(segments)
 }

@@ -77,7 +77,7 @@ var knownFaults = []fault{
 		says: "%s considers running nodes dead",
 		why:  "Leaders then change again and again, and requests wait.",
 		meets: func(pass *Pass) string {
-			return ifAny(pass.Snapshot.Nodes.Registered(everyNode)[1:], "the cluster has several nodes")
+			return ifAny(pass.nodes()[1:], "the cluster has several nodes")
 		},
 	},
 	{
@@ -208,7 +208,7 @@ func deployed(pass *Pass) string { return ifAny(deployments(pass), "the cluster 
 
 // sharedRevisions are services whose newest revision is in several deployments. A single node agrees with itself.
 func sharedRevisions(pass *Pass) string {
-	if len(pass.Snapshot.Nodes.Registered(everyNode)) < 2 || len(deployments(pass)) == 0 {
+	if len(pass.nodes()) < 2 || len(deployments(pass)) == 0 {
 		return ""
 	}
 	var found []string

@@ -31,13 +31,13 @@ var _ = register(Rule{
 
 // checkDeclared reports the setting default-replication if the cluster has less. Restate reads it only when it creates a cluster.
 func checkDeclared(pass *Pass) {
-	configured, ok := defaultReplication(pass.Snapshot.Logs)
-	if !ok || configured.Copies() == 1 {
+	configured := defaultReplication(pass)
+	if configured.Copies() < 2 {
 		return
 	}
 	report := func(value string, at snapshots.Position) bool {
 		declared, err := cluster.ParseReplication(value)
-		if err != nil || !configured.Weaker(declared) || !cluster.SelectNodeset(asMembers(pass.Snapshot.Nodes.Registered((*snapshots.Node).MayTakeSegments)), declared, 0).Possible() {
+		if err != nil || !configured.Weaker(declared) || !selectNodeset(pass, declared).Possible() {
 			return false
 		}
 		argument := replicationArgument(declared)
@@ -66,18 +66,22 @@ func checkDeclared(pass *Pass) {
 }
 
 func checkLogDrift(pass *Pass) {
-	configured, ok := defaultReplication(pass.Snapshot.Logs)
-	if selection, _ := selectDefault(pass); !ok || !selection.Possible() {
+	configured := defaultReplication(pass)
+	if !selectNodeset(pass, configured).Possible() {
 		return
 	}
-	several := len(pass.Snapshot.Nodes.Registered((*snapshots.Node).MayTakeSegments)) > 1
-	var behind Loglets
+	pass.Has(snapshots.BifrostConfig)
+	several := len(writers(pass)) > 1
+	var behind []*snapshots.Log
 	var observed []string
-	for log, i := range judged(pass, tails(pass)) {
-		replication := log.Segments[i].Placement.Replication
-		if replication.Weaker(configured) && (!several || replication.Copies() > 1) {
-			behind.add(log, i, log.ReplicationAt)
-			observed = append(observed, fmt.Sprintf("log %d with %v", log.ID, replication))
+	for log := range pass.Snapshot.Logs.All() {
+		switch tail := log.Tail(); {
+		case tail == nil || tail.Placement == nil && !tail.Undecodable():
+		case tail.Placement == nil || tail.Placement.Replication.Copies() == 0:
+			pass.Lacks(snapshots.BifrostConfig)
+		case tail.Placement.Replication.Weaker(configured) && (!several || tail.Placement.Replication.Copies() > 1):
+			behind = append(behind, log)
+			observed = append(observed, fmt.Sprintf("log %d with %v", log.ID, tail.Placement.Replication))
 		}
 	}
 	if len(observed) == 0 {
@@ -89,9 +93,9 @@ func checkLogDrift(pass *Pass) {
 		Observed: wording.And(observed),
 		Expected: "the default replication " + configured.String(),
 		Why:      "New records have fewer copies, or copies in fewer zones, than somebody relies on.",
-		At:       behind.At,
+		At:       behind[0].ReplicationAt(len(behind[0].Segments) - 1),
 		Related:  []Related{{Message: fmt.Sprintf("the default log replication is %v", configured), At: pass.Snapshot.Logs.DefaultProvider.At}},
-		Steps:    []Step{{Command: reconfigure(pass, behind.Logs()...)}},
+		Steps:    []Step{{Command: reconfigure(pass, logIDs(behind)...)}},
 	})
 }
 

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -34,13 +33,12 @@ var _ = register(Rule{
 })
 
 func checkLogReplication(pass *Pass) {
-	logs := pass.Snapshot.Logs
-	selection, ok := selectDefault(pass)
-	if !ok || selection.Possible() {
+	logs, replication := pass.Snapshot.Logs, defaultReplication(pass)
+	selection := selectNodeset(pass, replication)
+	if replication.Copies() == 0 || selection.Possible() {
 		return
 	}
-	replication, _ := defaultReplication(logs)
-	candidates := pass.Snapshot.Nodes.Registered((*snapshots.Node).MayTakeSegments)
+	candidates := writers(pass)
 	f := Finding{
 		Subject:  Subject{Document: string(snapshots.BifrostConfig)},
 		Title:    "No log can get a new segment: ",
@@ -48,29 +46,25 @@ func checkLogReplication(pass *Pass) {
 		Expected: "log servers that can hold the default replication " + replication.String(),
 		Why:      "Restate accepted this setting. It closes every log sooner or later, and cannot open it again.",
 		At:       logs.DefaultProvider.At,
-		Steps:    alternatives(lowerReplication("log", replication, candidates)...),
+		Steps:    alternatives(lowerReplication(pass, "log", replication, candidates)...),
 	}
-	starting := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
+	starting := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
 		return node.MayTakeSegments() || node.Has(cluster.RoleLogServer) && node.Storage == cluster.StorageProvisioning
 	})
-	if cluster.SelectNodeset(asMembers(starting), replication, 0).Possible() {
+	if cluster.SelectNodeset(starting, replication, 0).Possible() {
 		f.Severity = Warning
 		f.Observed += "; others are still provisioning and would make up for it"
 	}
-	var closed Loglets
-	for log := range pass.Snapshot.InUse().Logs.All() { // the store may not know yet
-		if tail := log.Tail(); tail != nil && tail.Kind == snapshots.SealMarker {
-			closed.add(log, len(log.Segments)-1, log.SegmentAt)
-		}
-	}
-	if n := len(closed.IDs); n > 0 {
+	// The store may not know yet which logs are closed.
+	closed := logsThat(pass.Snapshot.InUse().Logs, func(log *snapshots.Log) bool { return log.Tail() != nil && log.Tail().Kind == snapshots.SealMarker })
+	if n := len(closed); n > 0 {
 		f.Title = "No log can be written: "
 		if n < logs.Len() || !pass.Whole(snapshots.BifrostConfig) {
 			f.Title = fmt.Sprintf("%d of %s cannot be written: ", n, wording.Count(logs.Len(), "log"))
 		}
 		f.Why = "Restate accepted this setting, then closed the logs."
-		f.Related = []Related{{Message: fmt.Sprintf("log %d is closed", closed.Logs()[0]), At: closed.At}}
-		f.Steps = append(f.Steps, Step{Do: "Open logs that are still closed then.", Command: reconfigure(pass, closed.Logs()...)})
+		f.Related = []Related{{Message: fmt.Sprintf("log %d is closed", closed[0].ID), At: closed[0].SegmentAt(len(closed[0].Segments) - 1)}}
+		f.Steps = append(f.Steps, Step{Do: "Open logs that are still closed then.", Command: reconfigure(pass, logIDs(closed)...)})
 	}
 	if len(selection.Missing) > 0 {
 		f.Title += needsMore(selection.Missing)
@@ -78,7 +72,7 @@ func checkLogReplication(pass *Pass) {
 		f.Title += idList(selection.Unlocated) + " has no zone, and the default replication needs one"
 		f.Steps = alternatives(
 			way{"give each node a zone", []Step{{Do: "Set the option `location` of " + idList(selection.Unlocated) + " and restart."}}},
-			way{"go on without these nodes", []Step{{Command: "restatectl nodes set-storage-state --nodes " + strings.Join(mapped(selection.Unlocated, cluster.NodeID.String), ",") + " --storage-state read-only"}}},
+			way{"go on without these nodes", []Step{{Command: "restatectl nodes set-storage-state --nodes " + wording.Joined(selection.Unlocated, ",") + " --storage-state read-only"}}},
 		)
 	}
 	pass.Report(f)
@@ -100,11 +94,11 @@ func checkPartitionReplication(pass *Pass) {
 	}
 	takes := pass.Snapshot.Nodes.TakesPartitions()
 	candidates := pass.Snapshot.Nodes.Registered(takes)
-	starting := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
+	starting := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
 		return takes(node) || isWorker(node) && node.Worker == cluster.WorkerProvisioning
 	})
 	left := pass.Snapshot.Nodes.Registered(workerLeaves)
-	selection := cluster.SelectReplicas(asMembers(candidates), table.Replication)
+	selection := cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(takes), table.Replication)
 	f := Finding{
 		Subject:  Subject{Document: string(snapshots.PartitionTable)},
 		Title:    "No partition can get new copies: " + needsMore(selection.Missing),
@@ -116,13 +110,13 @@ func checkPartitionReplication(pass *Pass) {
 	if len(selection.Unlocated) > 0 {
 		f.Observed += "; without the zone that the replication needs: " + idList(selection.Unlocated)
 	}
-	ways := lowerReplication("partition", table.Replication, candidates)
-	if cluster.SelectReplicas(asMembers(slices.Concat(candidates, left)), table.Replication).Possible() {
-		ids := strings.Join(mapped(left, func(node *snapshots.Node) string { return node.ID.String() }), ",")
+	ways := lowerReplication(pass, "partition", table.Replication, candidates)
+	if cluster.SelectReplicas(pass.Snapshot.Nodes.Members(idsOf(slices.Concat(candidates, left))), table.Replication).Possible() {
+		ids := wording.Joined(idsOf(left), ",")
 		ways = append([]way{{"take the workers back", []Step{{Command: "restatectl nodes set-worker-state --nodes " + ids + " --worker-state active"}}}}, ways...)
 	}
 	f.Steps = alternatives(ways...)
-	if cluster.SelectReplicas(asMembers(starting), table.Replication).Possible() {
+	if cluster.SelectReplicas(starting, table.Replication).Possible() {
 		f.Severity = Warning
 		f.Observed += "; others are still provisioning and would make up for it"
 	}
@@ -132,19 +126,19 @@ func checkPartitionReplication(pass *Pass) {
 // replicasUnsatisfiable reports whether the workers in service cannot meet the partition replication.
 func replicasUnsatisfiable(pass *Pass, table *snapshots.Partitions) bool {
 	return table.Replication.Copies() > 0 && workerStatesRecorded(pass.Snapshot.Nodes) &&
-		!cluster.SelectReplicas(asMembers(pass.Snapshot.Nodes.Registered(pass.Snapshot.Nodes.TakesPartitions())), table.Replication).Possible()
+		!cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(pass.Snapshot.Nodes.TakesPartitions()), table.Replication).Possible()
 }
 
 // lowerReplication are the ways to a replication that the candidates meet: one that asks for less, and, where it is about
 // zones or regions, more of those.
-func lowerReplication(what string, replication cluster.Replication, candidates []*snapshots.Node) (ways []way) {
+func lowerReplication(pass *Pass, what string, replication cluster.Replication, candidates []*snapshots.Node) (ways []way) {
 	server := "log servers"
 	lowered := cluster.LowerForLogs
 	if what == "partition" {
 		server = "workers"
 		lowered = cluster.LowerForPartitions
 	}
-	if lower, ok := lowered(replication, asMembers(candidates)); ok {
+	if lower, ok := lowered(replication, pass.Snapshot.Nodes.Members(idsOf(candidates))); ok {
 		when := "ask for less"
 		if max(replication.Zone, replication.Region) > 1 && max(lower.Zone, lower.Region) <= 1 {
 			when += ", and let copies lie together"

@@ -15,7 +15,7 @@ var _ = register(Rule{
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
 	Run: func(pass *Pass) {
-		nodes := pass.Snapshot.Nodes.Registered(everyNode)
+		nodes := pass.nodes()
 		if len(nodes) == 0 {
 			return
 		}
@@ -36,7 +36,6 @@ var _ = register(Rule{
 			pass.Lacks(snapshots.BifrostConfig)
 		}
 		newest := slices.MaxFunc(nodes, func(a, b *snapshots.Node) int { return a.Release.Compare(b.Release) }).Release
-		_, replicated := defaultReplication(pass.Snapshot.Logs)
 		for _, duty := range []struct {
 			role   cluster.Role
 			needed bool
@@ -45,7 +44,7 @@ var _ = register(Rule{
 			{cluster.RoleAdmin, true, "Nobody replaces what fails."},
 			{cluster.RoleHTTPIngress, newest.AtLeast(1, 5, 0), "No request can come in."},
 			{cluster.RoleWorker, true, "No request is processed."},
-			{cluster.RoleLogServer, replicated, "No log can get a new segment."},
+			{cluster.RoleLogServer, defaultReplication(pass).Copies() > 0, "No log can get a new segment."},
 		} {
 			if !duty.needed || slices.ContainsFunc(nodes, func(node *snapshots.Node) bool { return node.Has(duty.role) }) {
 				continue

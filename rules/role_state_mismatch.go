@@ -13,7 +13,7 @@ var _ = register(Rule{
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
 	Run: func(pass *Pass) {
-		nodes := pass.Snapshot.Nodes.Registered(everyNode)
+		nodes := pass.nodes()
 		if inMigration(nodes) {
 			return
 		}

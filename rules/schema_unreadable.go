@@ -23,7 +23,7 @@ var _ = register(Rule{
 		case s.CompactSchema && !s.ReadsSchema(release) && (!pass.Target.IsZero() || len(blind) > 0):
 			f.Title = fmt.Sprintf("No partition can start: Restate %v cannot read the service registry", release)
 			f.Steps = []Step{{Do: "Start all nodes with Restate 1.8.1 or newer again."}}
-			if pass.Target.IsZero() && len(blind) < len(s.Nodes.Registered(everyNode)) {
+			if pass.Target.IsZero() && len(blind) < len(pass.nodes()) {
 				f.Severity = Warning
 				f.Steps = []Step{{Do: fmt.Sprintf("Start %s with Restate 1.8.1 or newer again.", wording.And(blind))}}
 				f.Title = fmt.Sprintf("%s cannot start partitions: Restate %v cannot read the service registry", wording.And(blind), release)

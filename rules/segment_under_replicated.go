@@ -14,8 +14,12 @@ var _ = register(Rule{
 	Category: Logs,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
 	Run: func(pass *Pass) {
-		for log, i := range judged(pass, segments(pass)) {
+		for log, i := range segments(pass) {
 			placement := log.Segments[i].Placement
+			if placement.Replication.Copies() == 0 {
+				pass.Lacks(snapshots.BifrostConfig) // no quorum can be computed
+				continue
+			}
 			if placement.Count.Distinct < placement.Replication.Copies() {
 				continue // it never had enough nodes: metadata-corrupt says so
 			}

@@ -45,7 +45,7 @@ func compareSettings(pass *Pass, nodes []nodeSettings) {
 	}
 	minors := make(map[cluster.Release]bool)
 	if pass.Snapshot.Nodes != nil {
-		for _, node := range pass.Snapshot.Nodes.Registered(everyNode) {
+		for _, node := range pass.nodes() {
 			minors[cluster.Release{Major: node.Release.Major, Minor: node.Release.Minor}] = true
 		}
 	}

@@ -19,7 +19,7 @@ var _ = register(Rule{
 	Run: func(pass *Pass) {
 		nodes := pass.Snapshot.Nodes
 		byRelease := make(map[cluster.Release][]*snapshots.Node)
-		for _, node := range nodes.Registered(everyNode) {
+		for _, node := range pass.nodes() {
 			release := node.Release
 			if pass.Condition.IsSilent(node.ID) {
 				continue // it runs nothing

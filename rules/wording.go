@@ -8,18 +8,6 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// listShown is how many of many places a finding points at.
-const listShown = 8
-
-// mapped turns each of some things into another, mostly into a word.
-func mapped[T, R any](things []T, to func(T) R) []R {
-	list := make([]R, len(things))
-	for i, thing := range things {
-		list[i] = to(thing)
-	}
-	return list
-}
-
 // idList names nodes in ascending order, whatever order they are given in.
 func idList(ids []cluster.NodeID) string { return wording.And(slices.Sorted(slices.Values(ids))) }
 

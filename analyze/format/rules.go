@@ -16,12 +16,10 @@ import (
 func RuleTable(w *bytes.Buffer, palette Palette, list []*rules.Rule) {
 	var rows [][]string
 	for _, rule := range list {
-		for i, line := range wrap(rule.Summary, 38) {
-			row := []string{"", "", line}
-			if i == 0 {
-				row = []string{rule.ID, palette.paint(severityStyles[rule.Severity], rule.Severity.String()), line}
-			}
-			rows = append(rows, row)
+		id, severity := rule.ID, palette.paint(severityStyles[rule.Severity], rule.Severity.String())
+		for _, line := range wrap(rule.Summary, 38) {
+			rows = append(rows, []string{id, severity, line})
+			id, severity = "", ""
 		}
 	}
 	fmt.Fprintln(w, strings.Join(Align(rows), "\n"))
@@ -40,9 +38,9 @@ type ruleJSON struct {
 
 // RulesJSON writes rules with their documentation, and the profile that chooses them if it is not nil.
 func RulesJSON(w *bytes.Buffer, profile *analyze.Profile, list []*rules.Rule) error {
-	all := []ruleJSON{}
-	for _, rule := range list {
-		all = append(all, ruleJSON{rule.ID, rule.Severity, rule.Category, rule.Summary, append([]snapshots.Kind{}, rule.Needs...), rule.Since, rule.Options, rule.Doc})
+	all := make([]ruleJSON, len(list))
+	for i, rule := range list {
+		all[i] = ruleJSON{rule.ID, rule.Severity, rule.Category, rule.Summary, append([]snapshots.Kind{}, rule.Needs...), rule.Since, rule.Options, rule.Doc}
 	}
 	return EncodeJSON(w, struct {
 		Profile *analyze.Profile `json:"profile,omitempty"`
