@@ -35,6 +35,11 @@ capture() {
 		;;
 	esac
 	witnesses
+	if unnoticed; then
+		sleep 3
+		rm -f "$work/asked" "$work/stores" "$work"/capture/restatectl/seen-by-*.json
+		witnesses
+	fi
 	choose_node
 	if [ ! -s "$work/nodes" ]; then # a server that waits for its cluster says how far it came
 		ask restatectl/nodes.txt sh -c 'restatectl "$@" nodes list --extra | grep .' - $quick
@@ -91,6 +96,12 @@ witnesses() (
 	done <"$work/nodes"
 	wait
 )
+
+# unnoticed says whether a node refused the connection, and another one takes it for alive. Nodes need two seconds to notice that one has ended.
+unnoticed() {
+	sed -n 's/.*"through": "\(N[0-9]*\)".*Connection refused.*/"plain_node_id":"\1"[^}]*"alive"/p' "$work/asked" >"$work/refused" 2>/dev/null
+	[ -s "$work/refused" ] && grep -qs -f "$work/refused" "$work"/capture/restatectl/seen-by-*.json
+}
 
 # choose_node goes on with the node that sees most others alive, and asks for metadata through the first one that got some.
 choose_node() {

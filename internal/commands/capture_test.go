@@ -285,3 +285,39 @@ exit 1`
 		t.Error(said)
 	}
 }
+
+// For two seconds the others take a node for alive that has ended. Measured with Restate 1.8.1: it looks like one with a wrong address then.
+func TestCaptureScriptWaitsUntilADeathIsNoticed(t *testing.T) {
+	shell, err := exec.LookPath("sh")
+	if err != nil {
+		t.Skip("there is no shell")
+	}
+	const survivor = `#!/bin/sh
+case "$RESTATECTL_ADDRESS $*" in
+*"SELECT plain_node_id, address FROM nodes") echo '[{"plain_node_id":"N1","address":"http://n1/"},{"plain_node_id":"N2","address":"http://n2/"}]' ;;
+*"'N1' AS seen_by"*) printf '[{"seen_by":"N1","plain_node_id":"N1","state":"alive"},{"seen_by":"N1","plain_node_id":"N2","state":"%s"}]\n' "$(cat state)" ;;
+http://n2/*) echo 'tcp connect error Connection refused (os error 111)' >&2 && exit 1 ;;
+esac`
+	_, script, _ := run(t, nil, "capture")
+	for state, waits := range map[string]bool{"alive": true, "dead": false} {
+		dir := t.TempDir()
+		for name, text := range map[string]string{"restatectl": survivor, "sleep": "#!/bin/sh\necho dead >state && : >waited", "state": state} {
+			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700); err != nil {
+				t.Fatal(err)
+			}
+		}
+		command := exec.Command(shell, "-s")
+		command.Dir = dir
+		command.Env, command.Stdin = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH")), strings.NewReader(script)
+		archive, err := command.Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := os.Stat(filepath.Join(dir, "waited")); (err == nil) != waits {
+			t.Errorf("N2 is taken for %s, and the script waited: %v", state, err == nil)
+		}
+		if !bytes.Contains(archive, []byte(`"N2","state":"dead"`)) || bytes.Count(archive, []byte("'N1' AS seen_by")) != 1 {
+			t.Errorf("N2 was taken for %s, and the capture has not just the last answers", state)
+		}
+	}
+}

@@ -53,6 +53,9 @@ func (j *judge) headline() (h headline) {
 		h.say("{Partition} {has|have} no copy on {nodes} yet.", About{Nodes: nodes, Partitions: partitions})
 	}
 	j.aboutWeak(&h)
+	h.of(j.starting(), "{nodes} {is|are} still starting.")
+	h.of(slices.DeleteFunc(distinct(j.Sights.Members()), func(id cluster.NodeID) bool { return j.Cluster.Class(id) != cluster.Removed }),
+		"{nodes} {was|were} removed, and still {counts|count} in the metadata store.")
 	h.of(j.cutSequencers(), "{nodes} {does|do} not reach enough log servers.")
 	if j.now.Service == Degraded || j.now.Service == Working && !j.onDisk() {
 		j.aboutReserve(&h)

@@ -28,7 +28,7 @@ var mends = []condition.Need{
 var open = []condition.Need{
 	"", condition.AskThem, condition.MendNetwork, condition.ReadServerLog, condition.NoMembers, condition.OneCluster, condition.FindDisks, condition.SeeNodes,
 	condition.OlderRelease, condition.NewerRelease, condition.Rename, condition.StoreBack, condition.SnapshotGap, condition.OldDisk, condition.LowerReplication,
-	condition.UnfreezeLeadership, condition.ReadAgain, condition.EndInvocation, condition.SaveMemory, condition.RepairDocument,
+	condition.UnfreezeLeadership, condition.ReadAgain, condition.EndInvocation, condition.AwaitStart, condition.SaveMemory, condition.RepairDocument,
 }
 
 // restarts are the steps for which nodes that run have to restart.

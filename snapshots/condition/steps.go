@@ -204,6 +204,8 @@ var (
 	StartOne = need("start-one", Step{Do: "Start {any} with the existing data directory. One node is enough to end the outage.", Danger: neverEmpty})
 	// For nodes that are down and have their data.
 	Start = need("start", Step{Do: "Start {nodes} with the existing data directory.", Danger: neverEmpty})
+	// For nodes that run, and do not serve yet.
+	AwaitStart = need("await-start", Step{Do: "Capture again in a minute. If {nodes} {is|are} still starting then, read the server log: it says what is missing.", Danger: "Do not restart a node that is starting."})
 	// The metadata store has no majority, and nobody knows who is down.
 	SeeNodes = need("see-nodes", Step{
 		Do: "See which nodes are offline. Start them with the existing data directories. Then capture again.", Command: "restatectl status", Danger: neverEmpty,

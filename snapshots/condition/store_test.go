@@ -58,6 +58,9 @@ func TestTheMetadataStoreSaysWhoItsMembersAre(t *testing.T) {
 	if now := condition.Of(s).Metadata; now.State != condition.NoReserve || now.Members != 4 || now.Needed != 3 {
 		t.Errorf("the metadata store is %+v", now)
 	}
+	if said := condition.Of(s).Headline; !strings.Contains(said, "N4 was removed, and still counts in the metadata store.") {
+		t.Errorf("the headline is %q", said)
+	}
 	if then := condition.Of(s, 3).Metadata; then.State != condition.Stopped {
 		t.Errorf("without N3 it is %+v", then)
 	}

@@ -125,9 +125,9 @@ func (e *Evidence) account(a *account, of int, sight *snapshots.Sight, old bool)
 	node := &e.Nodes[of]
 	named := e.at(sight.By) >= 0
 	self := named && sight.By == sight.Of.ID
-	node.unready = node.unready || sight.Reason == snapshots.NotReady
+	node.Starting = node.Starting || sight.Reason == snapshots.NotReady
 	node.Doubted = node.Doubted || sight.Reason == snapshots.OtherReason
-	node.young = node.young || node.unready || sight.Uptime > 0 && sight.Uptime < settles
+	node.young = node.young || node.Starting || sight.Uptime > 0 && sight.Uptime < settles
 	switch {
 	case sight.Outside && sight.State == snapshots.Offline:
 		a.outside = true
