@@ -38,7 +38,7 @@ func TestWhatIfAgreesWithRunningClusters(t *testing.T) {
 				}
 			}
 			fact := func(name string) []string {
-				return strings.Fields(regexp.MustCompile(`(?m)^` + name + `:(.*)$`).FindStringSubmatch(string(archive.Comment))[1])
+				return strings.Fields(strings.TrimPrefix(regexp.MustCompile(`(?m)^`+name+`:.*$`).FindString(string(archive.Comment)), name+":"))
 			}
 			var stdout, stderr bytes.Buffer
 			code := commands.Run([]string{"whatif", "--without", strings.Join(fact("killed"), ","), "--format", "json", dir},
@@ -49,7 +49,7 @@ func TestWhatIfAgreesWithRunningClusters(t *testing.T) {
 			}
 			after := answer.After
 			stopped, _ := json.Marshal(after.Partitions.Stopped)
-			if want := "[" + strings.Join(fact("stopped"), ",") + "]"; string(stopped) != want || len(after.Partitions.Undecided) > 0 {
+			if want := "[" + strings.Join(fact("stopped"), ",") + "]"; string(stopped) != want || len(after.Partitions.Undecided) != len(fact("either")) {
 				t.Errorf("partitions %s stop, want %s; undecided %v", stopped, want, after.Partitions.Undecided)
 			}
 			if majority := after.Metadata.State != condition.Stopped; majority != (fact("metadata")[0] == "true") {
