@@ -205,7 +205,7 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 	}
 	checker := cluster.NewChecker(w.snapshot.Nodes.Members(placement.Nodeset), placement.Replication)
 	writes := func(member cluster.Member) bool { return member.AcceptsWrites(w.snapshot.Release()) }
-	effective, known := memberIDs(checker.Effective()), true
+	effective, known := cluster.IDs(checker.Effective()), true
 	for k, id := range placement.Nodeset {
 		member, m := w.member(id), &described.Nodeset[k]
 		if member.Class == cluster.Undetermined {

@@ -94,7 +94,7 @@ func nodesetsWith(s *snapshots.Snapshot, replication cluster.Replication, silent
 	answer.Target = target
 	if answer.Possible {
 		nodeset := selection.Nodeset()
-		answer.Example, answer.Survives = memberIDs(nodeset), survival(nodeset, replication)
+		answer.Example, answer.Survives = cluster.IDs(nodeset), survival(nodeset, replication)
 	}
 	return answer
 }
@@ -116,20 +116,12 @@ func replicaSetsWith(s *snapshots.Snapshot, replication cluster.Replication, sil
 func selectionAnswer(replication, now cluster.Replication, candidates []cluster.Member, chosen cluster.Selection) SelectionAnswer {
 	answer := SelectionAnswer{
 		Possible: chosen.Possible(), Size: chosen.Size,
-		Candidates: memberIDs(candidates), Missing: shortfallWords(chosen.Missing), Unlocated: orEmpty(chosen.Unlocated),
+		Candidates: cluster.IDs(candidates), Missing: shortfallWords(chosen.Missing), Unlocated: orEmpty(chosen.Unlocated),
 	}
 	if now != (cluster.Replication{}) {
 		answer.Now, answer.Weaker = now.String(), replication.Weaker(now)
 	}
 	return answer
-}
-
-func memberIDs(members []cluster.Member) nodeList {
-	ids := make(nodeList, len(members))
-	for i, member := range members {
-		ids[i] = member.Node
-	}
-	return ids
 }
 
 // shortfallWords are "1 of 2 zones" for each shortfall.

@@ -24,7 +24,7 @@ var _ = register(Rule{
 			address, ok := parseEndpoint(node.Address)
 			if strings.ContainsAny(string(node.Address), "$<>{}%") {
 				f := addressFinding(pass, node, 0, "A placeholder in the address was not filled in.")
-				if found := placeholder.FindString(string(node.Address)); found != "" {
+				if found := settings.Placeholder.FindString(string(node.Address)); found != "" {
 					f.Title = "Other nodes cannot reach " + node.String() + ": the placeholder " + settings.ShownPlaceholder(found) + " in its address was not filled in"
 				}
 				pass.Report(f)

@@ -27,10 +27,10 @@ var _ = register(Rule{
 			snapshots.InvalidUTF8:      "text that is not UTF-8",
 			snapshots.ForeignText:      "other text before the document",
 		}
-		rounded := make(map[*snapshots.Document][]snapshots.Oddity)
+		var rounded []snapshots.Oddity
 		for oddity, subject := range oddities(pass) {
 			if oddity.Kind == snapshots.RoundedNumber {
-				rounded[oddity.Document] = append(rounded[oddity.Document], oddity)
+				rounded = append(rounded, oddity)
 			}
 			title, ok := titles[oddity.Kind]
 			if !ok {
@@ -55,7 +55,8 @@ var _ = register(Rule{
 			}
 			pass.Report(f)
 		}
-		for document, list := range rounded {
+		for _, list := range grouped(rounded, func(o snapshots.Oddity) *snapshots.Document { return o.Document }) {
+			document := list[0].Document
 			first := slices.MinFunc(list, func(a, b snapshots.Oddity) int { return cmp.Compare(a.What, b.What) }) // lists come in any order
 			pass.Report(Finding{
 				Subject:  Subject{Document: document.Key()},
@@ -85,18 +86,10 @@ func reportLeftovers(pass *Pass) {
 				Expected: "a partition of the table",
 				Why:      "It is of another cluster, or the partition table is older or was edited.",
 				At:       wholeDocument(epoch.Document),
-				Steps:    []Step{{Do: "Capture everything again, into an empty folder."}},
+				Steps:    do("Capture everything again, into an empty folder."),
 			})
 		}
 	}
-}
-
-// captureAgain is the command that captures a document.
-func captureAgain(d *snapshots.Document) string {
-	if table, ok := d.Kind.Table(); ok {
-		return "restatectl sql --json 'SELECT * FROM " + table + "' > sql-" + table + ".json"
-	}
-	return "restatectl metadata get -k " + d.Key() + " > " + d.Key() + ".json"
 }
 
 // reportRivals reports every document that was captured more than once, unless all say the same.
@@ -126,7 +119,7 @@ func reportRivals(pass *Pass) {
 			Expected: "one document of each key",
 			Why:      fmt.Sprintf("Only %v from %s is used.", kept.Version, kept.Source.Name),
 			At:       wholeDocument(kept),
-			Steps:    []Step{{Do: "Capture everything again, into an empty folder."}},
+			Steps:    do("Capture everything again, into an empty folder."),
 		}
 		if more := len(others) - listShown; more > 0 {
 			f.Why += fmt.Sprintf(" %d more are not listed.", more)
@@ -134,7 +127,7 @@ func reportRivals(pass *Pass) {
 		for i, other := range others {
 			if i < listShown {
 				f.Observed += fmt.Sprintf(", %v in %s", other.Version, other.Source.Name)
-				f.Related = append(f.Related, Related{Message: fmt.Sprintf("another one, %v", other.Version), At: wholeDocument(other)})
+				f.see(wholeDocument(other), "another one, %v", other.Version)
 			}
 			if names[other] != names[kept] {
 				f.Title = fmt.Sprintf("%s was captured from two clusters, %q and %q", kept.Key(), names[kept], names[other])
@@ -148,13 +141,13 @@ func reportRivals(pass *Pass) {
 func reportTwoClusters(pass *Pass) {
 	if mixed := pass.Snapshot.TwoClusters(); mixed != nil {
 		pass.Report(Finding{
-			Subject:  Subject{Document: string(snapshots.NodesConfig), Part: "two-clusters"},
+			Subject:  subjectDocument(snapshots.NodesConfig, "two-clusters"),
 			Title:    "nodes_config and the answers of the nodes are of two clusters",
 			Observed: mixed.What,
 			Expected: "documents of one cluster",
 			Why:      "What is concluded from both may be wrong.",
 			At:       mixed.Stored,
-			Related:  []Related{{Message: "what a node said", At: mixed.Said}},
+			Related:  see(mixed.Said, "what a node said"),
 			Steps:    pass.steps(condition.OneCluster, condition.About{}),
 		})
 	}
@@ -162,8 +155,7 @@ func reportTwoClusters(pass *Pass) {
 
 // reportStores reports what could not be read of stores: one finding for each metadata key or, without one, kind of store.
 func reportStores(pass *Pass) {
-	var all []*Finding
-	more := make(map[*Finding]int)
+	var all []Finding
 	for _, store := range pass.Snapshot.Stores {
 		for _, problem := range store.Problems {
 			if isTornTail(store, problem) {
@@ -174,34 +166,25 @@ func reportStores(pass *Pass) {
 				what, subject = problem.Key, Subject{Document: problem.Key, Part: "store"}
 			}
 			reason := placeOf(pass.Snapshot, store, problem) + ": " + problem.Reason
-			remedy := Step{Do: cmp.Or(problem.Remedy, "Copy the store again, as a whole and while nothing writes to it.")}
-			if i := slices.IndexFunc(all, func(f *Finding) bool { return f.Subject == subject }); i >= 0 {
-				f := all[i]
-				more[f]++
-				if more[f] < 10 {
-					f.Observed += "; " + reason
-				}
-				if !slices.ContainsFunc(f.Steps, func(s Step) bool { return s.Do == remedy.Do }) {
-					f.Steps = append(f.Steps, remedy)
-				}
-				continue
-			}
-			all = append(all, &Finding{
+			all = append(all, Finding{
 				Subject:  subject,
 				Title:    what + ": " + reason,
 				Observed: reason,
 				Expected: "a store that can be read as a whole, as Restate writes it",
 				Why:      "What was read may be older than what the cluster had last, or incomplete.",
 				At:       pass.Snapshot.ProblemAt(store, problem),
-				Steps:    []Step{remedy},
+				Steps:    do(cmp.Or(problem.Remedy, "Copy the store again, as a whole and while nothing writes to it.")),
 			})
 		}
 	}
-	for _, f := range all {
-		if more[f] > 0 {
-			f.Title += fmt.Sprintf(", and %d more", more[f])
+	for _, same := range grouped(all, func(f Finding) Subject { return f.Subject }) {
+		f := same[0]
+		if len(same) > 1 {
+			f.Title += fmt.Sprintf(", and %d more", len(same)-1)
 		}
-		pass.Report(*f)
+		f.Observed = strings.Join(mapped(same[:min(len(same), 10)], func(f Finding) string { return f.Observed }), "; ")
+		f.Steps = mapped(grouped(same, func(f Finding) string { return f.Steps[0].Do }), func(alike []Finding) Step { return alike[0].Steps[0] })
+		pass.Report(f)
 	}
 }
 

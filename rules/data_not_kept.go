@@ -15,17 +15,11 @@ var _ = register(Rule{
 	Severity: Warning,
 	Category: Nodes,
 	Run: func(pass *Pass) {
-		if !pass.Snapshot.OnlySettings() {
-			return
-		}
-		for _, together := range plannedClusters(pass.Snapshot) {
-			nodes := 0
+		for _, together := range plannedClusters(pass) {
 			for _, config := range together {
-				if c := config.Container; c != nil {
-					nodes += c.Nodes
-					checkVolume(pass, config)
-				}
+				checkVolume(pass, config)
 			}
+			nodes := nodesIn(together)
 			if i := slices.IndexFunc(together, keepsOneCopy); i >= 0 && nodes >= 3 {
 				config := together[i]
 				pass.Report(Finding{
@@ -34,7 +28,7 @@ var _ = register(Rule{
 					Expected: "two copies",
 					Why:      "If the disk of a node is lost, so are its records. While it is down, its partitions stop.",
 					At:       config.At("default-replication"),
-					Steps:    []Step{{Do: "Set " + config.Written("default-replication") + " to 2 on all nodes."}},
+					Steps:    do("Set " + config.Written("default-replication") + " to 2 on all nodes."),
 				})
 			}
 		}
@@ -43,20 +37,21 @@ var _ = register(Rule{
 
 func checkVolume(pass *Pass, config *settings.Server) {
 	c := config.Container
-	name, _ := servers(config)
 	f := Finding{Subject: subjectServer(config, "base-dir"), Expected: "a volume that stays, at the data directory"}
 	switch {
+	case c == nil:
+		return
 	case c.Lost != "":
-		f.Title, f.Why = name+" keeps its data in "+c.Lost, "It is deleted with the container."
+		f.Title, f.Why = serverName(config)+" keeps its data in "+c.Lost, "It is deleted with the container."
 		f.At = config.At("base-dir")
 		directory, _ := config.Get("base-dir").(string)
-		f.Steps = []Step{{Do: "Mount a volume at the data directory, " + snapshots.Untrusted(path.Join("/", cmp.Or(directory, "restate-data"))).String() + "."}}
+		f.Steps = do("Mount a volume at the data directory, " + snapshots.Untrusted(path.Join("/", cmp.Or(directory, "restate-data"))).String() + ".")
 	case c.Volume != "" && c.Renamed && !c.Open && !config.Has("node-name"):
-		f.Title, f.Why = name+" does not find its data again in a new container", "The node is called like its host, which gets another name each time. It starts an empty cluster beside the old data."
+		f.Title, f.Why = serverName(config)+" does not find its data again in a new container", "The node is called like its host, which gets another name each time. It starts an empty cluster beside the old data."
 		f.Expected, f.At = "a name that stays", config.At("node-name")
-		f.Steps = []Step{{Do: "Set " + config.Written("node-name") + ". If there is data already, use the name of its directory on the volume."}}
+		f.Steps = do("Set " + config.Written("node-name") + ". If there is data already, use the name of its directory on the volume.")
 		if c.Nodes > 1 {
-			f.Steps = []Step{{Do: "Give each node a service of its own, with its own " + config.Written("node-name") + "."}}
+			f.Steps = do("Give each node a service of its own, with its own " + config.Written("node-name") + ".")
 		}
 	default:
 		return

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"restate-lint/internal/wording"
@@ -15,27 +16,13 @@ var _ = register(Rule{
 	Category: Services,
 	Needs:    []snapshots.Kind{snapshots.SchemaRegistry, snapshots.NodesConfig},
 	Run: func(pass *Pass) {
-		registry := pass.Snapshot.Registry
 		workers := pass.Snapshot.Nodes.Registered(isWorker)
-		elsewhere := false
-		for _, node := range workers {
-			if e, ok := parseEndpoint(node.Address); ok && !e.local() {
-				elsewhere = true
-			}
-		}
-		if len(workers) < 2 || !elsewhere {
+		elsewhere := func(node *snapshots.Node) bool { e, ok := parseEndpoint(node.Address); return ok && !e.local() }
+		local := those(pass.Snapshot.Registry.Deployments, isLocal)
+		if len(local) == 0 || len(workers) < 2 || !slices.ContainsFunc(workers, elsewhere) {
 			return
 		}
-		var local []*schema.Deployment
-		var ids []string
-		for i := range registry.Deployments {
-			if d := &registry.Deployments[i]; isLocal(d.Endpoint) {
-				local, ids = append(local, d), append(ids, d.ID.String())
-			}
-		}
-		if len(local) == 0 {
-			return
-		}
+		ids := mapped(local, func(d schema.Deployment) snapshots.Untrusted { return d.ID })
 		pass.Report(Finding{
 			Subject:  Subject{Deployment: local[0].ID.String()},
 			Title:    fmt.Sprintf("%s means another machine on every node", local[0].Endpoint),
@@ -48,7 +35,7 @@ var _ = register(Rule{
 	},
 })
 
-func isLocal(address snapshots.Untrusted) bool {
-	e, ok := parseEndpoint(address)
-	return ok && (e.local() || e.ip.IsUnspecified() || strings.HasSuffix(e.host, ".docker.internal"))
+func isLocal(d schema.Deployment) bool {
+	e, ok := parseEndpoint(d.Endpoint)
+	return ok && (e.onlyHere() || strings.HasSuffix(e.host, ".docker.internal"))
 }

@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 
 	"restate-lint/internal/wording"
@@ -35,16 +36,18 @@ var _ = register(Rule{
 		latest := registry.Serving()
 		for i := range registry.Deployments {
 			deployment := &registry.Deployments[i]
-			services := latest[deployment.ID]
+			services, id := latest[deployment.ID], "ID"
+			if typeable.MatchString(string(deployment.ID)) {
+				id = string(deployment.ID)
+			}
 			f := Finding{
 				Subject:  Subject{Deployment: deployment.ID.String()},
 				Observed: fmt.Sprintf("protocol %s, %s", protocols(deployment), cmp.Or(deployment.SDK, "an unknown SDK")),
 				At:       deployment.ProtocolAt,
-				Steps:    []Step{{Do: "Register the services with a newer SDK.", Command: "restate deployments register URI"}, {Do: "Remove the old deployment once it is drained.", Command: "restate deployments remove " + partID(deployment.ID)}},
+				Steps:    []Step{{Do: "Register the services with a newer SDK.", Command: "restate deployments register URI"}, {Do: "Remove the old deployment once it is drained.", Command: "restate deployments remove " + id}},
 			}
 			switch {
-			case deployment.ProtocolEnd == 0:
-				pass.Lacks(snapshots.SchemaRegistry)
+			case !pass.requires(deployment.ProtocolEnd > 0, snapshots.SchemaRegistry):
 				continue
 			case highest > 0 && deployment.ProtocolStart > highest:
 				f.Title = fmt.Sprintf("%s is too old for deployment %s", name, deployment.ID)
@@ -82,12 +85,5 @@ func protocols(d *schema.Deployment) string {
 	return fmt.Sprintf("V%d to V%d", d.ProtocolStart, d.ProtocolEnd)
 }
 
-// partID is an id as it is safe in a command.
-func partID(id snapshots.Untrusted) string {
-	for _, c := range id {
-		if (c < '0' || c > '9') && (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') && c != '_' {
-			return "ID"
-		}
-	}
-	return string(id)
-}
+// typeable matches an id that is safe in a command.
+var typeable = regexp.MustCompile(`^\w*$`)

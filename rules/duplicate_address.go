@@ -2,7 +2,6 @@ package rules
 
 import (
 	"fmt"
-	"slices"
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -35,7 +34,7 @@ var _ = register(Rule{
 				At:       same[0].AddressAt,
 				Steps:    []Step{{Do: "See which of them runs.", Command: "restatectl status"}, restart(pass, "Set advertised-address of "+same[1].String()+" to its own address and restart it.", same[1])},
 			}
-			down := slices.DeleteFunc(slices.Clone(same), func(n *snapshots.Node) bool { return !pass.Condition.IsSilent(n.ID) })
+			down := those(same, func(n *snapshots.Node) bool { return pass.Condition.IsSilent(n.ID) })
 			if now := same[len(same)-1]; len(down) == len(same)-1 && !pass.Condition.IsSilent(now.ID) && down[0].Name != now.Name {
 				f.Title = fmt.Sprintf("The server of %s started as a new node, %s", down[0].String(), now.String())
 				f.Why = "Its node-name has changed. The data of " + down[0].ID.String() + " lies beside the new data directory."
@@ -45,8 +44,8 @@ var _ = register(Rule{
 				f.Why = "Nobody starts it again."
 				f.Steps = pass.steps(condition.Leftover, condition.Nodes(down[0].ID))
 			}
-			for _, other := range same[1:min(len(same), listShown)] {
-				f.Related = append(f.Related, Related{Message: fmt.Sprintf("%s has it, too", other.String()), At: other.AddressAt})
+			for _, other := range shown(same)[1:] {
+				f.see(other.AddressAt, "%s has it, too", other.String())
 			}
 			pass.Report(f)
 		}

@@ -48,7 +48,7 @@ var _ = register(Rule{
 				Expected: fmt.Sprintf("cluster name %q, fingerprint %v, as in %s", own.ClusterName, own.Fingerprint, own.Document.Source.Name),
 				Why:      "Or the cluster was set up anew under its old name.",
 				At:       first.FingerprintAt,
-				Related:  []Related{{Message: "the cluster", At: own.FingerprintAt}},
+				Related:  see(own.FingerprintAt, "the cluster"),
 				Steps:    []Step{{Do: "Do not start a server with this data directory: give the node its own."}, {Do: "Find out whose it is, and keep it: it may be the only copy of its cluster."}},
 			}
 			if part == "cluster-name" {

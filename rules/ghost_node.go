@@ -41,7 +41,7 @@ var _ = register(Rule{
 					Expected: "a name that survives the container",
 					Why:      "If the container is replaced, it registers as a new node, and this one is left behind.",
 					At:       node.NameAt,
-					Steps:    []Step{{Do: "Set node-name = " + node.Name.Literal() + " in the configuration of " + node.ID.String() + "."}},
+					Steps:    do("Set node-name = " + node.Name.Literal() + " in the configuration of " + node.ID.String() + "."),
 				})
 			}
 		}

@@ -17,11 +17,7 @@ var _ = register(Rule{
 	Needs:    []snapshots.Kind{snapshots.PartitionTable},
 	Run: func(pass *Pass) {
 		table := pass.Snapshot.Partitions
-		if pass.Snapshot.Inexact(table.Document) {
-			pass.Lacks(snapshots.PartitionTable)
-			return
-		}
-		if table.Len() == 0 {
+		if !pass.requires(!pass.Snapshot.Inexact(table.Document), snapshots.PartitionTable) || table.Len() == 0 {
 			return
 		}
 		var ranges []*snapshots.Partition
@@ -55,13 +51,13 @@ func reportFlaws(pass *Pass, ranges []*snapshots.Partition) {
 			f := undecodableTable(partition, "", "",
 				fmt.Sprintf("partition %d from %d to %d, partition %d from %d to %d", furthest.ID, furthest.Start, furthest.End, partition.ID, partition.Start, partition.End))
 			f.Title = fmt.Sprintf("Partitions %d and %d both own the same %s", furthest.ID, partition.ID, keys(partition.Start, min(partition.End, furthest.End), "keys"))
-			f.Related = []Related{{Message: fmt.Sprintf("partition %d ends at %d", furthest.ID, furthest.End), At: furthest.At}}
+			f.see(furthest.At, "partition %d ends at %d", furthest.ID, furthest.End)
 			overlaps = append(overlaps, f)
 		case partition.Start > next:
 			f := hole(next, partition.Start-1, fmt.Sprintf("before partition %d", partition.ID))
 			f.Subject, f.At = Subject{Partition: &partition.ID}, partition.At
 			if furthest != nil {
-				f.Related = []Related{{Message: fmt.Sprintf("partition %d ends at %d", furthest.ID, furthest.End), At: furthest.At}}
+				f.see(furthest.At, "partition %d ends at %d", furthest.ID, furthest.End)
 			}
 			holes = append(holes, f)
 		}
@@ -73,7 +69,7 @@ func reportFlaws(pass *Pass, ranges []*snapshots.Partition) {
 	case furthest == nil:
 		f := hole(0, math.MaxUint64, "anywhere")
 		f.Title = "No partition owns any key"
-		f.Subject, f.At = Subject{Document: string(snapshots.PartitionTable)}, wholeDocument(pass.Snapshot.Partitions.Document)
+		f.Subject, f.At = subjectDocument(snapshots.PartitionTable, ""), wholeDocument(pass.Snapshot.Partitions.Document)
 		holes = append(holes, f)
 	case furthest.End < math.MaxUint64:
 		f := hole(next, math.MaxUint64, fmt.Sprintf("behind partition %d", furthest.ID))
@@ -89,7 +85,7 @@ func reportSome(pass *Pass, noun string, flaws []Finding) {
 	if more := len(flaws) - 1; more >= listShown {
 		flaws = flaws[:1]
 		flaws[0].Title += fmt.Sprintf("; there are %d more such %s", more, noun)
-		flaws[0].Subject = Subject{Document: string(snapshots.PartitionTable), Part: "many-" + noun}
+		flaws[0].Subject = subjectDocument(snapshots.PartitionTable, "many-"+noun)
 	}
 	for _, f := range flaws {
 		pass.Report(f)

@@ -30,13 +30,13 @@ var _ = register(Rule{
 			return
 		}
 		pass.Report(Finding{
-			Subject:  Subject{Document: string(snapshots.NodesConfig), Part: "locations"},
+			Subject:  subjectDocument(snapshots.NodesConfig, "locations"),
 			Title:    fmt.Sprintf("%s no zone, %s one", wording.Counted(len(without), "node", "has", "have"), wording.Counted(len(with), "node", "has", "have")),
 			Observed: "without a zone: " + wording.And(without),
 			Expected: "a zone for every node, or for none",
 			Why:      "Copies cannot be spread over zones before every node has one.",
 			At:       without[0].LocationAt,
-			Related:  []Related{{Message: fmt.Sprintf("%v has the location %q", with[0].ID, with[0].Location.String()), At: with[0].LocationAt}},
+			Related:  see(with[0].LocationAt, "%v has the location %q", with[0].ID, with[0].Location.String()),
 			Steps:    []Step{restart(pass, "Set the option `location` of "+wording.And(without)+" and restart them.", without...)},
 		})
 	},

@@ -24,18 +24,13 @@ var _ = register(Rule{
 		reportOverdue(pass)
 		reportStale(pass)
 		most := pass.Option("max-segments")
-		var long []*snapshots.Log
-		for log := range pass.Snapshot.Logs.All() {
-			if int64(len(log.Segments)) > most {
-				long = append(long, log)
-			}
-		}
+		long := logsThat(pass.Snapshot.Logs, func(log *snapshots.Log) bool { return int64(len(log.Segments)) > most })
 		if len(long) == 0 {
 			return
 		}
 		slices.SortStableFunc(long, func(a, b *snapshots.Log) int { return cmp.Compare(len(b.Segments), len(a.Segments)) })
 		pass.Report(Finding{
-			Subject: Subject{Document: string(snapshots.BifrostConfig)},
+			Subject: subjectDocument(snapshots.BifrostConfig, ""),
 			Title:   fmt.Sprintf("%s never trimmed: log %d has %d segments", wording.Counted(len(long), "log", "is", "are"), long[0].ID, len(long[0].Segments)),
 			Observed: wording.And(mapped(long, func(log *snapshots.Log) string {
 				return fmt.Sprintf("log %d with %d segments", log.ID, len(log.Segments))
@@ -79,10 +74,9 @@ func reportStale(pass *Pass) {
 	}
 	var times []time.Time
 	for _, latest := range repository.Latest {
-		if !latest.CreatedAt.IsZero() {
-			times = append(times, latest.CreatedAt)
-		}
+		times = append(times, latest.CreatedAt)
 	}
+	times = slices.DeleteFunc(times, time.Time.IsZero)
 	if len(times) < 2 {
 		return
 	}

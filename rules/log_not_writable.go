@@ -8,6 +8,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/condition"
 )
 
 var _ = register(Rule{
@@ -17,11 +18,9 @@ var _ = register(Rule{
 	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
 	Run: func(pass *Pass) {
 		now := pass.Condition
-		if len(now.Logs.Undecided) > 0 {
-			pass.Lacks(snapshots.BifrostConfig)
-		}
+		pass.requires(len(now.Logs.Undecided) == 0, snapshots.BifrostConfig)
 		for log := range pass.Snapshot.InUse().Logs.All() {
-			_, stopped := slices.BinarySearch(now.Logs.Stopped, log.ID)
+			stopped := now.Logs.State(log.ID) == condition.Stopped
 			if tail := log.Tail(); tail != nil && (stopped || tail.Kind == snapshots.SealMarker) {
 				pass.Report(notWritable(pass, log, stopped))
 			}
@@ -50,13 +49,10 @@ func notWritable(pass *Pass, log *snapshots.Log, stopped bool) Finding {
 	switch {
 	case tail.Kind != snapshots.SealMarker:
 		release := pass.Snapshot.Release()
-		writes := func(m cluster.Member) bool {
-			return m.AcceptsWrites(release) && !now.IsSilent(m.Node)
-		}
-		cannot := func(m cluster.Member) bool { return !writes(m) }
+		cannot := func(m cluster.Member) bool { return !m.AcceptsWrites(release) || now.IsSilent(m.Node) }
 		members := pass.Snapshot.Nodes.Members(tail.Placement.Nodeset)
 		left := slices.DeleteFunc(slices.Clone(members), cannot)
-		ids := mapped(left, func(m cluster.Member) cluster.NodeID { return m.Node })
+		ids := cluster.IDs(left)
 		missing := cluster.NewChecker(left, tail.Placement.Replication).Missing()
 		_, needed := shortfalls(missing)
 		f.Nodeset = cluster.Describe(members)
@@ -67,9 +63,9 @@ func notWritable(pass *Pass, log *snapshots.Log, stopped bool) Finding {
 			f.Why = fmt.Sprintf("Each record needs %s. Only %s left.", needed, wording.Say(ids, "is", "are"))
 		}
 		f.Related = relatedMembers(pass, members, cannot)
-		if back := startable(pass, members, cannot); len(back) > 0 {
+		if back := those(members, func(m cluster.Member) bool { return m.AcceptsWrites(release) && now.IsSilent(m.Node) }); len(back) > 0 {
 			f.Steps[0].Do = "If the log still takes no writes then, give it a new segment."
-			f.Steps = slices.Concat(startAgain(pass, back), f.Steps)
+			f.Steps = slices.Concat(startAgain(pass, cluster.IDs(back)), f.Steps)
 		}
 	case cmp.Or(log.Seal, new(snapshots.Seal)).Permanent:
 		f.Says, f.Together = "is closed for good", "are closed for good"
@@ -79,27 +75,14 @@ func notWritable(pass *Pass, log *snapshots.Log, stopped bool) Finding {
 		f.Says, f.Together = "is closed for the moment", "are closed for the moment"
 		f.Why = "The next write opens it again."
 		f.Steps = slices.Insert(f.Steps, 0, Step{Do: "Wait a minute. Go on if it stays closed."})
-	case now.Metadata.State == "stopped":
+	case now.Metadata.State == condition.Stopped:
 		f.Why = "It is closed. It gets no new segment while the metadata store has no majority."
 	default:
 		f.Why = "It is closed. It gets no new segment, because the log servers cannot hold the default replication."
 	}
-	for _, processor := range pass.Snapshot.Live.ProcessorsOf(pass.Snapshot.Partitions.IDOfLog(log.ID)) {
-		if processor.Broken == aheadOfLog {
-			f.Why += " Its partition has processed more than the log holds. Settle that before anything is written."
-			f.Steps = []Step{{Command: "restate-lint explain partition-not-working"}}
-			break
-		}
+	if slices.ContainsFunc(pass.Snapshot.Live.ProcessorsOf(pass.Snapshot.Partitions.IDOfLog(log.ID)), aheadOfLog) {
+		f.Why += " Its partition has processed more than the log holds. Settle that before anything is written."
+		f.Steps = []Step{{Command: "restate-lint explain partition-not-working"}}
 	}
 	return f
-}
-
-// startable are the registered members that do not answer, and that still have their data as far as anybody knows.
-func startable(pass *Pass, members []cluster.Member, lost func(cluster.Member) bool) (ids []cluster.NodeID) {
-	for _, m := range members {
-		if lost(m) && pass.Condition.IsSilent(m.Node) && m.AcceptsWrites(pass.Snapshot.Release()) {
-			ids = append(ids, m.Node)
-		}
-	}
-	return ids
 }

@@ -35,7 +35,7 @@ var _ = register(Rule{
 			if len(segments) == 0 && !byDefault {
 				return
 			}
-			f.Subject = Subject{Document: string(snapshots.BifrostConfig), Part: part}
+			f.Subject = subjectDocument(snapshots.BifrostConfig, part)
 			f.Observed = tally(segments)
 			f.Expected = "two copies of each record"
 			open := segments.Only(references.Open)

@@ -22,7 +22,7 @@ var _ = register(Rule{
 		}
 		first := pass.Snapshot.Logs.Get(logs[0])
 		pass.Report(Finding{
-			Subject:  Subject{Document: string(snapshots.BifrostConfig), Part: "trim"},
+			Subject:  subjectDocument(snapshots.BifrostConfig, "trim"),
 			Title:    fmt.Sprintf("%s cannot be trimmed while %s", wording.Sentence(wording.Numbered("log", logs)), wording.Say(down, "is down", "are down")),
 			Observed: "old segments with too few live log servers",
 			Expected: "enough log servers to confirm a trim",

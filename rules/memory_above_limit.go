@@ -17,7 +17,7 @@ var _ = register(Rule{
 				continue
 			}
 			limit := config.Container.Memory
-			rocksdb, given := memoryOf(config, rocksdbMemory)
+			rocksdb, given := settings.ParseSize(config.Value(rocksdbMemory))
 			if !given && (config.Container.Open || config.Has(rocksdbMemory)) {
 				continue
 			} else if !given {
@@ -26,7 +26,7 @@ var _ = register(Rule{
 			sum, parts := rocksdb, []string{settings.FormatSize(rocksdb) + " for RocksDB"}
 			names := []string{config.Written(rocksdbMemory)}
 			for _, setting := range otherMemory {
-				if bytes, given := memoryOf(config, setting); given {
+				if bytes, given := settings.ParseSize(config.Value(setting)); given {
 					sum += min(bytes, 1<<50)
 					parts = append(parts, settings.FormatSize(bytes)+" by "+setting)
 					names = append(names, config.Written(setting))
@@ -35,19 +35,18 @@ var _ = register(Rule{
 			if rocksdb <= limit/10*9 && sum <= limit {
 				continue
 			}
-			name, _ := servers(config)
 			f := Finding{
 				Subject:  subjectServer(config, rocksdbMemory),
-				Title:    fmt.Sprintf("%s may use %s of memory, and its container has %s", name, settings.FormatSize(sum), settings.FormatSize(limit)),
+				Title:    fmt.Sprintf("%s may use %s of memory, and its container has %s", serverName(config), settings.FormatSize(sum), settings.FormatSize(limit)),
 				Observed: wording.And(parts),
 				Expected: "at most three quarters of the limit for RocksDB",
 				Why:      "The server is killed when it reaches the limit.",
 				At:       config.At(rocksdbMemory),
-				Steps:    []Step{{Do: "Lower " + wording.And(names) + ", or raise the limit."}},
+				Steps:    do("Lower " + wording.And(names) + ", or raise the limit."),
 			}
 			room := min(limit/4*3, limit-min(sum-rocksdb, limit)) >> 20 << 20 // a rounded size must not be above it
 			if rocksdb > limit/10*9 && room > limit/4 {
-				f.Steps = []Step{{Do: "Set " + names[0] + " to " + settings.FormatSize(room) + " or less, or raise the limit."}}
+				f.Steps = do("Set " + names[0] + " to " + settings.FormatSize(room) + " or less, or raise the limit.")
 			}
 			pass.Report(f)
 		}
@@ -58,8 +57,3 @@ const rocksdbMemory = "rocksdb-total-memory-size"
 
 // otherMemory are settings with memory that RocksDB does not share.
 var otherMemory = []string{"admin.query-engine.memory-size", "worker.invoker.memory-limit", "worker.data-service-memory-limit", "bifrost.record-cache-memory-size"}
-
-// memoryOf reads a setting with an amount of memory.
-func memoryOf(config *settings.Server, setting string) (bytes uint64, ok bool) {
-	return settings.ParseSize(config.Value(setting))
-}

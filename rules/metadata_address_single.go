@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 
 	"restate-lint/internal/wording"
@@ -21,12 +22,11 @@ var _ = register(Rule{
 			return
 		}
 		for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return !n.Has(cluster.RoleMetadataServer) }) {
-			setting := said[0]
-			if own := slices.IndexFunc(said, func(s *snapshots.Setting) bool { return s.Node == node.ID }); own >= 0 {
-				setting = said[own]
-			} else if slices.ContainsFunc(said, func(s *snapshots.Setting) bool { return s.Hash != setting.Hash }) {
+			setting := settingOf(pass, node.ID, snapshots.MetadataAddresses)
+			if setting == nil && !every(said, func(s *snapshots.Setting) bool { return s.Hash == said[0].Hash }) {
 				continue
 			}
+			setting = cmp.Or(setting, said[0])
 			addresses := setting.Texts()
 			if len(addresses) != 1 {
 				continue

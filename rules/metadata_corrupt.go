@@ -18,11 +18,8 @@ var _ = register(Rule{
 	Run: func(pass *Pass) {
 		reportNoNode(pass)
 		reportValues(pass)
-		if pass.Snapshot.Logs != nil {
-			reportChains(pass)
-		} else {
-			pass.Lacks(snapshots.BifrostConfig)
-		}
+		pass.requires(pass.Snapshot.Logs != nil, snapshots.BifrostConfig)
+		reportChains(pass)
 	},
 })
 
@@ -59,7 +56,7 @@ func reportValues(pass *Pass) {
 // logs no default provider.
 func reportNoNode(pass *Pass) {
 	nodes, logs := pass.Snapshot.Nodes, pass.Snapshot.Logs
-	if nodes == nil || nodes.Class(0) != cluster.Active {
+	if nodes.Class(0) != cluster.Active {
 		return
 	}
 	f := Finding{
@@ -74,7 +71,7 @@ func reportNoNode(pass *Pass) {
 	if nodes.Release().IsZero() && (logs == nil || logs.DefaultProvider == nil) {
 		f.Severity = Note
 		f.Why = "Restate 1.0 and 1.1 counted nodes from 0. Restate 1.2 and 1.3 give the node another id."
-		f.Steps = []Step{{Do: "Start the cluster once with Restate 1.2 or 1.3 before upgrading further."}}
+		f.Steps = do("Start the cluster once with Restate 1.2 or 1.3 before upgrading further.")
 	}
 	pass.Report(f)
 }
@@ -120,7 +117,7 @@ func corruptLog(pass *Pass, log *snapshots.Log, part, observed, expected string)
 // repairChain are the steps for a chain that somebody edited. What is right may be nowhere but in the memory of the nodes.
 func repairChain(s *snapshots.Snapshot) []Step {
 	if view := s.Live.View(snapshots.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
-		return []Step{{Do: "Have the log metadata repaired together with Restate's developers. The servers use the damaged version, too."}}
+		return do("Have the log metadata repaired together with Restate's developers. The servers use the damaged version, too.")
 	}
 	return []Step{
 		{Do: "Save the good version, which only the memory of the servers has.", Command: "restatectl sql --json 'SELECT * FROM logs' > sql-logs.json", Danger: "Do not restart the servers before the good version is saved.", Risk: condition.OfRestart},

@@ -36,14 +36,15 @@ var _ = register(Rule{
 		for _, kind := range []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig, snapshots.PartitionTable, snapshots.SchemaRegistry} {
 			d := pass.Snapshot.Document(kind)
 			if d == nil {
-				if !asked(pass.Snapshot, kind) {
-					pass.Lacks(kind)
-				}
+				pass.requires(asked(pass.Snapshot, kind), kind)
 				continue
 			}
 			bytes := extent(pass.Snapshot, d)
 			estimate := bytes / jsonPerByte
 			percent := estimate * 100 / limit
+			if percent < 80 {
+				continue
+			}
 			f := Finding{
 				Subject:  Subject{Document: d.Key()},
 				Title:    fmt.Sprintf("%s has about %d %% of the largest size", d.Key(), percent),
@@ -52,12 +53,8 @@ var _ = register(Rule{
 				Why:      "If it grows further, Restate can neither write it nor send it to the nodes.",
 				At:       wholeDocument(d),
 			}
-			switch {
-			case percent >= 95:
-			case percent >= 80:
+			if percent < 95 {
 				f.Severity = Warning
-			default:
-				continue
 			}
 			switch d.Kind {
 			case snapshots.SchemaRegistry:

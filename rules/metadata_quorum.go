@@ -23,7 +23,7 @@ var _ = register(Rule{
 		nodes := pass.nodes()
 		members := pass.Snapshot.Nodes.Registered((*snapshots.Node).IsMetadataMember)
 		f := Finding{
-			Subject:  Subject{Document: string(snapshots.NodesConfig), Part: "metadata-servers"},
+			Subject:  subjectDocument(snapshots.NodesConfig, "metadata-servers"),
 			Title:    "The metadata store did not answer",
 			Observed: "members: " + wording.And(members),
 			Expected: "a majority of members that answer",
@@ -34,10 +34,10 @@ var _ = register(Rule{
 		if len(members) > 0 {
 			f.At = members[0].MetadataAt
 		}
-		back := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return n.IsMetadataMember() && pass.Condition.IsSilent(n.ID) })
+		back := those(members, func(n *snapshots.Node) bool { return pass.Condition.IsSilent(n.ID) })
 		switch {
 		case now.Members == 0 && pass.Snapshot.Manifest.StoreSilent():
-			f.Steps = []Step{{Do: "Start the metadata store, or repair the way to it."}}
+			f.Steps = do("Start the metadata store, or repair the way to it.")
 		case now.Members > 0 && now.Alive == 0:
 			f.Title = "No metadata server is alive"
 		case now.Members > 0:
@@ -50,9 +50,9 @@ var _ = register(Rule{
 			}
 		}
 		if len(back) > 0 {
-			f.Steps = startAgain(pass, mapped(back, func(n *snapshots.Node) cluster.NodeID { return n.ID }))
+			f.Steps = startAgain(pass, idsOf(back))
 		} else if slices.ContainsFunc(members, func(n *snapshots.Node) bool { return !n.Has(cluster.RoleMetadataServer) }) {
-			f.Steps = []Step{{Do: "Add metadata-server to the roles of the members and restart them."}}
+			f.Steps = do("Add metadata-server to the roles of the members and restart them.")
 		}
 		pass.Report(f)
 	},

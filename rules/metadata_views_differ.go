@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -35,16 +36,10 @@ func compareViews(pass *Pass) {
 		{snapshots.PartitionTable, snapshots.LivePartitions},
 	} {
 		document, view := s.Document(pair.stored), s.Live.View(pair.stored)
-		if document == nil || document.Version == 0 {
-			pass.Lacks(pair.stored)
+		stored := pass.requires(document != nil && document.Version > 0, pair.stored)
+		if pass.requires(view != nil, pair.asked) && stored && document.Version > view.Version {
+			pass.Report(viewFinding(document, view, s.Unreadable(pair.stored)))
 		}
-		if view == nil {
-			pass.Lacks(pair.asked)
-		}
-		if document == nil || view == nil || document.Version <= view.Version {
-			continue
-		}
-		pass.Report(viewFinding(document, view, s.Unreadable(pair.stored)))
 	}
 }
 
@@ -57,14 +52,14 @@ func viewFinding(document *snapshots.Document, view *snapshots.View, unreadable 
 		Observed: fmt.Sprintf("the node is %s behind the store", wording.Count(int(document.Version-view.Version), "version")),
 		Expected: "the same version, once the cluster is at rest",
 		Why:      "The cluster changed between the two captures, or the nodes cannot read the newer version.",
-		At:       document.At(document.Offset, ""),
-		Related:  []Related{{Message: fmt.Sprintf("%v, as the node saw it", view.Version), At: view.At()}},
-		Steps:    []Step{{Do: "Capture the document again, and then the tables.", Command: "restatectl metadata get -k " + key + " > " + key + ".json"}},
+		At:       wholeDocument(document),
+		Related:  see(view.At(), "%v, as the node saw it", view.Version),
+		Steps:    []Step{{Do: "Capture the document again, and then the tables.", Command: captureAgain(document)}},
 	}
 	if unreadable {
 		f.Severity = Error
 		f.Why = "No server can read what the store holds. All use the older version in their memory."
-		f.Steps = []Step{{Do: "Restart no server before the document in the store is repaired together with Restate's developers."}}
+		f.Steps = do("Restart no server before the document in the store is repaired together with Restate's developers.")
 	}
 	return f
 }
@@ -93,7 +88,7 @@ func membersDisagree(pass *Pass, store *stores.Store) {
 			Expected: "a log that ends with a whole record",
 			Why:      "A killed server leaves it so. If the copy was cut off, later writes are missing as well.",
 			At:       pass.Snapshot.ProblemAt(store, stores.Problem{Source: member.Torn.Source}),
-			Steps:    []Step{{Do: "Compare the size of the file with that on the node, and copy it again if it differs."}},
+			Steps:    do("Compare the size of the file with that on the node, and copy it again if it differs."),
 		})
 	}
 }
@@ -110,7 +105,7 @@ func conflictOf(pass *Pass, store *stores.Store, conflict stores.Conflict) Findi
 		Expected: "the same entries on all members",
 		Why:      "That cannot happen by itself. One directory is of another cluster, an old copy, or damaged.",
 		At:       pass.Snapshot.ProblemAt(store, stores.Problem{Source: member.Directory}),
-		Related:  []Related{{Message: memberName(raft, used) + " is used, whose log is the most advanced", At: pass.Snapshot.ProblemAt(store, stores.Problem{Source: used.Directory})}},
+		Related:  see(pass.Snapshot.ProblemAt(store, stores.Problem{Source: used.Directory}), "%s is used, whose log is the most advanced", memberName(raft, used)),
 		Steps:    []Step{{Do: "Do not start these servers together."}, {Do: "Find out which of the directories is of another cluster or an old copy, and check without it."}},
 	}
 	if ownName(member) == ownName(used) {
@@ -160,7 +155,7 @@ func uncommitted(pass *Pass, store *stores.Store) Finding {
 		f.Title = fmt.Sprintf("Too few disks were captured to tell whether the metadata servers agreed on %s", entries)
 		f.Expected = "the directories of a majority of the metadata servers"
 		f.Why = "What was written last may not be what the cluster goes on with."
-		f.Steps = []Step{{Do: "Copy the directories replicated-metadata-server of the other nodes as well, and check them together."}}
+		f.Steps = do("Copy the directories replicated-metadata-server of the other nodes as well, and check them together.")
 	}
 	return f
 }
@@ -183,7 +178,7 @@ func changedSince(store *stores.Store, index uint64) (keys []string) {
 		}
 	}
 	slices.Sort(keys)
-	return keys[:min(len(keys), listShown)]
+	return shown(keys)
 }
 
 // isTornTail reports whether a problem of a store is that the write-ahead log of a metadata server ends within a record.
@@ -200,10 +195,7 @@ func memberSubject(member *stores.Member, part string) Subject {
 
 // clusterName is the cluster that a metadata server is of.
 func clusterName(member *stores.Member) string {
-	name := member.Cluster
-	if name == "" {
-		name = "a cluster without a name"
-	}
+	name := cmp.Or(member.Cluster, "a cluster without a name")
 	if member.Fingerprint != 0 {
 		name += fmt.Sprintf(" (fingerprint %d)", member.Fingerprint)
 	}
@@ -223,11 +215,8 @@ func memberName(raft *stores.Raft, member *stores.Member) string {
 }
 
 func ownName(member *stores.Member) string {
-	switch {
-	case member.NodeID == 0 && member.NodeName == "":
-		return member.Directory
-	case member.NodeID == 0:
-		return member.NodeName
+	if member.NodeID == 0 {
+		return cmp.Or(member.NodeName, member.Directory)
 	}
 	return wording.Node(cluster.NodeID(member.NodeID), member.NodeName)
 }

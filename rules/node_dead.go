@@ -86,7 +86,7 @@ func withoutDead(pass *Pass) string {
 // deadZone names the zone of a node if it has several nodes, and all are dead.
 func deadZone(pass *Pass, node *snapshots.Node, dead []*snapshots.Node) string {
 	zone, located := node.Location.Domain(cluster.ZoneScope)
-	of := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool { other, _ := n.Location.Domain(cluster.ZoneScope); return other == zone })
+	of := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return n.Location == zone })
 	if !located || len(of) < 2 || slices.ContainsFunc(of, func(n *snapshots.Node) bool { return !slices.Contains(dead, n) }) {
 		return ""
 	}

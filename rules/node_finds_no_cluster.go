@@ -2,7 +2,6 @@ package rules
 
 import (
 	"slices"
-	"strings"
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/settings"
@@ -13,10 +12,7 @@ var _ = register(Rule{
 	Severity: Warning,
 	Category: Nodes,
 	Run: func(pass *Pass) {
-		if !pass.Snapshot.OnlySettings() {
-			return // running nodes know better
-		}
-		for _, together := range plannedClusters(pass.Snapshot) {
+		for _, together := range plannedClusters(pass) {
 			first := slices.IndexFunc(together, func(c *settings.Server) bool { _, several := servers(c); return c.Provisions() && !several })
 			owners := make(map[endpoint]int)
 			for _, config := range together {
@@ -31,6 +27,7 @@ var _ = register(Rule{
 				if !joins && !never || metadataElsewhere(config) {
 					continue
 				}
+				set := "Set " + config.Written(snapshots.MetadataAddresses) + " to the addresses of all metadata servers"
 				f := Finding{
 					Subject:  subjectServer(config, snapshots.MetadataAddresses),
 					Title:    name + " would not find the other nodes",
@@ -38,7 +35,7 @@ var _ = register(Rule{
 					Expected: "the addresses of all metadata servers",
 					Why:      "It waits for a cluster, and looks for it only at itself.",
 					At:       config.At(snapshots.MetadataAddresses),
-					Steps:    []Step{{Do: "Set " + config.Written(snapshots.MetadataAddresses) + " to the addresses of all metadata servers."}},
+					Steps:    do(set + "."),
 				}
 				if never {
 					f.Why = "It has no metadata of its own without the role metadata-server, and crashes at the start."
@@ -48,7 +45,7 @@ var _ = register(Rule{
 				}
 				if several {
 					f.Title = name + " would not find each other"
-					f.Steps[0].Do = strings.TrimSuffix(f.Steps[0].Do, ".") + ", or to one name that leads to all of them."
+					f.Steps = do(set + ", or to one name that leads to all of them.")
 				}
 				pass.Report(f)
 			}
@@ -67,7 +64,7 @@ func knowsOnlyItself(config *settings.Server, several bool, owners map[endpoint]
 		return config.Container != nil && !config.Container.Open
 	}
 	addresses := config.Texts(snapshots.MetadataAddresses)
-	return len(addresses) > 0 && !slices.ContainsFunc(addresses, func(address string) bool { return !leadsToItself(config, address, several, owners) })
+	return len(addresses) > 0 && every(addresses, func(address string) bool { return leadsToItself(config, address, several, owners) })
 }
 
 // leadsToItself reports whether an address is that of the server. Several nodes may share one name. An address that several servers advertise does

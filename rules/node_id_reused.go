@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"fmt"
 
 	"restate-lint/snapshots"
@@ -14,27 +15,23 @@ var _ = register(Rule{
 	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
 	Run: func(pass *Pass) {
 		nodes := pass.Snapshot.Nodes
-		ahead := make(map[cluster.NodeID]*aheadOfConfig)
-		newer := func(id cluster.GenerationalNodeID, named func() Related) {
-			node := nodes.Get(id.ID)
-			switch {
-			case node == nil || node.Removed || node.Generation.Generation >= id.Generation:
-			case node.Generation.Generation == 0:
-				pass.Lacks(snapshots.NodesConfig) // it does not say which one
-			case ahead[id.ID] == nil || id.Generation > ahead[id.ID].highest.Generation:
-				ahead[id.ID] = &aheadOfConfig{id, named()}
+		highest, ahead := make(map[cluster.NodeID]uint32), make(map[cluster.NodeID]Finding)
+		isAhead := func(run cluster.GenerationalNodeID) bool {
+			node := nodes.Get(run.ID)
+			if node == nil || node.Removed || run.Generation <= max(node.Generation.Generation, highest[run.ID]) {
+				return false
 			}
+			highest[run.ID] = run.Generation
+			return pass.requires(node.Generation.Generation > 0, snapshots.NodesConfig)
 		}
 		for _, epoch := range pass.Snapshot.Epochs {
-			if epoch.Leader != nil {
-				newer(epoch.Leader.Node, func() Related {
-					return Related{fmt.Sprintf("leader of partition %d", epoch.Partition), epoch.Leader.At}
-				})
+			if leader := epoch.Leader; leader != nil && isAhead(leader.Node) {
+				ahead[leader.Node.ID] = aheadOfConfig(nodes, leader.Node, fmt.Sprint("leader of partition ", epoch.Partition), leader.At)
 			}
 		}
-		if live := pass.Snapshot.Live; live != nil {
-			for _, said := range live.Nodes {
-				newer(cluster.GenerationalNodeID{ID: said.ID, Generation: said.Generation}, func() Related { return Related{"node that the cluster knows", said.At()} })
+		for _, said := range cmp.Or(pass.Snapshot.Live, new(snapshots.Live)).Nodes {
+			if run := (cluster.GenerationalNodeID{ID: said.ID, Generation: said.Generation}); isAhead(run) {
+				ahead[run.ID] = aheadOfConfig(nodes, run, "node that the cluster knows", said.At())
 			}
 		}
 		reused := make(map[cluster.NodeID]bool)
@@ -45,9 +42,9 @@ var _ = register(Rule{
 					continue
 				}
 				sequencer := log.Segments[i].Sequencer
-				newer(sequencer, func() Related {
-					return Related{fmt.Sprintf("sequencer of log %d, segment %d", log.ID, log.Segments[i].Index), log.SequencerAt(i)}
-				})
+				if isAhead(sequencer) {
+					ahead[sequencer.ID] = aheadOfConfig(nodes, sequencer, fmt.Sprintf("sequencer of log %d, segment %d", log.ID, log.Segments[i].Index), log.SequencerAt(i))
+				}
 				before, again := latest[sequencer.ID]
 				latest[sequencer.ID] = i
 				if again && log.Segments[before].Sequencer.Generation > sequencer.Generation && !reused[sequencer.ID] && nodes.Class(sequencer.ID) == cluster.Active {
@@ -56,9 +53,9 @@ var _ = register(Rule{
 				}
 			}
 		}
-		for id, a := range ahead {
+		for id, f := range ahead {
 			if !reused[id] && !pass.Snapshot.Sights.Restarted(id) {
-				pass.Report(a.finding(nodes.Get(id)))
+				pass.Report(f)
 			}
 		}
 	},
@@ -85,21 +82,17 @@ func wentBack(log *snapshots.Log, earlier, later int, node *snapshots.Node) Find
 	}
 }
 
-// aheadOfConfig is the highest generation of a node that it has not reached, and what names it first.
-type aheadOfConfig struct {
-	highest cluster.GenerationalNodeID
-	named   Related
-}
-
-func (a *aheadOfConfig) finding(node *snapshots.Node) Finding {
+// aheadOfConfig is about a generation that a node has not reached, and what names it first.
+func aheadOfConfig(nodes *snapshots.Nodes, run cluster.GenerationalNodeID, as string, at snapshots.Position) Finding {
+	node := nodes.Get(run.ID)
 	return Finding{
 		Subject:  subjectNode(node),
-		Says:     fmt.Sprintf("was started more often than the nodes configuration knows: %v, not %v", a.highest, node.Generation),
-		Observed: fmt.Sprintf("%v as the %s", a.highest, a.named.Message),
+		Says:     fmt.Sprintf("was started more often than the nodes configuration knows: %v, not %v", run, node.Generation),
+		Observed: fmt.Sprintf("%v as the %s", run, as),
 		Expected: fmt.Sprintf("at most %v", node.Generation),
 		Why:      "The node restarted while the capture was made. Or somebody restored an old nodes configuration, and two processes can pass for this node.",
-		At:       a.named.At,
-		Related:  []Related{{Message: fmt.Sprintf("%v is registered as %v", node.ID, node.Generation), At: node.At}},
+		At:       at,
+		Related:  see(node.At, "%v is registered as %v", node.ID, node.Generation),
 		Steps:    []Step{recapture},
 	}
 }

@@ -32,7 +32,7 @@ var _ = register(Rule{
 			}
 			if weak.Fault == condition.Unreached {
 				f.Observed = "address " + node.Address.String()
-				f.Related = []Related{{Message: "its address", At: node.AddressAt}}
+				f.see(node.AddressAt, "its address")
 			}
 			pass.logged(&f, node.ID, nil)
 			pass.Report(f)

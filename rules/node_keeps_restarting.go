@@ -14,14 +14,8 @@ var _ = register(Rule{
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
 	Options: []Option{
-		{
-			Name: "min-starts", Default: 20, Min: 2, Max: 1_000_000,
-			Doc: "Nodes with fewer starts are not reported.",
-		},
-		{
-			Name: "times-others", Default: 10, Min: 2, Max: 10_000,
-			Doc: "How many times the median of the other nodes is too often.",
-		},
+		{Name: "min-starts", Default: 20, Min: 2, Max: 1_000_000, Doc: "Nodes with fewer starts are not reported."},
+		{Name: "times-others", Default: 10, Min: 2, Max: 10_000, Doc: "How many times the median of the other nodes is too often."},
 	},
 	Run: func(pass *Pass) {
 		churnStarts, churnFactor := pass.Option("min-starts"), pass.Option("times-others")
@@ -29,10 +23,7 @@ var _ = register(Rule{
 		if len(nodes) < 2 {
 			return
 		}
-		var sorted []uint32
-		for _, node := range nodes {
-			sorted = append(sorted, node.Generation.Generation)
-		}
+		sorted := mapped(nodes, func(node *snapshots.Node) uint32 { return node.Generation.Generation })
 		slices.Sort(sorted)
 		median := sorted[(len(nodes)-1)/2]
 		for i, node := range nodes {

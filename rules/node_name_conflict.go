@@ -23,7 +23,7 @@ var _ = register(Rule{
 		}
 		if len(nodes.NameLookup) == 0 && len(owners) > 0 {
 			pass.Report(Finding{
-				Subject:  Subject{Document: string(snapshots.NodesConfig), Part: "name_lookup"},
+				Subject:  subjectDocument(snapshots.NodesConfig, "name_lookup"),
 				Title:    "No node name leads to a node",
 				Observed: "name_lookup is empty, without " + wording.Count(len(owners), "name"),
 				Expected: "the names of all registered nodes",
@@ -40,7 +40,7 @@ var _ = register(Rule{
 				continue
 			}
 			pass.Report(Finding{
-				Subject:  Subject{Document: string(snapshots.NodesConfig), Part: "name-" + url.PathEscape(string(entry.Name))},
+				Subject:  subjectDocument(snapshots.NodesConfig, "name-"+url.PathEscape(string(entry.Name))),
 				Title:    fmt.Sprintf("The name %q leads to %v, but no node has this name", entry.Name, entry.Node),
 				Observed: fmt.Sprintf("%v is %v", entry.Node, nodes.Class(entry.Node)),
 				Expected: "names of registered nodes only",
@@ -64,15 +64,15 @@ var _ = register(Rule{
 func sameName(nodes []*snapshots.Node) Finding {
 	f := Finding{
 		Subject:  subjectNode(nodes[0]),
-		Title:    fmt.Sprintf("%s have the same name, %q", wording.And(mapped(nodes, func(node *snapshots.Node) cluster.NodeID { return node.ID })), nodes[0].Name),
+		Title:    fmt.Sprintf("%s have the same name, %q", wording.And(idsOf(nodes)), nodes[0].Name),
 		Observed: wording.Count(len(nodes), "node") + " of one name",
 		Expected: "a name of its own for every node",
 		Why:      "A node finds its entry by its name, so only one of them can run.",
 		At:       nodes[0].NameAt,
 		Steps:    []Step{{Do: "See which of them runs.", Command: "restatectl status"}, {Do: "Give every machine its own node-name."}},
 	}
-	for _, other := range nodes[1:min(len(nodes), listShown)] {
-		f.Related = append(f.Related, Related{Message: fmt.Sprintf("%v has the same name", other.ID), At: other.NameAt})
+	for _, other := range shown(nodes)[1:] {
+		f.see(other.NameAt, "%v has the same name", other.ID)
 	}
 	return f
 }
@@ -93,7 +93,7 @@ func wrongLookup(pass *Pass, node *snapshots.Node, entry *snapshots.NameLookup) 
 		f.Observed = fmt.Sprintf("%q leads to %v", node.Name, entry.Node)
 		f.Why = fmt.Sprintf("%v does not start again: it finds the entry of another node.", node.ID)
 		f.At = entry.At
-		f.Related = []Related{{Message: fmt.Sprintf("%v has this name", node.ID), At: node.NameAt}}
+		f.see(node.NameAt, "%v has this name", node.ID)
 		if pass.Snapshot.Nodes.Class(entry.Node) != cluster.Active {
 			f.Related = append(f.Related, relatedNode(pass, entry.Node)...)
 		}

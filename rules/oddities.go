@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 )
 
 // oddities yields every odd value of the documents that were captured, and what it is about. What could not be read of one
@@ -17,15 +18,13 @@ func oddities(pass *Pass) iter.Seq2[snapshots.Oddity, Subject] {
 			}
 		}
 		for _, oddity := range pass.Snapshot.Oddities {
-			if !yield(oddity, subjectOddity(oddity)) {
+			if !yield(oddity, subjectOddity(oddity, nil)) {
 				return
 			}
 		}
 		for log := range pass.Snapshot.Logs.All() {
 			for _, oddity := range log.Oddities {
-				subject := subjectOddity(oddity)
-				subject.Log = &log.ID
-				if !yield(oddity, subject) {
+				if !yield(oddity, subjectOddity(oddity, &log.ID)) {
 					return
 				}
 			}
@@ -34,6 +33,6 @@ func oddities(pass *Pass) iter.Seq2[snapshots.Oddity, Subject] {
 }
 
 // subjectOddity names an odd value by what it is, not by where it stands: lists come in any order.
-func subjectOddity(oddity snapshots.Oddity) Subject {
-	return Subject{Document: oddity.Document.Key(), Part: strings.ReplaceAll(oddity.What, " ", "-")}
+func subjectOddity(oddity snapshots.Oddity, log *cluster.LogID) Subject {
+	return Subject{Log: log, Document: oddity.Document.Key(), Part: strings.ReplaceAll(oddity.What, " ", "-")}
 }

@@ -16,12 +16,10 @@ var _ = register(Rule{
 	Category: Partitions,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.PartitionTable, snapshots.BifrostConfig},
 	Run: func(pass *Pass) {
-		if len(pass.Condition.Partitions.Undecided) > 0 {
-			pass.Lacks(snapshots.LiveProcessors)
-		}
+		pass.requires(len(pass.Condition.Partitions.Undecided) == 0, snapshots.LiveProcessors)
 		for partition := range pass.Snapshot.InUse().Partitions.All() {
 			said := pass.Snapshot.Live.ProcessorsOf(partition.ID)
-			leaders := slices.DeleteFunc(slices.Clone(said), func(p snapshots.Processor) bool { return p.Effective != "leader" || p.Broken != "" })
+			leaders := those(said, func(p snapshots.Processor) bool { return p.Effective == "leader" && p.Broken == "" })
 			f := Finding{Subject: Subject{Partition: &partition.ID}, Expected: "one leader that works", At: partition.At, Steps: []Step{{Command: "restatectl partitions list"}}}
 			if len(said) > 0 {
 				f.At = said[0].At()
@@ -32,12 +30,12 @@ var _ = register(Rule{
 				f.Why = fmt.Sprintf("%v leads it, but %d records wait.", leader.Node.ID, waiting)
 				f.At = leader.At()
 				f.Steps = hangs(pass, leader.Node.ID)
-			} else if _, stopped := slices.BinarySearch(pass.Condition.Partitions.Stopped, partition.ID); stopped {
+			} else if isDown(pass, partition.ID) {
 				whyStopped(pass, partition, said, &f)
 				pass.logged(&f, 0, &partition.ID)
 			} else if len(leaders) > 1 {
 				f.Says = fmt.Sprintf("has %d leaders", len(leaders))
-				f.Observed = "leaders: " + processorList(leaders)
+				f.Observed = "leaders: " + idList(nodesOf(leaders))
 				f.Why = "Only the newest one can write. Requests that reach another one wait."
 			} else {
 				continue
@@ -47,8 +45,8 @@ var _ = register(Rule{
 	},
 })
 
-// aheadOfLog is the reason of a processor that has applied records which its log does not hold.
-const aheadOfLog = "ahead_of_log"
+// aheadOfLog is true for a copy that has applied records which its log does not hold.
+func aheadOfLog(p snapshots.Processor) bool { return p.Broken == "ahead_of_log" }
 
 // whyStopped says why nobody answers for a partition.
 func whyStopped(pass *Pass, partition *snapshots.Partition, said []snapshots.Processor, f *Finding) {
@@ -59,36 +57,36 @@ func whyStopped(pass *Pass, partition *snapshots.Partition, said []snapshots.Pro
 		}
 	}
 	f.Says, f.Together = "has no working leader", "have no working leader"
-	f.Observed, f.Why = "copies: "+processorList(said), "All requests for its keys wait."
+	f.Observed, f.Why = "copies: "+idList(nodesOf(said)), "All requests for its keys wait."
 	epoch := pass.Snapshot.Epoch(partition.ID)
 	if len(said) == 0 && epoch != nil && epoch.Current != nil {
 		f.Observed = "copies: " + idList(epoch.Current.ReplicaSet)
 	}
-	_, closed := slices.BinarySearch(pass.Condition.Logs.Stopped, partition.Log)
 	switch {
-	case slices.Contains(reasons, aheadOfLog):
+	case slices.ContainsFunc(said, aheadOfLog):
 		f.Says, f.Together = "is down: its log has lost records", "are down: their logs have lost records"
 		f.Why = fmt.Sprintf("The partition has processed more than log %d holds. Or somebody created the log anew.", partition.Log)
 		f.Steps = append([]Step{
-			{Do: "Copy the data directories of " + processorList(said) + ".", Danger: "Deleting data now can make the loss final."},
+			{Do: "Copy the data directories of " + idList(nodesOf(said)) + ".", Danger: "Deleting data now can make the loss final."},
 			{Do: "See what the log has.", Command: fmt.Sprint("restatectl logs describe ", partition.Log)},
 		}, alternatives(
-			way{"the log lost records", []Step{{Do: "Bring back the log servers that had them."}}},
-			way{"somebody created the log anew on purpose", []Step{{Do: "Move the old partition store away, so that the copy starts from a snapshot."}}},
+			way{"the log lost records", do("Bring back the log servers that had them.")},
+			way{"somebody created the log anew on purpose", do("Move the old partition store away, so that the copy starts from a snapshot.")},
 		)...)
 	case len(reasons) > 0:
 		f.Why = "Its copies are parked: " + strings.Join(reasons, ", ") + ". " + f.Why
-	case closed:
+	case pass.Condition.Logs.State(partition.Log) == condition.Stopped:
 		f.Says, f.Together = "is down", "are down"
 		f.Why = fmt.Sprintf("Log %d cannot be written. %s", partition.Log, f.Why)
 		f.Steps = []Step{{Command: fmt.Sprint("restatectl logs describe ", partition.Log)}}
-	case len(said) > 0 && !slices.ContainsFunc(said, func(p snapshots.Processor) bool { return p.ReplayStatus != "starting" }):
+	case len(said) == 0:
+	case every(said, starting):
 		f.Why += " All its copies are still starting."
 		f.Steps = []Step{readLog(said[0].Node.ID, "It says why the partition does not start.")}
-	case len(said) > 0 && epoch != nil && epoch.LeadershipFreeze != nil:
+	case epoch != nil && epoch.LeadershipFreeze != nil:
 		f.Steps = pass.steps(condition.UnfreezeLeadership, condition.Partitions(partition.ID))
-	case len(said) > 0:
-		f.Steps = hangs(pass, mapped(said, func(p snapshots.Processor) cluster.NodeID { return p.Node.ID })...)
+	default:
+		f.Steps = hangs(pass, nodesOf(said)...)
 	}
 }
 
@@ -96,9 +94,4 @@ func whyStopped(pass *Pass, partition *snapshots.Partition, said []snapshots.Pro
 func hangs(pass *Pass, ids ...cluster.NodeID) []Step {
 	slices.Sort(ids)
 	return condition.Needs{condition.SeeLeaders: {}, condition.RestartNodes: condition.Nodes(ids...)}.Steps(pass.Snapshot)
-}
-
-// processorList names the nodes of some processors.
-func processorList(list []snapshots.Processor) string {
-	return idList(mapped(list, func(p snapshots.Processor) cluster.NodeID { return p.Node.ID }))
 }

@@ -19,9 +19,7 @@ var _ = register(Rule{
 		if logs.Len() == 0 && (len(pass.Snapshot.Epochs) == 0 || neverRan(pass.Snapshot.Live)) {
 			return // no worker has started yet, or no partition
 		}
-		shared := make(map[cluster.LogID][]cluster.PartitionID)
 		for partition := range table.All() {
-			shared[partition.Log] = append(shared[partition.Log], partition.ID)
 			if logs.Get(partition.Log) == nil && pass.Whole(snapshots.BifrostConfig) && !pass.blamesOther(partition) { // one that could not be read may be the one
 				pass.Report(Finding{
 					Subject:  Subject{Partition: &partition.ID},
@@ -35,8 +33,9 @@ var _ = register(Rule{
 				})
 			}
 		}
-		for log, ids := range shared {
-			if len(ids) > 1 {
+		for _, same := range grouped(slices.Collect(table.All()), func(p *snapshots.Partition) cluster.LogID { return p.Log }) {
+			if log := same[0].Log; len(same) > 1 {
+				ids := mapped(same, func(p *snapshots.Partition) cluster.PartitionID { return p.ID })
 				pass.Report(Finding{
 					Subject:  Subject{Partition: &ids[0], Part: "shared"},
 					Title:    fmt.Sprintf("Log %d belongs to %s", log, wording.Numbered("partition", ids)),
@@ -53,24 +52,21 @@ var _ = register(Rule{
 
 // neverRan reports whether workers try to start partitions, and none has succeeded.
 func neverRan(live *snapshots.Live) bool {
-	return live != nil && len(live.Processors) > 0 && !slices.ContainsFunc(live.Processors, func(p snapshots.Processor) bool { return p.ReplayStatus != "starting" || p.Broken != "" })
+	return live != nil && len(live.Processors) > 0 && every(live.Processors, func(p snapshots.Processor) bool { return starting(p) && p.Broken == "" })
 }
 
 // reportOrphans reports the logs that belong to no partition.
 func reportOrphans(pass *Pass) {
 	table := pass.Snapshot.Partitions
-	var orphans []cluster.LogID
-	for log := range pass.Snapshot.Logs.All() {
-		if table.OfLog(log.ID) == nil && (table.Len() > 0 || uint64(log.ID) >= table.Count) {
-			orphans = append(orphans, log.ID)
-		}
-	}
+	orphans := logIDs(logsThat(pass.Snapshot.Logs, func(log *snapshots.Log) bool {
+		return table.OfLog(log.ID) == nil && (table.Len() > 0 || uint64(log.ID) >= table.Count)
+	}))
 	if len(orphans) == 0 {
 		return
 	}
 	pass.Report(Finding{
 		Severity: Warning,
-		Subject:  Subject{Document: string(snapshots.PartitionTable)},
+		Subject:  subjectDocument(snapshots.PartitionTable, ""),
 		Title:    fmt.Sprintf("%s to no partition: %s", wording.Counted(len(orphans), "log", "belongs", "belong"), wording.And(orphans)),
 		Observed: fmt.Sprintf("%s in the partition table", wording.Count(max(table.Len(), int(min(table.Count, 1<<16))), "partition")),
 		Expected: "a partition for every log",

@@ -23,13 +23,28 @@ func servers(c *settings.Server) (name string, several bool) {
 	return "All nodes with this file", copiesOf(c) > 1
 }
 
+func serverName(c *settings.Server) string {
+	name, _ := servers(c)
+	return name
+}
+
+// nodesIn counts the nodes that containers start.
+func nodesIn(all []*settings.Server) (nodes int) {
+	for _, config := range all {
+		if config.Container != nil {
+			nodes += config.Container.Nodes
+		}
+	}
+	return nodes
+}
+
 // subjectServer is the server that a configuration is for.
 func subjectServer(c *settings.Server, setting string) Subject {
 	name := c.NodeName
 	if c.Container != nil {
 		name = cmp.Or(c.Container.Name, name)
 	}
-	return Subject{Document: "restate.toml", Part: partName(cmp.Or(string(name), setting))}
+	return subjectSetting(partName(cmp.Or(string(name), setting)))
 }
 
 // A reporter reports what is wrong with a setting of a server. Without a title, the finding says it of the setting.
@@ -45,11 +60,11 @@ func reportSettings(pass *Pass) reporter {
 		}
 		reported[f.At] = true
 		written := config.Written(setting)
-		f.Subject = Subject{Document: "restate.toml", Part: partName(setting)}
+		f.Subject = subjectSetting(partName(setting))
 		f.Title = cmp.Or(f.Title, written+" "+f.Says)
 		f.Why = cmp.Or(f.Why, "The server does not start with it.")
 		if f.Steps == nil {
-			f.Steps = []Step{{Do: "Set " + written + " to " + f.Expected + "."}}
+			f.Steps = do("Set " + written + " to " + f.Expected + ".")
 		}
 		pass.Report(f)
 	}
@@ -57,18 +72,18 @@ func reportSettings(pass *Pass) reporter {
 
 // copiesOf is how many copies of each record the settings ask for; 0 if they do not say.
 func copiesOf(c *settings.Server) int {
-	replication, err := cluster.ParseReplication(c.Value("default-replication"))
-	if err != nil {
-		return 0
-	}
+	replication, _ := cluster.ParseReplication(c.Value("default-replication"))
 	return replication.Copies()
 }
 
 // plannedClusters puts the configurations of servers together that shall form a cluster: it has the same name, or one file starts them and they
-// look for it at the same address.
-func plannedClusters(s *snapshots.Snapshot) (clusters [][]*settings.Server) {
+// look for it at the same address. There are none where a cluster was captured: running nodes know better.
+func plannedClusters(pass *Pass) (clusters [][]*settings.Server) {
+	if !pass.Snapshot.OnlySettings() {
+		return nil
+	}
 	places := make(map[any]int)
-	for _, config := range s.Configs {
+	for _, config := range pass.Snapshot.Configs {
 		if config.Mounted || config.Container != nil && config.Container.Nodes == 0 {
 			continue
 		}

@@ -3,7 +3,6 @@ package rules
 import (
 	"fmt"
 	"maps"
-	"slices"
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -16,41 +15,29 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Nodes,
 	Run: func(pass *Pass) {
-		if !pass.Snapshot.OnlySettings() {
-			return // running nodes know better
-		}
 		report := reportSettings(pass)
-		volumes := make(map[string][]*settings.Server)
-		for _, together := range plannedClusters(pass.Snapshot) {
-			started := make(map[start][]*settings.Server)
-			for _, config := range together {
-				started[startOf(config)] = append(started[startOf(config)], config)
-				if c := config.Container; c != nil && c.Volume != "" {
-					volume := fmt.Sprintf("%q %q %q", config.Source.Name, c.Scope, c.Volume)
-					volumes[volume] = append(volumes[volume], config)
-				}
+		var kept []*settings.Server
+		for _, together := range plannedClusters(pass) {
+			for _, all := range grouped(together, startOf) {
+				checkPlanned(all, report)
 			}
-			for _, config := range together {
-				if all := started[startOf(config)]; all[0] == config {
-					checkPlanned(all, report)
-				}
-			}
+			kept = append(kept, those(together, func(c *settings.Server) bool { return c.Container != nil && c.Container.Volume != "" })...)
 		}
-		for _, volume := range slices.Sorted(maps.Keys(volumes)) {
-			sameSetting(volumes[volume], "node-name", "They are on one volume, and would use the same data directory.", report)
+		volumeOf := func(c *settings.Server) [3]string {
+			return [3]string{string(c.Source.Name), c.Container.Scope, c.Container.Volume}
+		}
+		for _, all := range grouped(kept, volumeOf) {
+			sameSetting(all, "node-name", "They are on one volume, and would use the same data directory.", report)
 		}
 	},
 })
 
 // checkPlanned looks at the servers that one file starts for a cluster.
 func checkPlanned(all []*settings.Server, report reporter) {
-	nodes := 0
+	nodes := nodesIn(all)
 	hosts := make(map[string]bool)
 	ports := map[string]bool{"5122": true}
 	for _, config := range all {
-		if config.Container != nil {
-			nodes += config.Container.Nodes
-		}
 		own := append(endpoints(config, "advertised-address"), endpoints(config, "bind-address")...)
 		for _, at := range own {
 			ports[at.port] = true
@@ -66,13 +53,13 @@ func checkPlanned(all []*settings.Server, report reporter) {
 		without := func(config *settings.Server) bool {
 			return fits(config, "roles", "!none|"+string(role)) && (role != cluster.RoleLogServer || config.Value("bifrost.default-provider") != "local")
 		}
-		if nodes > 0 && len(hosts) <= nodes && !slices.ContainsFunc(all, func(config *settings.Server) bool { return !without(config) }) {
+		if nodes > 0 && len(hosts) <= nodes && every(all, without) {
 			written := all[0].Written("roles")
 			report(all[0], "roles", Finding{
 				Title:    "No node has the role " + string(role),
 				Expected: written + " with " + string(role) + " on some nodes",
 				Why:      "The partitions do not start.",
-				Steps:    []Step{{Do: "Add " + string(role) + " to " + written + ", or leave it out: nodes have all roles by default."}},
+				Steps:    do("Add " + string(role) + " to " + written + ", or leave it out: nodes have all roles by default."),
 			})
 		}
 	}
@@ -87,7 +74,7 @@ func checkPlanned(all []*settings.Server, report reporter) {
 					Title:    "Other nodes cannot reach " + name + " at " + snapshots.Untrusted(at.host).String(),
 					Expected: "an address that the other nodes reach",
 					Why:      "They connect to themselves there, and consider this node dead.",
-					Steps:    []Step{{Do: "Set " + config.Written("advertised-address") + " to an address that the other nodes reach."}},
+					Steps:    do("Set " + config.Written("advertised-address") + " to an address that the other nodes reach."),
 				})
 			}
 		}
@@ -98,7 +85,7 @@ func checkPlanned(all []*settings.Server, report reporter) {
 					Title:    written + " has port " + at.port + ", which is not for nodes",
 					Expected: "the advertised addresses of the metadata servers",
 					Why:      "The node waits for the cluster, and does not find it there.",
-					Steps:    []Step{{Do: "Write the port of advertised-address in " + written + ". It is 5122 by default."}},
+					Steps:    do("Write the port of advertised-address in " + written + ". It is 5122 by default."),
 				})
 			}
 		}
@@ -108,7 +95,7 @@ func checkPlanned(all []*settings.Server, report reporter) {
 				Title:    fmt.Sprintf("%s needs %d nodes, and there are %d", written, copies, nodes),
 				Expected: "no more copies than nodes",
 				Why:      "Nothing can be written without enough nodes.",
-				Steps:    []Step{{Do: fmt.Sprintf("Lower %s, or add nodes.", written)}},
+				Steps:    do(fmt.Sprintf("Lower %s, or add nodes.", written)),
 			})
 		}
 		if c := config.Container; c != nil && c.Nowhere != "" {
@@ -120,7 +107,7 @@ func checkPlanned(all []*settings.Server, report reporter) {
 				Title:    "Nothing is called " + c.Nowhere.String() + ", where " + name + " shall be",
 				Expected: "the name of a service",
 				Why:      "Nobody reaches the node there.",
-				Steps:    []Step{{Do: "Write the name of the node's service in " + config.Written(setting) + "."}},
+				Steps:    do("Write the name of the node's service in " + config.Written(setting) + "."),
 			})
 		}
 		if c := config.Container; c != nil && c.Provisioned && config.NoTOML.Source == nil && (!config.Off(autoProvision) || !config.InFile(autoProvision)) {
@@ -128,7 +115,7 @@ func checkPlanned(all []*settings.Server, report reporter) {
 				Title:    "The operator refuses " + name + ": its config needs auto-provision = false",
 				Expected: "auto-provision = false in spec.config",
 				Why:      "With autoProvision the operator makes the cluster. A node that does so as well makes another one.",
-				Steps:    []Step{{Do: "Write auto-provision = false in spec.config."}},
+				Steps:    do("Write auto-provision = false in spec.config."),
 			})
 		}
 	}
@@ -136,26 +123,19 @@ func checkPlanned(all []*settings.Server, report reporter) {
 
 // sameSetting reports servers that have a setting alike which must differ.
 func sameSetting(all []*settings.Server, setting, why string, report reporter) {
-	owners := make(map[string][]*settings.Server)
-	for _, config := range all {
-		if config.Get(setting) != nil {
-			owners[config.Value(setting)] = append(owners[config.Value(setting)], config)
-		}
-	}
-	for _, value := range slices.Sorted(maps.Keys(owners)) {
-		same := owners[value]
-		last := same[len(same)-1]
+	set := those(all, func(c *settings.Server) bool { return c.Get(setting) != nil })
+	for _, same := range grouped(set, func(c *settings.Server) string { return c.Value(setting) }) {
+		last, value := same[len(same)-1], same[0].Value(setting)
 		written := last.Written(setting)
 		copied := last.Container != nil && last.Container.Nodes > 1 && !last.Container.Open && written != setting // a file may give way to an operator
-		if len(same) == 1 && !copied || placeholder.MatchString(value) {
+		if len(same) == 1 && !copied || settings.Placeholder.MatchString(value) {
 			continue
 		}
-		names := mapped(same, func(config *settings.Server) string { name, _ := servers(config); return name })
 		report(last, setting, Finding{
-			Title:    wording.And(names) + " have the same " + written + ", " + snapshots.Untrusted(value).String(),
+			Title:    wording.And(mapped(same, serverName)) + " have the same " + written + ", " + snapshots.Untrusted(value).String(),
 			Expected: "another one for each node",
 			Why:      why,
-			Steps:    []Step{{Do: "Give each node a " + written + " of its own."}},
+			Steps:    do("Give each node a " + written + " of its own."),
 		})
 	}
 }

@@ -31,10 +31,9 @@ var _ = register(Rule{
 					Steps:    pass.steps(condition.UnfreezePlacement, condition.Partitions(id)),
 				}
 				if epoch.Current != nil && len(epoch.Current.ReplicaSet) == 0 {
-					f.Says = "was stopped on purpose"
-					f.Together = "were stopped on purpose"
+					f.Says, f.Together = "was stopped on purpose", "were stopped on purpose"
 					f.Why = "It is frozen without any node to run on."
-				} else if epoch.Current != nil && !slices.ContainsFunc(epoch.Current.ReplicaSet, func(id cluster.NodeID) bool { return !pass.Condition.IsSilent(id) }) {
+				} else if epoch.Current != nil && every(epoch.Current.ReplicaSet, pass.Condition.IsSilent) {
 					on := epoch.Current.ReplicaSet
 					f.Severity = Warning
 					one, several := pass.Condition.Down(on...)
@@ -98,7 +97,7 @@ func pinMet(nodes *snapshots.Nodes, pin *snapshots.Affinity, replicas []cluster.
 // leaderGone says why the leader of a partition cannot lead; empty if it can, as far as the capture tells.
 func leaderGone(pass *Pass, epoch *snapshots.Epoch) string {
 	said := pass.Snapshot.Live.ProcessorsOf(epoch.Partition)
-	if _, down := slices.BinarySearch(pass.Condition.Partitions.Stopped, epoch.Partition); len(said) > 0 && !down {
+	if len(said) > 0 && !isDown(pass, epoch.Partition) {
 		return ""
 	}
 	if epoch.Leader == nil {

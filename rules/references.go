@@ -18,9 +18,7 @@ func referencesTo(pass *Pass, nodes []*snapshots.Node) *references.Index {
 		return new(references.Index)
 	}
 	index := references.To(pass.Snapshot, idsOf(nodes)...)
-	if index.Undecodable > 0 {
-		pass.Lacks(snapshots.BifrostConfig)
-	}
+	pass.requires(index.Undecodable == 0, snapshots.BifrostConfig)
 	return index
 }
 

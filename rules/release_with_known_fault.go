@@ -27,7 +27,7 @@ var _ = register(Rule{
 			}
 			f := Finding{
 				Severity: fault.severity,
-				Subject:  Subject{Document: string(snapshots.NodesConfig), Part: "issue-" + fault.issue},
+				Subject:  subjectDocument(snapshots.NodesConfig, "issue-"+fault.issue),
 				Title:    fmt.Sprintf(fault.says, runs(affected[0])),
 				Observed: fault.meets(pass),
 				Expected: "a repaired release, once there is one",
@@ -37,7 +37,7 @@ var _ = register(Rule{
 			}
 			if !fault.fixed.IsZero() {
 				f.Expected = fmt.Sprintf("Restate %v or newer", fault.fixed)
-				f.Steps = append(slices.Clip(f.Steps), Step{Do: fmt.Sprintf("Restart %s with Restate %v or newer%s.", wording.And(affected), fault.fixed, wording.Agree(len(affected), "", ", one after the other"))})
+				f.Steps = append(slices.Clip(f.Steps), Step{Do: fmt.Sprintf("Restart %s with Restate %v or newer%s.", wording.And(affected), fault.fixed, inTurn(affected))})
 			}
 			if f.Observed != "" {
 				pass.Report(f)
@@ -84,7 +84,7 @@ var knownFaults = []fault{
 		issue: "4396", fixed: patch(6, 2), severity: Warning,
 		says:  "Invocations that list their state keys can get stuck on %s",
 		why:   "They fail with error 570 when they are replayed, and are retried again and again.",
-		until: []Step{{Do: "Kill invocations that are stuck already, and send their requests again. No upgrade repairs them."}},
+		until: do("Kill invocations that are stuck already, and send their requests again. No upgrade repairs them."),
 		meets: lazyServices,
 	},
 	{
@@ -99,9 +99,9 @@ var knownFaults = []fault{
 		issue: "4790", since: patch(7, 0), fixed: patch(7, 5), severity: Warning,
 		says:  "A partition can find its own database locked on %s",
 		why:   "The copy then does not start, because its predecessor has not let go of the database.",
-		until: []Step{{Do: "If the copy does not get ready, restart its node."}},
+		until: do("If the copy does not get ready, restart its node."),
 		meets: func(pass *Pass) string {
-			return copiesThat(pass, "a copy is starting: ", func(p *snapshots.Processor) bool { return p.ReplayStatus == "starting" })
+			return copiesThat(pass, "a copy is starting: ", starting)
 		},
 	},
 	{
@@ -118,9 +118,9 @@ var knownFaults = []fault{
 		issue: "5416", since: patch(7, 0), fixed: patch(7, 13), severity: Note,
 		says:  "Do not change the state of objects by hand on %s: copies can miss it",
 		why:   "A copy that missed the change goes on with the old state once it leads the partition.",
-		until: []Step{{Do: "If you used restate state edit, patch or clear, do it again after the upgrade."}},
+		until: do("If you used restate state edit, patch or clear, do it again after the upgrade."),
 		meets: func(pass *Pass) string {
-			return copiesThat(pass, "copies with vqueues: ", func(p *snapshots.Processor) bool {
+			return copiesThat(pass, "copies with vqueues: ", func(p snapshots.Processor) bool {
 				return p.Effective == "follower" && slices.Contains(p.Features, "vqueues")
 			})
 		},
@@ -130,7 +130,7 @@ var knownFaults = []fault{
 		says: "%s cannot trim logs beyond 4,294,967,296 records",
 		why:  "Such a log only grows. The attempt to trim it can stop all partitions of a node.",
 		meets: func(pass *Pass) string {
-			return logsWith(pass, "beyond that: ", func(log *snapshots.Log) bool { return log.Segments[len(log.Segments)-1].BaseLSN > 1<<32 })
+			return logsWith(pass, "beyond that: ", func(log *snapshots.Log) bool { return log.Tail() != nil && log.Tail().BaseLSN > 1<<32 })
 		},
 	},
 	{
@@ -155,7 +155,7 @@ var knownFaults = []fault{
 			if deployed(pass) == "" {
 				return ""
 			}
-			return copiesThat(pass, "signals are not recorded: ", func(p *snapshots.Processor) bool {
+			return copiesThat(pass, "signals are not recorded: ", func(p snapshots.Processor) bool {
 				return p.Effective == "leader" && !slices.Contains(p.Features, "preflight_signal_recording")
 			})
 		},
@@ -170,16 +170,13 @@ func ifAny[T any](list []T, text string) string {
 }
 
 // copiesThat names copies of partitions, where the nodes were asked.
-func copiesThat(pass *Pass, are string, want func(*snapshots.Processor) bool) string {
+func copiesThat(pass *Pass, are string, want func(snapshots.Processor) bool) string {
 	if !pass.Has(snapshots.LiveProcessors) {
 		return ""
 	}
-	var found []string
-	for i := range pass.Snapshot.Live.Processors {
-		if p := &pass.Snapshot.Live.Processors[i]; want(p) {
-			found = append(found, fmt.Sprintf("partition %d on %v", p.Partition, p.Node.ID))
-		}
-	}
+	found := mapped(those(pass.Snapshot.Live.Processors, want), func(p snapshots.Processor) string {
+		return fmt.Sprintf("partition %d on %v", p.Partition, p.Node.ID)
+	})
 	return ifAny(found, are+wording.And(found))
 }
 
@@ -187,12 +184,7 @@ func logsWith(pass *Pass, what string, want func(*snapshots.Log) bool) string {
 	if !pass.Has(snapshots.BifrostConfig) {
 		return ""
 	}
-	var found []cluster.LogID
-	for log := range pass.Snapshot.Logs.All() {
-		if len(log.Segments) > 0 && want(log) {
-			found = append(found, log.ID)
-		}
-	}
+	found := logIDs(logsThat(pass.Snapshot.Logs, want))
 	return ifAny(found, what+"log "+wording.And(cluster.Ranges(found)))
 }
 

@@ -51,23 +51,20 @@ var _ = register(Rule{
 			}
 			for _, configuration := range configurations(epoch) {
 				for _, member := range configuration.ReplicaSet {
-					if s.Nodes == nil {
-						break
-					}
 					if node := s.Nodes.Get(member); node != nil && !node.Removed && !node.Unreadable && !isWorker(node) {
 						report(id, member, fmt.Sprintf("has no copy on %v: it is no worker", node), fmt.Sprintf("have no copy on %v: it is no worker", node), fmt.Sprintf("roles %v", node.Roles),
 							"The partition has one copy fewer than it seems.", configuration.At)
 					}
 				}
 			}
-			if _, stopped := slices.BinarySearch(pass.Condition.Partitions.Stopped, id); stopped {
+			if isDown(pass, id) {
 				continue // partition-not-working says why
 			}
 			for _, p := range s.Live.ProcessorsOf(id) {
 				state := p.ReplayStatus
 				if p.Broken != "" {
 					state = "parked: " + p.Broken
-				} else if late, known := worlds.IsLate(s, id, p.Node.ID); state != "starting" || known && !late {
+				} else if late, known := worlds.IsLate(s, id, p.Node.ID); !starting(p) || known && !late {
 					continue
 				}
 				report(id, p.Node.ID, fmt.Sprintf("has a copy on %v that does not get ready", p.Node.ID), fmt.Sprintf("have copies on %v that do not get ready", p.Node.ID), state,

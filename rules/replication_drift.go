@@ -15,12 +15,8 @@ var _ = register(Rule{
 	Category: Logs,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
 	Run: func(pass *Pass) {
-		if pass.Snapshot.Logs == nil {
-			pass.Lacks(snapshots.BifrostConfig)
-		}
-		if pass.Snapshot.Partitions == nil {
-			pass.Lacks(snapshots.PartitionTable)
-		} else {
+		pass.requires(pass.Snapshot.Logs != nil, snapshots.BifrostConfig)
+		if pass.requires(pass.Snapshot.Partitions != nil, snapshots.PartitionTable) {
 			pass.Has(snapshots.EpochMetadata)
 		}
 		checkLogDrift(pass)
@@ -42,13 +38,13 @@ func checkDeclared(pass *Pass) {
 		}
 		argument := replicationArgument(declared)
 		pass.Report(Finding{
-			Subject:  Subject{Document: "restate.toml", Part: "default-replication"},
+			Subject:  subjectSetting("default-replication"),
 			Title:    fmt.Sprintf("The settings ask for replication %v, and the cluster has %v", declared, configured),
 			Observed: "default-replication = " + declared.String(),
 			Expected: "the same replication in the settings and in the cluster",
 			Why:      "Restate reads this setting only when it creates a cluster. New records have fewer copies than somebody relies on.",
 			At:       at,
-			Related:  []Related{{Message: fmt.Sprintf("the default log replication is %v", configured), At: pass.Snapshot.Logs.DefaultProvider.At}},
+			Related:  see(pass.Snapshot.Logs.DefaultProvider.At, "the default log replication is %v", configured),
 			Steps:    []Step{{Command: "restatectl config set --log-replication " + argument + " --partition-replication " + argument}},
 		})
 		return true
@@ -88,13 +84,13 @@ func checkLogDrift(pass *Pass) {
 		return
 	}
 	pass.Report(Finding{
-		Subject:  Subject{Document: string(snapshots.BifrostConfig)},
+		Subject:  subjectDocument(snapshots.BifrostConfig, ""),
 		Title:    wording.Counted(len(observed), "log", "is", "are") + " replicated less than configured",
 		Observed: wording.And(observed),
 		Expected: "the default replication " + configured.String(),
 		Why:      "New records have fewer copies, or copies in fewer zones, than somebody relies on.",
 		At:       behind[0].ReplicationAt(len(behind[0].Segments) - 1),
-		Related:  []Related{{Message: fmt.Sprintf("the default log replication is %v", configured), At: pass.Snapshot.Logs.DefaultProvider.At}},
+		Related:  see(pass.Snapshot.Logs.DefaultProvider.At, "the default log replication is %v", configured),
 		Steps:    []Step{{Command: reconfigure(pass, logIDs(behind)...)}},
 	})
 }
@@ -115,7 +111,7 @@ func checkPartitionDrift(pass *Pass) {
 	for frozen, epochs := range behind {
 		first, ids := epochs[0], mapped(epochs, func(epoch *snapshots.Epoch) cluster.PartitionID { return epoch.Partition })
 		f := Finding{
-			Subject: Subject{Document: string(snapshots.PartitionTable)},
+			Subject: subjectDocument(snapshots.PartitionTable, ""),
 			Title:   wording.Counted(len(ids), "partition", "is", "are") + " replicated less than configured",
 			Observed: wording.And(mapped(epochs, func(epoch *snapshots.Epoch) string {
 				return fmt.Sprintf("partition %d with %v", epoch.Partition, epoch.Current.Replication)
@@ -123,14 +119,14 @@ func checkPartitionDrift(pass *Pass) {
 			Expected: "the partition replication " + table.Replication.String(),
 			Why:      "They have fewer copies, or copies in fewer zones, than somebody relies on.",
 			At:       first.Current.ReplicationAt,
-			Related:  []Related{{Message: fmt.Sprintf("the partition replication is %v", table.Replication), At: table.ReplicationAt}},
+			Related:  see(table.ReplicationAt, "the partition replication is %v", table.Replication),
 			Steps:    []Step{{Do: "Restate 1.4 to 1.7.2 needs this. Later releases do it by themselves.", Command: fmt.Sprintf("restatectl partitions reconfigure --id %d", first.Partition)}},
 		}
 		if frozen {
 			f.Subject.Part = "frozen"
 			f.Why = "Nothing changes that until somebody unfreezes the placement."
-			for _, epoch := range epochs[:min(len(epochs), listShown)] {
-				f.Related = append(f.Related, Related{Message: fmt.Sprintf("partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason), At: epoch.PlacementFreeze.At})
+			for _, epoch := range shown(epochs) {
+				f.see(epoch.PlacementFreeze.At, "partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason)
 			}
 			f.Steps = pass.steps(condition.UnfreezePlacement, condition.Partitions(ids...))
 		}

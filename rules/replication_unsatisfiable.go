@@ -19,14 +19,10 @@ var _ = register(Rule{
 		if pass.Condition.Stray() {
 			return // more nodes are missing than replication
 		}
-		if pass.Snapshot.Logs == nil {
-			pass.Lacks(snapshots.BifrostConfig)
-		} else {
+		if pass.requires(pass.Snapshot.Logs != nil, snapshots.BifrostConfig) {
 			checkLogReplication(pass)
 		}
-		if pass.Snapshot.Partitions == nil {
-			pass.Lacks(snapshots.PartitionTable)
-		} else {
+		if pass.requires(pass.Snapshot.Partitions != nil, snapshots.PartitionTable) {
 			checkPartitionReplication(pass)
 		}
 	},
@@ -40,7 +36,7 @@ func checkLogReplication(pass *Pass) {
 	}
 	candidates := writers(pass)
 	f := Finding{
-		Subject:  Subject{Document: string(snapshots.BifrostConfig)},
+		Subject:  subjectDocument(snapshots.BifrostConfig, ""),
 		Title:    "No log can get a new segment: ",
 		Observed: "log servers in state read-write: " + wording.And(candidates),
 		Expected: "log servers that can hold the default replication " + replication.String(),
@@ -48,10 +44,10 @@ func checkLogReplication(pass *Pass) {
 		At:       logs.DefaultProvider.At,
 		Steps:    alternatives(lowerReplication(pass, "log", replication, candidates)...),
 	}
-	starting := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
+	soon := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
 		return node.MayTakeSegments() || node.Has(cluster.RoleLogServer) && node.Storage == cluster.StorageProvisioning
 	})
-	if cluster.SelectNodeset(starting, replication, 0).Possible() {
+	if cluster.SelectNodeset(soon, replication, 0).Possible() {
 		f.Severity = Warning
 		f.Observed += "; others are still provisioning and would make up for it"
 	}
@@ -63,7 +59,7 @@ func checkLogReplication(pass *Pass) {
 			f.Title = fmt.Sprintf("%d of %s cannot be written: ", n, wording.Count(logs.Len(), "log"))
 		}
 		f.Why = "Restate accepted this setting, then closed the logs."
-		f.Related = []Related{{Message: fmt.Sprintf("log %d is closed", closed[0].ID), At: closed[0].SegmentAt(len(closed[0].Segments) - 1)}}
+		f.see(closed[0].SegmentAt(len(closed[0].Segments)-1), "log %d is closed", closed[0].ID)
 		f.Steps = append(f.Steps, Step{Do: "Open logs that are still closed then.", Command: reconfigure(pass, logIDs(closed)...)})
 	}
 	if len(selection.Missing) > 0 {
@@ -71,7 +67,7 @@ func checkLogReplication(pass *Pass) {
 	} else {
 		f.Title += idList(selection.Unlocated) + " has no zone, and the default replication needs one"
 		f.Steps = alternatives(
-			way{"give each node a zone", []Step{{Do: "Set the option `location` of " + idList(selection.Unlocated) + " and restart."}}},
+			way{"give each node a zone", do("Set the option `location` of " + idList(selection.Unlocated) + " and restart.")},
 			way{"go on without these nodes", []Step{{Command: "restatectl nodes set-storage-state --nodes " + wording.Joined(selection.Unlocated, ",") + " --storage-state read-only"}}},
 		)
 	}
@@ -94,13 +90,13 @@ func checkPartitionReplication(pass *Pass) {
 	}
 	takes := pass.Snapshot.Nodes.TakesPartitions()
 	candidates := pass.Snapshot.Nodes.Registered(takes)
-	starting := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
+	soon := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
 		return takes(node) || isWorker(node) && node.Worker == cluster.WorkerProvisioning
 	})
 	left := pass.Snapshot.Nodes.Registered(workerLeaves)
 	selection := cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(takes), table.Replication)
 	f := Finding{
-		Subject:  Subject{Document: string(snapshots.PartitionTable)},
+		Subject:  subjectDocument(snapshots.PartitionTable, ""),
 		Title:    "No partition can get new copies: " + needsMore(selection.Missing),
 		Observed: "workers in state active: " + wording.And(candidates),
 		Expected: "workers that can hold the partition replication " + table.Replication.String(),
@@ -116,7 +112,7 @@ func checkPartitionReplication(pass *Pass) {
 		ways = append([]way{{"take the workers back", []Step{{Command: "restatectl nodes set-worker-state --nodes " + ids + " --worker-state active"}}}}, ways...)
 	}
 	f.Steps = alternatives(ways...)
-	if cluster.SelectReplicas(starting, table.Replication).Possible() {
+	if cluster.SelectReplicas(soon, table.Replication).Possible() {
 		f.Severity = Warning
 		f.Observed += "; others are still provisioning and would make up for it"
 	}
@@ -125,7 +121,7 @@ func checkPartitionReplication(pass *Pass) {
 
 // replicasUnsatisfiable reports whether the workers in service cannot meet the partition replication.
 func replicasUnsatisfiable(pass *Pass, table *snapshots.Partitions) bool {
-	return table.Replication.Copies() > 0 && workerStatesRecorded(pass.Snapshot.Nodes) &&
+	return table.Replication.Copies() > 0 && workerStatesRecorded(pass) &&
 		!cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(pass.Snapshot.Nodes.TakesPartitions()), table.Replication).Possible()
 }
 
@@ -147,7 +143,7 @@ func lowerReplication(pass *Pass, what string, replication cluster.Replication, 
 	}
 	if replication.Zone == 0 && replication.Region == 0 {
 		if len(ways) == 0 {
-			ways = append(ways, way{"have more " + server, []Step{{Do: "Add " + server + "."}}})
+			ways = append(ways, way{"have more " + server, do("Add " + server + ".")})
 		}
 		return ways
 	}
@@ -176,7 +172,6 @@ func domainList(nodes []*snapshots.Node, scope cluster.Scope) string {
 	if len(names) == 0 {
 		return "no " + scope.String()
 	}
-	slices.Sort(names)
-	names = slices.Compact(names)
+	names = ascending(names)
 	return wording.Count(len(names), scope.String()) + " (" + wording.And(names) + ")"
 }

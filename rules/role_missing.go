@@ -22,19 +22,17 @@ var _ = register(Rule{
 		if inMigration(nodes) {
 			pass.Report(Finding{
 				Severity: Warning,
-				Subject:  Subject{Document: string(snapshots.NodesConfig), Part: "migration"},
+				Subject:  subjectDocument(snapshots.NodesConfig, "migration"),
 				Title:    "The metadata store is being migrated: no request is processed",
 				Observed: "only the roles admin and metadata-server on " + wording.And(nodes),
 				Expected: "workers and log servers",
 				Why:      "All nodes run with --metadata-migration-mode.",
 				At:       nodes[0].RolesAt,
-				Steps:    []Step{{Do: "Start the nodes without --metadata-migration-mode once the migration is done."}},
+				Steps:    do("Start the nodes without --metadata-migration-mode once the migration is done."),
 			})
 			return
 		}
-		if pass.Snapshot.Logs == nil {
-			pass.Lacks(snapshots.BifrostConfig)
-		}
+		pass.requires(pass.Snapshot.Logs != nil, snapshots.BifrostConfig)
 		newest := slices.MaxFunc(nodes, func(a, b *snapshots.Node) int { return a.Release.Compare(b.Release) }).Release
 		for _, duty := range []struct {
 			role   cluster.Role
@@ -50,13 +48,13 @@ var _ = register(Rule{
 				continue
 			}
 			pass.Report(Finding{
-				Subject:  Subject{Document: string(snapshots.NodesConfig), Part: string(duty.role)},
+				Subject:  subjectDocument(snapshots.NodesConfig, string(duty.role)),
 				Title:    fmt.Sprintf("No node has the role %s", duty.role),
 				Observed: wording.Count(len(nodes), "node") + " without it",
 				Expected: fmt.Sprintf("nodes with the role %s", duty.role),
 				Why:      duty.why,
 				At:       nodes[0].RolesAt,
-				Steps:    []Step{{Do: fmt.Sprintf("Add %s to the roles of some nodes and restart them.", duty.role)}},
+				Steps:    do(fmt.Sprintf("Add %s to the roles of some nodes and restart them.", duty.role)),
 			})
 		}
 	},

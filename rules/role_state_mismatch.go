@@ -1,8 +1,6 @@
 package rules
 
 import (
-	"fmt"
-
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -17,7 +15,7 @@ var _ = register(Rule{
 		if inMigration(nodes) {
 			return
 		}
-		workers := workerStatesRecorded(pass.Snapshot.Nodes)
+		workers := workerStatesRecorded(pass)
 		for _, node := range nodes {
 			report := func(says, observed, why string, at snapshots.Position, remedy string) {
 				pass.Report(Finding{
@@ -27,8 +25,8 @@ var _ = register(Rule{
 					Expected: "roles and states that fit together",
 					Why:      why,
 					At:       at,
-					Related:  []Related{{Message: fmt.Sprintf("the roles of %v", node.ID), At: node.RolesAt}},
-					Steps:    []Step{{Do: remedy}},
+					Related:  see(node.RolesAt, "the roles of %v", node.ID),
+					Steps:    do(remedy),
 				})
 			}
 			logServer, read := node.Has(cluster.RoleLogServer), "Read the log of "+node.String()+". It says why the role does not start."

@@ -202,15 +202,12 @@ func (p *Pass) Report(finding Finding) {
 	if finding.Title == "" {
 		finding.Title = wording.Sentence(finding.Subject.Name()) + " " + finding.Says
 	}
-	if len(p.Findings) == p.most {
+	log := finding.Subject.Log
+	if len(p.Findings) == p.most || log != nil && p.ofLog[*log] == FindingsOfLog {
 		p.Dropped++
 		return
 	}
-	if log := finding.Subject.Log; log != nil {
-		if p.ofLog[*log] == FindingsOfLog {
-			p.Dropped++
-			return
-		}
+	if log != nil {
 		p.ofLog[*log]++
 	}
 	finding.Related = finding.Related[:min(len(finding.Related), mostRelated)]
@@ -233,6 +230,14 @@ func (p *Pass) Lacks(kind snapshots.Kind) {
 	if !slices.Contains(p.Lacking, kind) {
 		p.Lacking = append(p.Lacking, kind)
 	}
+}
+
+// requires reports whether a part of the check has what it needs of a document, and notes it if not.
+func (p *Pass) requires(known bool, kind snapshots.Kind) bool {
+	if !known {
+		p.Lacks(kind)
+	}
+	return known
 }
 
 // Has reports whether a part of the check can run. What it lacks is noted.
@@ -277,18 +282,12 @@ func (p *Pass) Option(name string) int64 {
 
 // Matching returns those of some rules whose ids match a pattern, and at least one. The error says which rule may be meant.
 func Matching(all []*Rule, pattern string) (matching []*Rule, err error) {
-	var ids []string
-	for _, rule := range all {
-		ids = append(ids, rule.ID)
-		ok, err := path.Match(pattern, rule.ID)
-		if err != nil {
-			return nil, fmt.Errorf("%q is not a pattern", pattern)
-		}
-		if ok {
-			matching = append(matching, rule)
-		}
+	if _, err := path.Match(pattern, ""); err != nil {
+		return nil, fmt.Errorf("%q is not a pattern", pattern)
 	}
+	matching = those(all, func(rule *Rule) bool { ok, _ := path.Match(pattern, rule.ID); return ok })
 	if len(matching) == 0 {
+		ids := mapped(all, func(rule *Rule) string { return rule.ID })
 		return nil, fmt.Errorf("%q is not a rule%s", pattern, spelling.DidYouMean(pattern, ids))
 	}
 	return matching, nil

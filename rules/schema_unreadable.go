@@ -14,7 +14,7 @@ var _ = register(Rule{
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
 	Run: func(pass *Pass) {
 		s, release := pass.Snapshot, effectiveRelease(pass)
-		f := Finding{Subject: Subject{Document: string(snapshots.SchemaRegistry)}, At: wholeDocument(s.Nodes.Document)}
+		f := Finding{Subject: subjectDocument(snapshots.SchemaRegistry, ""), At: wholeDocument(s.Nodes.Document)}
 		if s.Schema != nil {
 			f.At = wholeDocument(s.Schema)
 		}
@@ -22,10 +22,10 @@ var _ = register(Rule{
 		switch {
 		case s.CompactSchema && !s.ReadsSchema(release) && (!pass.Target.IsZero() || len(blind) > 0):
 			f.Title = fmt.Sprintf("No partition can start: Restate %v cannot read the service registry", release)
-			f.Steps = []Step{{Do: "Start all nodes with Restate 1.8.1 or newer again."}}
+			f.Steps = do("Start all nodes with Restate 1.8.1 or newer again.")
 			if pass.Target.IsZero() && len(blind) < len(pass.nodes()) {
 				f.Severity = Warning
-				f.Steps = []Step{{Do: fmt.Sprintf("Start %s with Restate 1.8.1 or newer again.", wording.And(blind))}}
+				f.Steps = do(fmt.Sprintf("Start %s with Restate 1.8.1 or newer again.", wording.And(blind)))
 				f.Title = fmt.Sprintf("%s cannot start partitions: Restate %v cannot read the service registry", wording.And(blind), release)
 			}
 			f.Observed, f.Expected = "the compact form of Restate 1.8", "a form that all nodes can read"
@@ -34,14 +34,12 @@ var _ = register(Rule{
 			f.Title = "Restate 1.8 cannot read the service registry: it has the form of Restate 1.4"
 			f.Observed, f.Expected = "services and deployments", "deployments_v2"
 			f.Why = "It has not changed since."
-			f.Steps = []Step{{Do: "Start a node with Restate 1.7 once. It converts the registry."}}
+			f.Steps = do("Start a node with Restate 1.7 once. It converts the registry.")
 			if !release.AtLeast(1, 8, 0) {
 				f.Severity = Warning
 			}
-		case s.Registry == nil && !s.CompactSchema && !s.HasNoSchema():
-			pass.Lacks(snapshots.SchemaRegistry)
-			return
 		default:
+			pass.requires(s.Registry != nil || s.CompactSchema || s.HasNoSchema(), snapshots.SchemaRegistry)
 			return
 		}
 		pass.Report(f)

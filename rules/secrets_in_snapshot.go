@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -16,12 +17,7 @@ var _ = register(Rule{
 	Run: func(pass *Pass) {
 		registry := pass.Snapshot.Registry
 		report := func(subject Subject, of string, secrets []schema.Secret) {
-			var places []string
-			for _, secret := range secrets {
-				if len(places) == 0 || places[len(places)-1] != secret.What {
-					places = append(places, secret.What)
-				}
-			}
+			places := slices.Compact(mapped(secrets, func(secret schema.Secret) string { return secret.What }))
 			pass.Report(Finding{
 				Subject:  subject,
 				Title:    fmt.Sprintf("The capture seems to contain a secret of %s: %s", of, wording.And(places)),
@@ -29,7 +25,7 @@ var _ = register(Rule{
 				Expected: "a capture without secrets",
 				Why:      "Whoever gets the capture gets it, too.",
 				At:       secrets[0].At,
-				Steps:    []Step{{Do: "Remove the value before you share the capture; if you have shared it, renew it."}},
+				Steps:    do("Remove the value before you share the capture; if you have shared it, renew it."),
 			})
 		}
 		for i := range registry.Deployments {
@@ -37,13 +33,8 @@ var _ = register(Rule{
 				report(Subject{Deployment: d.ID.String()}, "deployment "+d.ID.String(), d.Secrets)
 			}
 		}
-		for i := 0; i < len(registry.Secrets); {
-			of, end := registry.Secrets[i].Of, i+1
-			for end < len(registry.Secrets) && registry.Secrets[end].Of == of {
-				end++
-			}
-			report(Subject{Document: string(snapshots.SchemaRegistry), Part: partName(of)}, of, registry.Secrets[i:end])
-			i = end
+		for _, secrets := range grouped(registry.Secrets, func(secret schema.Secret) string { return secret.Of }) {
+			report(subjectDocument(snapshots.SchemaRegistry, partName(secrets[0].Of)), secrets[0].Of, secrets)
 		}
 	},
 })

@@ -16,11 +16,7 @@ var _ = register(Rule{
 	Run: func(pass *Pass) {
 		for log, i := range segments(pass) {
 			placement := log.Segments[i].Placement
-			if placement.Replication.Copies() == 0 {
-				pass.Lacks(snapshots.BifrostConfig) // no quorum can be computed
-				continue
-			}
-			if placement.Count.Distinct < placement.Replication.Copies() {
+			if copies := placement.Replication.Copies(); !pass.requires(copies > 0, snapshots.BifrostConfig) || placement.Count.Distinct < copies {
 				continue // it never had enough nodes: metadata-corrupt says so
 			}
 			if placement.Count.Lost == 0 || pass.Enough(log, 1) {

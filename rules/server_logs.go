@@ -41,7 +41,7 @@ func (p *Pass) logged(f *Finding, node cluster.NodeID, partition *cluster.Partit
 	t := &p.Snapshot.Troubles[i]
 	since := time.Unix(0, int64(t.Since)).UTC()
 	f.Why = strings.TrimSpace(fmt.Sprintf("The log of %v says why, since %s UTC: %v. %s", t.Node, since.Format(time.DateTime), t.Reason, f.Why))
-	f.Related = append(f.Related, Related{Message: "the log says why", At: t.At})
+	f.see(t.At, "the log says why")
 	f.Steps = slices.DeleteFunc(slices.Clone(f.Steps), func(s Step) bool { return s.Need == condition.ReadNodeLog })
 	if t.Reason == serverlog.ForeignSnapshots {
 		f.Steps = append(p.steps(condition.TheirSnapshots, condition.About{}), f.Steps...)

@@ -48,11 +48,11 @@ var _ = register(Rule{
 				if len(settings) == 0 {
 					continue
 				}
-				do := "Restart " + id.String() + " to apply the file. If nothing changes, it reads another file (see --config-file and RESTATE_CONFIG), or a variable or flag sets the value."
+				sentence := "Restart " + id.String() + " to apply the file. If nothing changes, it reads another file (see --config-file and RESTATE_CONFIG), or a variable or flag sets the value."
 				if file := readsFile(pass.Snapshot, id); file != "" {
-					do = id.String() + " reads " + file + ". If that is this file, restart it. If not, change that one. If nothing changes then, a variable or flag sets the value."
+					sentence = id.String() + " reads " + file + ". If that is this file, restart it. If not, change that one. If nothing changes then, a variable or flag sets the value."
 				}
-				f := Finding{
+				pass.Report(Finding{
 					Subject:  Subject{Node: &id, NodeName: config.NodeName},
 					Says:     "runs without the new " + wording.And(settings) + " of restate.toml",
 					Together: "run without the new " + wording.And(settings) + " of restate.toml",
@@ -60,14 +60,9 @@ var _ = register(Rule{
 					Expected: "the values of " + config.Source.Name.String(),
 					Why:      "The server did not take over the file, or reads another one.",
 					At:       config.At(settings[0]),
-					Steps:    []Step{restart(pass, do, pass.Snapshot.Nodes.Get(id))},
-				}
-				for _, running := range live.SettingsOf(settings[0]) {
-					if running.Node == id {
-						f.Related = []Related{{Message: "what " + id.String() + " runs with", At: running.At()}}
-					}
-				}
-				pass.Report(f)
+					Related:  see(settingOf(pass, id, settings[0]).At(), "what %v runs with", id),
+					Steps:    []Step{restart(pass, sentence, pass.Snapshot.Nodes.Get(id))},
+				})
 			}
 		}
 	},

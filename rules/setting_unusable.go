@@ -20,17 +20,16 @@ var _ = register(Rule{
 	Run: func(pass *Pass) {
 		report := reportSettings(pass)
 		for _, config := range pass.Snapshot.Configs {
-			if config.Mounted {
-				continue // it counts with its container
+			if !config.Mounted { // else it counts with its container
+				checkValues(config, releaseOf(pass, config), report)
 			}
-			checkValues(config, releaseOf(pass, config), report)
 		}
 	},
 })
 
 func checkValues(config *settings.Server, release cluster.Release, report reporter) {
 	if config.NoTOML.Source != nil {
-		report(config, "syntax", Finding{Title: "The configuration is not valid TOML", Expected: "TOML", At: config.NoTOML, Steps: []Step{{Do: "Correct this line. Texts need quotes, and a name may stand only once."}}})
+		report(config, "syntax", Finding{Title: "The configuration is not valid TOML", Expected: "TOML", At: config.NoTOML, Steps: do("Correct this line. Texts need quotes, and a name may stand only once.")})
 	}
 	for setting, value := range config.All() {
 		if slices.Contains(filledIn, setting) && hasPlaceholder(config, setting, report) {
@@ -48,7 +47,7 @@ func checkValues(config *settings.Server, release cluster.Release, report report
 	for _, setting := range slices.Sorted(maps.Keys(missing)) {
 		if settings.Ignored(setting, release) == "" {
 			names := wording.And(mapped(missing[setting], func(name string) string { return config.Spelt(name, setting) }))
-			f := Finding{Says: "needs " + names, Expected: names + " as well", Steps: []Step{{Do: "Set " + names + " as well."}}}
+			f := Finding{Says: "needs " + names, Expected: names + " as well", Steps: do("Set " + names + " as well.")}
 			report(config, setting, dropsKind(config, setting, f))
 		}
 	}
@@ -71,10 +70,10 @@ const unreached = "The server does not start with it, or nobody reaches it."
 // hasPlaceholder reports a placeholder in a setting.
 func hasPlaceholder(config *settings.Server, setting string, report reporter) bool {
 	for _, text := range config.Texts(setting) {
-		if found := placeholder.FindString(text); found != "" {
+		if found := settings.Placeholder.FindString(text); found != "" {
 			f := Finding{Says: "has a placeholder that nobody filled in: " + settings.ShownPlaceholder(found), Expected: "the real value", Why: unreached}
 			if variable, ok := strings.CutPrefix(found, "$("); ok && !config.InFile(setting) && settings.Searchable.MatchString(found) {
-				f.Steps = []Step{{Do: "Declare " + strings.TrimSuffix(variable, ")") + " in env, and " + config.Written(setting) + " below it. Kubernetes fills in variables only there."}}
+				f.Steps = do("Declare " + strings.TrimSuffix(variable, ")") + " in env, and " + config.Written(setting) + " below it. Kubernetes fills in variables only there.")
 			}
 			report(config, setting, f)
 			return true
@@ -91,10 +90,4 @@ func hasPlaceholder(config *settings.Server, setting string, report reporter) bo
 var filledIn = []string{"node-name", "cluster-name", "advertised-address", "advertised-host", snapshots.MetadataAddresses, "metadata-client.path", snapshots.SnapshotDestination,
 	"admin.advertised-admin-endpoint", "ingress.advertised-ingress-endpoint"}
 
-var (
-	placeholder = settings.Placeholder
-	exampleHost = regexp.MustCompile(`\bexample\.(?:com|org|net)\b`)
-)
-
-// Placeholder finds a placeholder that nobody filled in; empty if there is none.
-func Placeholder(text string) string { return placeholder.FindString(text) }
+var exampleHost = regexp.MustCompile(`\bexample\.(?:com|org|net)\b`)

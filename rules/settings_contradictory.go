@@ -43,7 +43,7 @@ func checkRelations(config *settings.Server, report reporter) {
 	}}
 	for _, c := range slices.Concat(special, contradictions) {
 		if c.setting != "" && config.Has(c.setting) && c.in(config) {
-			report(config, c.setting, Finding{Severity: c.severity, Says: c.says, Expected: c.expected, Why: cmp.Or(c.why, stops), Steps: []Step{{Do: c.do}}})
+			report(config, c.setting, Finding{Severity: c.severity, Says: c.says, Expected: c.expected, Why: cmp.Or(c.why, stops), Steps: do(c.do)})
 		}
 	}
 }
@@ -60,15 +60,12 @@ type contradiction struct {
 type values map[string]string
 
 func (c contradiction) in(config *settings.Server) bool {
-	if !fits(config, c.setting, c.is) {
-		return false
-	}
 	for other, pattern := range c.while {
 		if !fits(config, other, pattern) {
 			return false
 		}
 	}
-	return true
+	return fits(config, c.setting, c.is)
 }
 
 // fits reports whether the value of a setting is known and matches a pattern, or does not match one that begins with "!".
@@ -89,7 +86,7 @@ func fits(config *settings.Server, setting, pattern string) bool {
 	if rest, ok := strings.CutPrefix(pattern, "!"); ok {
 		pattern, wanted = rest, false
 	}
-	return !placeholder.MatchString(value) && regexp.MustCompile(pattern).MatchString(value) == wanted
+	return !settings.Placeholder.MatchString(value) && regexp.MustCompile(pattern).MatchString(value) == wanted
 }
 
 const (
@@ -203,15 +200,14 @@ func (l listener) at(config *settings.Server) (setting, host, port string) {
 		if !config.Has(setting) {
 			continue
 		}
-		value := config.Value(setting)
-		if address, err := netip.ParseAddrPort(value); err == nil {
-			host, port = address.Addr().String(), strconv.Itoa(int(address.Port()))
-			if address.Addr().IsUnspecified() {
-				host = ""
-			}
-			return setting, host, port
+		address, err := netip.ParseAddrPort(config.Value(setting))
+		if err != nil {
+			return setting, "", config.Value(setting)
 		}
-		return setting, "", value
+		if !address.Addr().IsUnspecified() {
+			host = address.Addr().String()
+		}
+		return setting, host, strconv.Itoa(int(address.Port()))
 	}
 	return "", "", l.port
 }
@@ -258,15 +254,14 @@ func checkProbes(pass *Pass, config *settings.Server) {
 			if _, _, port := l.at(config); port != probe.Port || l.answers(probe.Path, release) {
 				continue
 			}
-			name, _ := servers(config)
 			pass.Report(Finding{
 				Subject:  subjectServer(config, "health"),
-				Title:    fmt.Sprintf("%s does not answer %s at port %s", name, snapshots.Untrusted(probe.Path), probe.Port),
+				Title:    fmt.Sprintf("%s does not answer %s at port %s", serverName(config), snapshots.Untrusted(probe.Path), probe.Port),
 				Observed: fmt.Sprintf("Restate %v does not know the path there", release),
 				Expected: l.health + " at port " + probe.Port,
 				Why:      "The container never counts as healthy. It is restarted again and again, or gets no requests.",
 				At:       config.Source.At(probe.Start, ""),
-				Steps:    []Step{{Do: "Ask for " + l.health + " at port " + probe.Port + " instead."}},
+				Steps:    do("Ask for " + l.health + " at port " + probe.Port + " instead."),
 			})
 		}
 	}

@@ -19,7 +19,7 @@ var _ = register(Rule{
 	Category: Nodes,
 	Run: func(pass *Pass) {
 		if pass.Snapshot.OnlySettings() {
-			for _, together := range plannedClusters(pass.Snapshot) {
+			for _, together := range plannedClusters(pass) {
 				compareSettings(pass, settingsOfFiles(together))
 			}
 			return
@@ -27,71 +27,69 @@ var _ = register(Rule{
 		if !pass.Has(snapshots.NodesConfig) {
 			return
 		}
-		nodes := settingsOfNodes(pass.Snapshot)
-		if len(nodes) == 0 {
-			pass.Lacks(snapshots.LiveConfig)
-			return
-		}
+		nodes := settingsOfNodes(pass)
+		pass.requires(len(nodes) > 0, snapshots.LiveConfig)
 		compareSettings(pass, nodes)
 	},
 })
 
 func compareSettings(pass *Pass, nodes []nodeSettings) {
-	said := make(map[string]map[string][]nodeSettings) // the nodes by the value of each setting, which is empty where they have none
+	var keys []string
 	for _, node := range nodes {
-		for key := range node.values {
-			said[key] = make(map[string][]nodeSettings)
-		}
+		keys = slices.AppendSeq(keys, maps.Keys(node.values))
 	}
-	minors := make(map[cluster.Release]bool)
-	if pass.Snapshot.Nodes != nil {
-		for _, node := range pass.nodes() {
-			minors[cluster.Release{Major: node.Release.Major, Minor: node.Release.Minor}] = true
-		}
-	}
-	for key, values := range said {
-		for _, node := range nodes {
-			values[node.values[key]] = append(values[node.values[key]], node)
-		}
-	}
-	for _, key := range slices.Sorted(maps.Keys(said)) {
-		f := Finding{Subject: Subject{Document: "restate.toml", Part: key}}
+	minors := grouped(pass.nodes(), func(n *snapshots.Node) [2]int { return [2]int{n.Release.Major, n.Release.Minor} })
+	for _, key := range ascending(keys) {
+		groups := alike(nodes, key)
 		if key == autoProvision {
-			several := said[key]["true"]
-			if len(several) == 0 || len(several) == 1 && !several[0].several {
-				continue
-			}
-			if len(said["metadata-client.path"]) < 2 && !ownStore(several[0].values[snapshots.MetadataStore]) {
-				continue // nodes with the same etcd or bucket make one cluster, whichever starts first
-			}
-			f.Title = nodeNames(several) + " may each start a cluster of their own"
-			f.Observed, f.Expected = "auto-provision = true on each", "auto-provision on one node at most"
-			f.Why = "A node that starts with an empty disk does not join the others then."
-			off := "Set " + cmp.Or(several[0].provisions, autoProvision) + " = false"
-			f.Steps = []Step{{Do: off + " on all nodes but one."}}
-			if several[0].several {
-				f.Steps = []Step{{Do: off + "."}, {Do: "Once all nodes run, make the cluster.", Command: "restatectl provision"}}
-			}
-			if pass.Snapshot.OnlySettings() && len(pass.Snapshot.Manifests) > 0 {
-				f.Severity = Error
-			}
-			f.At = several[0].at(key)
-		} else if len(said[key]) < 2 || len(minors) > 1 {
-			continue
-		} else {
-			var groups []string
-			values := slices.Sorted(maps.Keys(said[key]))
-			for _, value := range values {
-				groups = append(groups, nodeNames(said[key][value]))
-			}
-			f.At = said[key][values[len(values)-1]][0].at(key) // the last value is not empty
-			f.Title = "The nodes have different values of " + key
-			f.Observed, f.Expected = "one value on "+strings.Join(groups, ", another one on "), "one value on all nodes"
-			f.Why = "Nodes that must work in the same way do not."
-			f.Steps = []Step{restart(pass, "Set "+key+" to the same value on all nodes, and restart them one after the other.")}
+			checkProvision(pass, nodes)
+		} else if len(groups) > 1 && len(minors) < 2 {
+			pass.Report(Finding{
+				Subject:  subjectSetting(key),
+				Title:    "The nodes have different values of " + key,
+				Observed: "one value on " + strings.Join(mapped(groups, nodeNames), ", another one on "),
+				Expected: "one value on all nodes",
+				Why:      "Nodes that must work in the same way do not.",
+				At:       groups[len(groups)-1][0].at(key), // the last value is not empty
+				Steps:    []Step{restart(pass, "Set "+key+" to the same value on all nodes, and restart them one after the other.")},
+			})
 		}
-		pass.Report(f)
 	}
+}
+
+// alike are the nodes with each value of a setting, in the order of the values. It is empty where they have none.
+func alike(nodes []nodeSettings, key string) [][]nodeSettings {
+	groups := grouped(nodes, func(n nodeSettings) string { return n.values[key] })
+	slices.SortFunc(groups, func(a, b []nodeSettings) int { return cmp.Compare(a[0].values[key], b[0].values[key]) })
+	return groups
+}
+
+// checkProvision reports several nodes that may make a cluster.
+func checkProvision(pass *Pass, nodes []nodeSettings) {
+	several := those(nodes, func(n nodeSettings) bool { return n.values[autoProvision] == "true" })
+	if len(several) == 0 || len(several) == 1 && !several[0].several {
+		return
+	}
+	if len(alike(nodes, "metadata-client.path")) < 2 && !ownStore(several[0].values[snapshots.MetadataStore]) {
+		return // nodes with the same etcd or bucket make one cluster, whichever starts first
+	}
+	off := "Set " + cmp.Or(several[0].provisions, autoProvision) + " = false"
+	f := Finding{
+		Subject:  subjectSetting(autoProvision),
+		Title:    nodeNames(several) + " may each start a cluster of their own",
+		Observed: "auto-provision = true on each",
+		Expected: "auto-provision on one node at most",
+		Why:      "A node that starts with an empty disk does not join the others then.",
+		At:       several[0].at(autoProvision),
+		Steps:    do(off + " on all nodes but one."),
+	}
+	if several[0].several {
+		f.Steps = []Step{{Do: off + "."}, {Do: "Once all nodes run, make the cluster.", Command: "restatectl provision"}}
+	}
+	if pass.Snapshot.OnlySettings() && len(pass.Snapshot.Manifests) > 0 {
+		f.Severity = Error
+	}
+	pass.Report(f)
 }
 
 // mustAgree are settings that all nodes need to have alike, beside experiments.
@@ -120,9 +118,10 @@ func isCompared(key string) bool {
 }
 
 // settingsOfNodes has what the nodes say of their settings. They know best; else their files count.
-func settingsOfNodes(s *snapshots.Snapshot) (nodes []nodeSettings) {
+func settingsOfNodes(pass *Pass) (nodes []nodeSettings) {
+	s := pass.Snapshot
 	if !s.Captured(snapshots.LiveConfig) {
-		return settingsOfFiles(slices.DeleteFunc(slices.Clone(s.Configs), func(c *settings.Server) bool { return c.NodeName == "" }))
+		return settingsOfFiles(those(s.Configs, func(c *settings.Server) bool { return c.NodeName != "" }))
 	}
 	places := make(map[cluster.NodeID]int)
 	for i := range s.Live.Settings {
@@ -131,10 +130,7 @@ func settingsOfNodes(s *snapshots.Snapshot) (nodes []nodeSettings) {
 		if !known {
 			place = len(nodes)
 			places[setting.Node] = place
-			at := func(key string) snapshots.Position {
-				said := s.Live.SettingsOf(key)
-				return said[slices.IndexFunc(said, func(of *snapshots.Setting) bool { return of.Node == setting.Node })].At()
-			}
+			at := func(key string) snapshots.Position { return settingOf(pass, setting.Node, key).At() }
 			nodes = append(nodes, nodeSettings{name: setting.Node.String(), values: make(map[string]string), at: at})
 		}
 		if isCompared(setting.Key) {

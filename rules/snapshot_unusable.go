@@ -16,9 +16,7 @@ var _ = register(Rule{
 	Run: func(pass *Pass) {
 		s := pass.Snapshot
 		for _, kind := range []snapshots.Kind{snapshots.NodesConfig, snapshots.PartitionTable, snapshots.BifrostConfig} {
-			if s.Document(kind) == nil {
-				pass.Lacks(kind)
-			}
+			pass.requires(s.Document(kind) != nil, kind)
 		}
 		foreign := make(map[cluster.PartitionID]bool)
 		belongs := func(o *repository.Origin, more func() Finding) {
@@ -70,7 +68,7 @@ func foreignOrigin(pass *Pass, o *repository.Origin) (f Finding) {
 			Observed: fmt.Sprintf("fingerprint %v", o.Fingerprint),
 			Expected: fmt.Sprintf("fingerprint %v", nodes.Fingerprint),
 			At:       o.FingerprintAt,
-			Related:  []Related{{Message: fmt.Sprintf("the cluster has the fingerprint %v", nodes.Fingerprint), At: nodes.FingerprintAt}},
+			Related:  see(nodes.FingerprintAt, "the cluster has the fingerprint %v", nodes.Fingerprint),
 		}
 	case o.Under && o.Labelled != o.Partition:
 		return Finding{
@@ -85,7 +83,7 @@ func foreignOrigin(pass *Pass, o *repository.Origin) (f Finding) {
 			Observed: fmt.Sprintf("log %d", o.Log),
 			Expected: fmt.Sprintf("log %d", partition.Log),
 			At:       o.LogAt,
-			Related:  []Related{{Message: "the partition in the table", At: partition.At}},
+			Related:  see(partition.At, "the partition in the table"),
 		}
 	}
 	return f
@@ -102,7 +100,7 @@ func otherKeys(pass *Pass, stored *repository.StoredSnapshot) (f Finding) {
 		Observed: fmt.Sprintf("keys %d to %d", stored.Start, stored.End),
 		Expected: fmt.Sprintf("keys %d to %d", partition.Start, partition.End),
 		At:       stored.RangeAt,
-		Related:  []Related{{Message: "the partition in the table", At: partition.At}},
+		Related:  see(partition.At, "the partition in the table"),
 	}
 }
 
@@ -121,7 +119,7 @@ func aheadOfTail(pass *Pass, latest *repository.LatestSnapshot) (f Finding) {
 		Observed: fmt.Sprintf("min_applied_lsn %d", latest.MinAppliedLSN),
 		Expected: fmt.Sprintf("an LSN below %d", end),
 		At:       latest.At,
-		Related:  []Related{{Message: fmt.Sprintf("log %d is sealed at LSN %d", log.ID, end), At: log.SegmentAt(len(log.Segments) - 1)}},
+		Related:  see(log.SegmentAt(len(log.Segments)-1), "log %d is sealed at LSN %d", log.ID, end),
 	}
 }
 
@@ -130,10 +128,7 @@ func missingFolders(pass *Pass, latest *repository.LatestSnapshot) {
 	kept := pass.Snapshot.Repository
 	missing := func(s *repository.PartitionSnapshot) bool {
 		folder, known := kept.Folder(latest, s.Path)
-		if s.Path != "" && !known {
-			pass.Lacks(snapshots.SnapshotRepository)
-		}
-		return s.Path != "" && known && !folder.Metadata && pass.Snapshot.Captured(snapshots.SnapshotRepository)
+		return s.Path != "" && pass.requires(known, snapshots.SnapshotRepository) && !folder.Metadata && pass.Snapshot.Captured(snapshots.SnapshotRepository)
 	}
 	finding := func(which, says, together string, s *repository.PartitionSnapshot) Finding {
 		return Finding{
@@ -155,7 +150,7 @@ func missingFolders(pass *Pass, latest *repository.LatestSnapshot) {
 		if size == 0 {
 			f.Observed = fmt.Sprintf("%s is missing or empty", file.Name)
 		}
-		f.Related = []Related{{Message: "the files of the snapshot", At: of.FilesAt}}
+		f.see(of.FilesAt, "the files of the snapshot")
 		pass.Report(f)
 	}
 	for i := range latest.Retained {

@@ -24,8 +24,7 @@ var _ = register(Rule{
 			subscription := &registry.Subscriptions[i]
 			service, missing := services[subscription.Service], "service "+subscription.Service.String()
 			switch {
-			case subscription.Service == "":
-				pass.Lacks(snapshots.SchemaRegistry)
+			case !pass.requires(subscription.Service != "", snapshots.SchemaRegistry):
 				continue
 			case service == nil:
 			case subscription.Handler != "" && len(service.Handlers) > 0 && !service.Has(subscription.Handler):
@@ -34,7 +33,7 @@ var _ = register(Rule{
 				continue
 			}
 			pass.Report(Finding{
-				Subject:  Subject{Document: string(snapshots.SchemaRegistry), Part: subscription.ID.String()},
+				Subject:  subjectDocument(snapshots.SchemaRegistry, subscription.ID.String()),
 				Title:    fmt.Sprintf("Kafka subscription %s delivers to the %s, which does not exist", subscription.ID, missing),
 				Observed: "no " + missing,
 				Expected: "a service and handler that are registered",

@@ -2,7 +2,6 @@ package rules
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -18,48 +17,32 @@ var _ = register(Rule{
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
 	Run: func(pass *Pass) {
 		nodes := pass.Snapshot.Nodes
-		byRelease := make(map[cluster.Release][]*snapshots.Node)
-		for _, node := range pass.nodes() {
-			release := node.Release
-			if pass.Condition.IsSilent(node.ID) {
-				continue // it runs nothing
-			}
-			if release.IsZero() {
-				release = cluster.Release{}
-			}
-			byRelease[release] = append(byRelease[release], node)
-		}
-		silent := byRelease[cluster.Release{}]
-		delete(byRelease, cluster.Release{})
-		releases := slices.SortedFunc(maps.Keys(byRelease), cluster.Release.Compare)
-		if len(releases) == 0 {
+		running := those(pass.nodes(), func(n *snapshots.Node) bool { return !pass.Condition.IsSilent(n.ID) })
+		silent := those(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
+		running = slices.DeleteFunc(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
+		if len(running) == 0 {
 			return
 		}
-		oldest, newest := releases[0], releases[len(releases)-1]
-		first, last := byRelease[oldest][0], byRelease[newest][0]
-		var runs []string
-		var behind []*snapshots.Node
-		for _, release := range releases {
-			of := byRelease[release]
-			runs = append(runs, fmt.Sprint(wording.Say(of, "runs ", "run "), release))
-			if release != newest {
-				behind = append(behind, of...)
-			}
-		}
+		slices.SortStableFunc(running, func(a, b *snapshots.Node) int { return a.Release.Compare(b.Release) })
+		releases := grouped(running, func(n *snapshots.Node) cluster.Release { return n.Release })
+		first, last := running[0], releases[len(releases)-1][0]
+		oldest, newest := first.Release, last.Release
+		behind := slices.Concat(releases[:len(releases)-1]...)
+		runs := mapped(shown(releases), func(of []*snapshots.Node) string { return fmt.Sprint(wording.Say(of, "runs ", "run "), of[0].Release) })
 		f := Finding{
-			Subject:  Subject{Document: string(snapshots.NodesConfig), Part: "releases"},
-			Title:    strings.Join(runs[:min(len(runs), listShown)], "; "),
+			Subject:  subjectDocument(snapshots.NodesConfig, "releases"),
+			Title:    strings.Join(runs, "; "),
 			Observed: wording.Count(len(releases), "release"),
 			Expected: "one release on all nodes",
 			At:       first.ReleaseAt,
-			Related:  []Related{{Message: fmt.Sprintf("%v runs %v", last.ID, newest), At: last.ReleaseAt}},
+			Related:  see(last.ReleaseAt, "%v runs %v", last.ID, newest),
 			Steps:    []Step{restart(pass, fmt.Sprintf("Upgrade %s to %v%s.", wording.And(behind), newest, inTurn(behind)), behind...)},
 		}
 		switch apart := newest.Minor - oldest.Minor; {
 		case len(nodes.Features) > 0 && oldest.Major == 1 && oldest.Minor < 7:
 			f.Why = fmt.Sprintf("Restate %v deletes the feature %s when it writes metadata. Requests that ran once can then run again.", oldest, strings.Join(nodes.Features, ", "))
-			f.Related = append(f.Related, Related{Message: "the features of the cluster", At: nodes.FeaturesAt})
-			old := byRelease[oldest]
+			f.see(nodes.FeaturesAt, "the features of the cluster")
+			old := releases[0]
 			f.Steps = []Step{restart(pass, fmt.Sprintf("Restart %s with Restate 1.7 or later%s.", wording.And(old), inTurn(old)), old...)}
 		case newest.Major != oldest.Major || apart > 1:
 			f.Why = "They may not understand each other. Older nodes can delete settings of the cluster."
@@ -78,8 +61,3 @@ var _ = register(Rule{
 		pass.Report(f)
 	},
 })
-
-// inTurn says how several nodes restart.
-func inTurn(nodes []*snapshots.Node) string {
-	return wording.Agree(len(nodes), "", ", one after the other")
-}

@@ -14,7 +14,6 @@ import (
 	"strconv"
 	"strings"
 
-	"restate-lint/rules"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/settings"
 )
@@ -34,7 +33,7 @@ func newNames() *names {
 
 // name replaces a whole text. If somebody forgot to fill in a placeholder, the replacement has one.
 func (n *names) name(text string) string {
-	name, found := n.like("", text), rules.Placeholder(text)
+	name, found := n.like("", text), settings.Placeholder.FindString(text)
 	if name == text || found == "" {
 		return name
 	}
@@ -86,7 +85,7 @@ func (n *names) host(host string) string {
 	case ip.IsLinkLocalUnicast():
 		return "169.254.1.1"
 	}
-	if !n.kept[host] && rules.Placeholder(host) == "" {
+	if !n.kept[host] && settings.Placeholder.FindString(host) == "" {
 		host = lower
 	}
 	return n.name(host)

@@ -24,9 +24,6 @@ func (a *answer) add(at snapshots.Position, format string, args ...any) {
 const maxPlaces = 8
 
 func active(s *snapshots.Snapshot) []*snapshots.Node {
-	if s.Nodes == nil {
-		return nil
-	}
 	return s.Nodes.Registered(func(*snapshots.Node) bool { return true })
 }
 
@@ -137,15 +134,6 @@ func policies(s *snapshots.Snapshot) (a answer) {
 			a.add(epoch.Affinity.At, "leadership of partition %d", epoch.Partition)
 		case epoch.PlacementFreeze != nil:
 			a.add(epoch.PlacementFreeze.At, "placement of partition %d", epoch.Partition)
-		}
-	}
-	return a
-}
-
-func frozen(s *snapshots.Snapshot) (a answer) {
-	for _, epoch := range s.Epochs {
-		if epoch.LeadershipFreeze != nil {
-			a.add(epoch.LeadershipFreeze.At, "partition %d", epoch.Partition)
 		}
 	}
 	return a

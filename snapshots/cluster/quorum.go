@@ -93,6 +93,15 @@ func Distinct(members []Member) []Member {
 	return kept
 }
 
+// IDs are the nodes of some members.
+func IDs(members []Member) []NodeID {
+	ids := make([]NodeID, len(members))
+	for i, member := range members {
+		ids[i] = member.Node
+	}
+	return ids
+}
+
 // DomainsAt returns the members of each domain. Those without a label at the scope belong to none.
 func DomainsAt(scope Scope, members []Member) (domains [][]Member) {
 	if scope == NodeScope {
