@@ -3,7 +3,6 @@ package analyze
 import (
 	"cmp"
 	"slices"
-	"strconv"
 
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -88,17 +87,17 @@ func explain(e *worlds.Evidence, findings []rules.Finding) {
 			repair(now, found[:min(len(found), mostCauses)], effects)
 			continue
 		}
-		about := make(map[string][]string)
+		about := make(map[any][]string)
 		for _, f := range found {
-			for _, name := range names(now, f, c.same) {
-				if len(about[name]) < mostCauses {
-					about[name] = append(about[name], f.Fingerprint)
+			for _, it := range things(now, f, c.same) {
+				if len(about[it]) < mostCauses {
+					about[it] = append(about[it], f.Fingerprint)
 				}
 			}
 		}
 		for _, f := range effects {
-			for _, name := range names(now, f, c.same) {
-				f.CausedBy = append(f.CausedBy, about[name]...)
+			for _, it := range things(now, f, c.same) {
+				f.CausedBy = append(f.CausedBy, about[it]...)
 			}
 		}
 	}
@@ -109,41 +108,38 @@ func explain(e *worlds.Evidence, findings []rules.Finding) {
 	}
 }
 
-// names are the things of one kind that a finding is about.
-func names(now worlds.Worlds, f *rules.Finding, what thing) (list []string) {
-	s := now[0].Snapshot
-	subject := &f.Subject
+// things are those of one kind that a finding is about.
+func things(now worlds.Worlds, f *rules.Finding, what thing) (list []any) {
+	s, subject := now[0].Snapshot, &f.Subject
 	log := subject.Log
-	if subject.Partition != nil {
-		if partition := s.Partitions.Get(*subject.Partition); partition != nil {
-			log = &partition.Log
-		}
+	if subject.Partition != nil && s.Partitions.Get(*subject.Partition) != nil {
+		log = &s.Partitions.Get(*subject.Partition).Log
 	}
 	switch {
 	case what == theCluster:
-		list = append(list, "")
+		return []any{theCluster}
 	case what == thePlace:
 		for _, related := range slices.Concat(f.Related, []rules.Related{{At: f.At}}) {
-			list = append(list, string(related.At.File)+related.At.Pointer)
+			list = append(list, snapshots.Position{File: related.At.File, Pointer: related.At.Pointer})
 		}
 	case what == theNode && subject.Node != nil:
-		list = append(list, subject.Node.String())
+		return []any{*subject.Node}
 	case what == theAddress && subject.Node != nil && s.Nodes.Get(*subject.Node) != nil:
-		list = append(list, string(s.Nodes.Get(*subject.Node).Address))
+		return []any{s.Nodes.Get(*subject.Node).Address}
 	case what == theNode && subject.Segment != nil:
 		for _, id := range nodeset(s.Logs.Get(*log), *subject.Segment) {
-			list = append(list, id.String())
+			list = append(list, id)
 		}
 	case what == theDocument && subject.Document != "":
-		list = append(list, subject.Document)
+		return []any{snapshots.Kind(subject.Document)}
 	case what == theDocument && subject.Log != nil:
-		list = append(list, string(snapshots.BifrostConfig))
+		return []any{snapshots.BifrostConfig}
 	case what == theDocument && subject.Partition != nil:
-		list = append(list, string(snapshots.PartitionTable))
+		return []any{snapshots.PartitionTable}
 	case what == theDocument && subject.Node != nil:
-		list = append(list, string(snapshots.NodesConfig))
+		return []any{snapshots.NodesConfig}
 	case log != nil && (what == theLog || what == theStoppedLog && !writes(now, *log) || what == theClosedLog && writes(now, *log)):
-		list = append(list, strconv.Itoa(int(*log)))
+		return []any{*log}
 	}
 	return list
 }

@@ -84,21 +84,45 @@ func TestTheProgramLinksNoTestCode(t *testing.T) {
 	}
 }
 
-// A package that nobody can read in an afternoon gets a second room. Only rules has a file for each of many things alike.
-func TestPackagesAreSmall(t *testing.T) {
-	const most = 4_500 // lines that are neither blank nor comment
-	code := regexp.MustCompile(`(?m)^[ \t]*([^\s/]|/[^/])`)
+// lines counts those that are neither blank nor comment in the files whose paths match.
+func lines(t *testing.T, files string) (n int) {
+	t.Helper()
+	code, wanted := regexp.MustCompile(`(?m)^[ \t]*([^\s/]|/[^/])`), regexp.MustCompile("^("+files+`)\.go$`)
 	for _, p := range loaded(t) {
-		lines := 0
 		for _, file := range p.GoFiles {
+			if !wanted.MatchString(path(p) + "/" + filepath.Base(file)) {
+				continue
+			}
 			text, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)
 			}
-			lines += len(code.FindAllIndex(text, -1))
+			n += len(code.FindAllIndex(text, -1))
 		}
-		if lines > most && path(p) != "rules" {
-			t.Errorf("%s has %d lines, and may have %d", path(p), lines, most)
+	}
+	if n == 0 {
+		t.Errorf("there are no files %s", files)
+	}
+	return n
+}
+
+// A package that nobody can read in an afternoon gets a second room. Only rules has a file for each of many things alike.
+func TestPackagesAreSmall(t *testing.T) {
+	const most = 4_500
+	for _, p := range loaded(t) {
+		if len(p.GoFiles) > 0 && path(p) != "rules" && lines(t, path(p)+"/[^/]*") > most {
+			t.Errorf("%s has %d lines, and may have %d", path(p), lines(t, path(p)+"/[^/]*"), most)
+		}
+	}
+}
+
+// Those who ask one model have less to do than when each had its own, on commit f901497.
+func TestOneModelTakesLessCode(t *testing.T) {
+	for files, before := range map[string]int{
+		"snapshots/condition/.*|analyze/(whatif|removable.*|causes)": 3_322,
+	} {
+		if now := lines(t, files); now >= before {
+			t.Errorf("%s have %d lines, and had %d", files, now, before)
 		}
 	}
 }

@@ -18,25 +18,18 @@ func (e *Evidence) parted(i, j int, unknown bool) bool {
 
 // Groups are the nodes that run, parted by cuts of the network. The largest group comes first. Without a cut there is one.
 func (e *Evidence) Groups() (groups [][]cluster.NodeID) {
-	placed := make([]bool, len(e.links))
-	for first := range e.links {
+	runs := make([]bool, len(e.links))
+	for i := range runs {
+		runs[i] = e.Nodes[i].Runs == Yes
+	}
+	for _, in := range components(runs, func(i, j int) bool { return e.ways[i][j] != No || e.ways[j][i] != No }) {
 		var group []cluster.NodeID
-		for queue := []int{first}; len(queue) > 0; queue = queue[1:] {
-			i := queue[0]
-			if placed[i] || e.Nodes[i].Runs != Yes {
-				continue
-			}
-			placed[i], group = true, append(group, e.Nodes[i].ID)
-			for j := range e.links {
-				if e.ways[i][j] != No || e.ways[j][i] != No {
-					queue = append(queue, j)
-				}
+		for i := range in {
+			if in[i] {
+				group = append(group, e.Nodes[i].ID)
 			}
 		}
-		if len(group) > 0 {
-			slices.Sort(group)
-			groups = append(groups, group)
-		}
+		groups = append(groups, group)
 	}
 	slices.SortStableFunc(groups, func(a, b []cluster.NodeID) int { return cmp.Compare(len(b), len(a)) })
 	return groups
