@@ -94,14 +94,15 @@ func TestWorstDays(t *testing.T) {
 		rules     string // how much they allow
 		says      string
 		does      Kind
+		kept      bool // the metadata store
 	}{
-		{day: "all-data-nodes-lost", lost: "N3,N4", left: "[N1 N2 N5]", says: "Partitions 0-3 cannot go on"},
+		{day: "all-data-nodes-lost", lost: "N3,N4", left: "[N1 N2 N5]", says: "Partitions 0-3 cannot go on", kept: true},
 		{day: "provisioned-replacements", lost: "N2,N3", left: "[N1]", strangers: "n2 n3", whole: "0-3"},
 		{day: "provisioned-replacements", left: "[N1]", strangers: "n2 n3", whole: "0-3", says: "n2 and n3 are a new, empty cluster."},
 		{day: "replaced-yesterday", lost: "N3", left: "[N1]", strangers: "n3", whole: "0-3"},
 		{day: "idle-partitions-without-snapshot", left: "[]", empty: "0, 2, 4, 6-7, 9-11"},
 		{day: "stale-survivor-newer-service", lost: "N2,N3", left: "[N1]", services: `"Later"`},
-		{day: "metadata-in-object-store", lost: "N2,N3", left: "[N1]", whole: "0, 2-3", says: "Partition 1 loses its last 152 records"},
+		{day: "metadata-in-object-store", lost: "N2,N3", left: "[N1]", whole: "0, 2-3", says: "Partition 1 loses at least its last 152 records", kept: true},
 		{day: "backup-of-running-node", lost: "N2,N3", left: "[N1]", whole: "0-3", says: "02:40 UTC, the last record. If the cluster answered after that"},
 		{day: "backup-of-running-node", lost: "N1,N2,N3", left: "[N1]", whole: "0-3", does: RestoreBackups},
 		{day: "rules", lost: "N2,N3", left: "[N1]", whole: "0-3", rules: "[100,3]", does: MakeRules},
@@ -110,11 +111,11 @@ func TestWorstDays(t *testing.T) {
 		{day: "provisioned-replacements", but: "n1 is gone, too", change: func(d day) { d.remove("n1") }, lost: "N1,N2,N3", left: "[]", strangers: "n2 n3"},
 		{
 			day: "metadata-in-object-store", but: "empty servers were started", change: func(d day) { d.startEmpty("n2"); d.startEmpty("n3") },
-			left: "[N1]", strangers: "n3 n2", whole: "0, 2-3",
+			left: "[N1]", strangers: "n3 n2", whole: "0, 2-3", kept: true,
 		},
 		{
 			day: "metadata-in-object-store", but: "an emptied server has partitions", lost: "N3",
-			change: func(d day) { d.startEmpty("n3"); d.bring("metadata-in-object-store", "n1/db", "n3/db") }, left: "[N1 N2]", whole: "0, 2-3",
+			change: func(d day) { d.startEmpty("n3"); d.bring("metadata-in-object-store", "n1/db", "n3/db") }, left: "[N1 N2]", whole: "0, 2-3", kept: true,
 		},
 		{day: "provisioned-replacements", but: "db is torn", change: func(d day) { d.remove("n1/db/000020.sst") }, left: "[N1]", strangers: "n2 n3", whole: "0-3", does: MovePartitions},
 		{
@@ -122,8 +123,10 @@ func TestWorstDays(t *testing.T) {
 			lost: "N2,N3", left: "[N1]", whole: "0-3", rules: "[100,3]",
 		},
 		{
-			day: "all-data-nodes-lost", but: "a backup has nothing new", lost: "N2,N3,N4", left: "[N1 N5]",
+			day: "all-data-nodes-lost", but: "a backup has nothing new", lost: "N2,N3,N4", left: "[N1 N5]", kept: true, does: AddMembers,
 		},
+		{day: "all-data-nodes-lost", but: "most metadata servers are gone, too", lost: "N1,N2,N3,N4", left: "[N5]"},
+		{day: "metadata-in-object-store", but: "n1 is gone, too", change: func(d day) { d.remove("n1") }, lost: "N1,N2,N3", left: "[]", kept: true},
 	} {
 		t.Run(strings.Join([]string{test.day, test.but, test.lost}, " "), func(t *testing.T) {
 			d := newDay(t, test.day)
@@ -157,6 +160,9 @@ func TestWorstDays(t *testing.T) {
 			}
 			if !strings.Contains(r.Headline, test.says) || len(r.Gaps) > 0 {
 				t.Errorf("%s\ndoes not say %q, or misses %v", r.Headline, test.says, r.Gaps)
+			}
+			if made := strings.Contains(string(r.Files["put.sh"]), "provision"); made == test.kept {
+				t.Errorf("it is %v that a new metadata store is made", made)
 			}
 			if test.does != "" && !slices.ContainsFunc(r.Actions, func(a Action) bool { return a.Kind == test.does }) {
 				t.Errorf("there is no %s in %v", test.does, r.Actions)
@@ -202,6 +208,28 @@ func TestDaysWithoutPlan(t *testing.T) {
 		}
 		if !strings.Contains(said, test.says) || err == nil && len(r.Files)+len(r.Actions) > 0 {
 			t.Errorf("%s without %q: there is a plan, or it does not say %q: %s", test.day, test.lost, test.says, said)
+		}
+	}
+}
+
+// A store that is gone, or older than what the partitions know, is made anew.
+func TestAStoreThatIsNotKept(t *testing.T) {
+	d := newDay(t, "metadata-in-object-store")
+	captures, err := reading.Find(d.dir)
+	d.must(err)
+	for _, gone := range []bool{true, false} {
+		s, err := captures[0].Read()
+		d.must(err)
+		if !gone {
+			s.Document(snapshots.SchemaRegistry).Version--
+		}
+		r, err := NewPlan("", s, captures[0].FS, Request{Lost: []string{"N2", "N3"}, NewStore: gone})
+		d.must(err)
+		if r.Files["nodes_config.json"] == nil || r.Files["schema_registry.json"] == nil || !strings.Contains(string(r.Files["restate.toml"]), "\nauto-provision = false") {
+			t.Errorf("the store is kept, and it is %v that it is gone", gone)
+		}
+		for _, mistake := range play(t, r, s) {
+			t.Error(mistake)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	_ "embed"
 	"fmt"
+	"maps"
 	"slices"
 
 	"restate-lint/snapshots"
@@ -15,7 +16,7 @@ import (
 // place decides who begins with the partitions and their logs: the nodes that have some, or else those that begin anew. Without any copy, N1 begins alone.
 func (r *Plan) place() error {
 	s, one := r.captured, cluster.Replication{Node: 1}
-	if len(r.left) == 0 {
+	if r.anew() {
 		r.servers = metadata.Group{Nodes: []cluster.NodeID{1}, Replication: one}
 		r.workers, r.reduced = r.servers, true
 		return nil
@@ -39,6 +40,9 @@ func (r *Plan) place() error {
 	}
 	r.servers = group(cluster.RoleLogServer, logReplication(s), cluster.LowerForLogs)
 	r.workers = group(cluster.RoleWorker, s.Partitions.Replication, cluster.LowerForPartitions)
+	if s.Logs != nil && s.Logs.DefaultProvider != nil {
+		r.servers.Size = s.Logs.DefaultProvider.TargetNodesetSize
+	}
 	if len(r.servers.Nodes) == 0 || len(r.workers.Nodes) == 0 {
 		return fmt.Errorf("%w without a log server and a worker", ErrNoRecovery)
 	}
@@ -48,12 +52,17 @@ func (r *Plan) place() error {
 // PlanFile is the plan itself, for Verify.
 const PlanFile = "plan.json"
 
-// What does not depend on the cluster: how the settings change, and scripts that make the metadata store and the rules.
+// What does not depend on the cluster: how the settings change, and scripts that fill the metadata store and make the rules.
+// put.sh goes on with one of the two scripts behind it.
 var (
 	//go:embed files/restate.toml
 	settings []byte
 	//go:embed files/put.sh
-	putScript []byte
+	putScript string
+	//go:embed files/new-store.sh
+	newStoreScript string
+	//go:embed files/kept-store.sh
+	keptStoreScript string
 	//go:embed files/rules.sh
 	rulesScript []byte
 )
@@ -63,47 +72,17 @@ const mostVersions = 100_000
 
 // files are what the steps need, by their names: the documents, and the script that puts them.
 func (r *Plan) files() (map[string][]byte, error) {
-	s := r.captured
-	begin := make([]metadata.Partition, len(r.Partitions))
-	for i := range r.Partitions {
-		begin[i] = r.Partitions[i].begin
+	documents, err := r.documents()
+	if err != nil {
+		return nil, err
 	}
-	documents := metadata.Begin(begin, r.servers, r.workers)
-	for i, d := range []*snapshots.Document{s.Document(snapshots.BifrostConfig), s.Document(snapshots.PartitionTable)} {
-		if d != nil {
-			documents[len(documents)-2+i].Version = d.Version
-		}
+	fingerprint := r.captured.Fingerprint()
+	if r.captured.Nodes == nil {
+		fingerprint = r.captured.Repository.Latest[0].Fingerprint
 	}
-	if r.services != nil {
-		documents = append(documents, *r.services)
-	}
-	if len(r.left) > 0 {
-		var text bytes.Buffer
-		err := reading.Print(&text, s.Nodes.Document)
-		if err != nil {
-			return nil, err
-		}
-		states := make(map[cluster.NodeID]cluster.StorageState)
-		for _, n := range s.Nodes.Registered(every) {
-			if r.replaced(n) || r.emptied(n) {
-				states[n.ID] = cluster.StorageProvisioning
-			} else if slices.Contains(r.servers.Nodes, n.ID) && n.Storage != cluster.StorageProvisioning { // it may have been on its way out
-				states[n.ID] = cluster.StorageReadWrite
-			}
-		}
-		nodes, err := metadata.StartAnew(text.Bytes(), states)
-		if err != nil {
-			return nil, err
-		}
-		documents = append(documents, metadata.Document{Key: string(snapshots.NodesConfig), Text: nodes, Version: s.Nodes.Document.Version})
-	}
-	fingerprint := s.Fingerprint()
-	if s.Nodes == nil {
-		fingerprint = s.Repository.Latest[0].Fingerprint
-	}
-	files := map[string][]byte{"fingerprint": fmt.Appendln(nil, uint64(fingerprint)), "put.sh": putScript, "restate.toml": settings}
+	files := map[string][]byte{"fingerprint": fmt.Appendln(nil, uint64(fingerprint))}
 	for _, d := range documents {
-		if d.Version > mostVersions {
+		if d.Version > mostVersions && !r.kept {
 			return nil, fmt.Errorf("%w with version %d of %s: each one takes a command. Ask Restate's developers", ErrNoRecovery, d.Version, d.Key)
 		}
 		files[d.Key+".json"] = d.Text
@@ -116,9 +95,67 @@ func (r *Plan) files() (map[string][]byte, error) {
 		}
 		files[kind.script()] = script
 	}
+	if r.kept {
+		files["put.sh"], files["nodes.sh"] = []byte(putScript+keptStoreScript), r.nodesScript()
+		return files, nil
+	}
+	files["put.sh"], files["restate.toml"] = []byte(putScript+newStoreScript), settings
 	if r.rules != nil {
 		files["rules.json"], files["rules.changed.json"] = metadata.Rules(r.rules.Text)
 		files["rules.version"], files["rules.sh"] = fmt.Appendln(nil, uint32(r.rules.Version)), rulesScript
 	}
 	return files, nil
+}
+
+// documents are those that the store gets. One that is kept has its nodes, services and rules.
+func (r *Plan) documents() ([]metadata.Document, error) {
+	s := r.captured
+	begin := make([]metadata.Partition, len(r.Partitions))
+	for i := range r.Partitions {
+		begin[i] = r.Partitions[i].begin
+	}
+	documents := metadata.Begin(begin, r.servers, r.workers)
+	for i, d := range []*snapshots.Document{s.Document(snapshots.BifrostConfig), s.Document(snapshots.PartitionTable)} {
+		if d != nil {
+			documents[len(documents)-2+i].Version = d.Version
+		}
+	}
+	if r.services != nil && !r.kept {
+		documents = append(documents, *r.services)
+	}
+	if r.kept || r.anew() {
+		return documents, nil
+	}
+	var text bytes.Buffer
+	if err := reading.Print(&text, s.Nodes.Document); err != nil {
+		return nil, err
+	}
+	nodes, err := metadata.StartAnew(text.Bytes(), r.states())
+	return append(documents, metadata.Document{Key: string(snapshots.NodesConfig), Text: nodes, Version: s.Nodes.Document.Version}), err
+}
+
+// states are those of the log servers that get another one.
+func (r *Plan) states() map[cluster.NodeID]cluster.StorageState {
+	states := make(map[cluster.NodeID]cluster.StorageState)
+	for _, n := range r.captured.Nodes.Registered(func(n *snapshots.Node) bool { return n.Storage != cluster.StorageProvisioning }) {
+		if r.replaced(n) || r.emptied(n) {
+			states[n.ID] = cluster.StorageProvisioning
+		} else if slices.Contains(r.servers.Nodes, n.ID) && n.Storage != cluster.StorageReadWrite { // it was on its way out
+			states[n.ID] = cluster.StorageReadWrite
+		}
+	}
+	return states
+}
+
+// nodesScript changes the nodes in a store that is kept. Their document cannot be put: each start of a server changes it.
+func (r *Plan) nodesScript() []byte {
+	script := []byte("# put.sh runs this. It lets the lost nodes come back empty.\n")
+	states := r.states()
+	for _, id := range slices.Sorted(maps.Keys(states)) {
+		script = fmt.Appendf(script, "restatectl --yes nodes set-storage-state --nodes %v --storage-state %s --force\n", id, states[id])
+	}
+	for _, id := range r.lostMembers() {
+		script = fmt.Appendf(script, "restatectl --yes metadata-server remove-node %v\n", id)
+	}
+	return script
 }

@@ -297,6 +297,11 @@ func (r *Plan) renew(d *metadata.Document) {
 	}
 }
 
+// outdated reports whether the store has an older version of a document than a partition. Then it is a backup, and services would answer 404.
+func (r *Plan) outdated(d *metadata.Document) bool {
+	return d != nil && slices.ContainsFunc(r.captured.Documents, func(stored *snapshots.Document) bool { return stored.Key() == d.Key && stored.Version < d.Version })
+}
+
 // losses says in sentences what is lost of partitions.
 func (r *Plan) losses() (sentences []string) {
 	var whole, shorter, open, empty []cluster.PartitionID
@@ -332,7 +337,7 @@ func (r *Plan) losses() (sentences []string) {
 		return "everything up to " + wording.Minute(t) + more
 	}
 	say(whole, "keeps", "keep", upTo(last, ", the last record", "the last record")+". If the cluster answered after that, the rest is lost.")
-	say(shorter, "loses its", "lose their", "last "+wording.Count(int(min(gone, math.MaxInt32)), "record")+": an earlier one is missing.")
+	say(shorter, "loses at least its", "lose at least their", "last "+wording.Count(int(min(gone, math.MaxInt32)), "record")+": an earlier one is missing.")
 	say(open, "keeps", "keep", upTo(oldest, "", "what is stored")+". What came later is lost, and nobody knows how much.")
 	say(empty, "begins", "begin", "empty: there is no snapshot.")
 	return sentences

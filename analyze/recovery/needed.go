@@ -82,8 +82,8 @@ func (r *Plan) unseen() []cluster.NodeID {
 }
 
 // stops says what does not work without the lost nodes, though all others run; empty if everything does. Restate replaces lost copies by itself as long as
-// it can change its metadata, and enough log servers of each log are left.
-func (r *Plan) stops() string {
+// it can change its metadata, and enough log servers of each log are left. It notes whether the metadata store lives.
+func (r *Plan) stops(newStore bool) string {
 	s := r.captured
 	repair := worlds.Repair{Nodes: r.nodes(every), Majority: len(r.nodes((*snapshots.Node).IsMetadataMember)) == 0, LogReplication: true, PartitionReplication: true}
 	for log := range s.Logs.All() {
@@ -91,11 +91,16 @@ func (r *Plan) stops() string {
 	}
 	evidence := worlds.Gather(s).Worlds()
 	whole := evidence.After(&repair)
-	if whole.Agree((*worlds.World).Metadata) != worlds.No && whole.Without(r.Lost...).Agree((*worlds.World).Metadata) == worlds.No {
+	majority := whole.Without(r.Lost...).Agree((*worlds.World).Metadata)
+	if whole.Agree((*worlds.World).Metadata) != worlds.No && majority == worlds.No {
 		members := s.Nodes.Registered(func(n *snapshots.Node) bool { return n.IsMetadataMember() && r.isLost(n) })
 		return wording.Say(members, "is", "are") + " gone for good, and with " + wording.Agree(len(members), "it", "them") +
 			" the majority of the metadata servers. The cluster cannot work without a recovery."
 	}
+	if newStore {
+		return "The metadata store is gone for good. The cluster cannot work without a recovery."
+	}
+	r.kept = majority == worlds.Yes
 	// An emptied node has lost its records, and may still vote.
 	gone := r.nodes(func(n *snapshots.Node) bool { return r.isLost(n) || r.emptied(n) })
 	voting := repair

@@ -2,7 +2,9 @@ package recovery
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -13,11 +15,13 @@ import (
 	"restate-lint/snapshots/worlds"
 )
 
-// A paper is a cluster on which a plan is played. At first, every server runs that may still run.
+// A paper is a cluster on which a plan is played. Steps start and stop servers, and change documents. What works then is for the model of the cluster to
+// say. The paper itself knows only what the model does not: which folders have which records.
 type paper struct {
 	*Plan
 	before, after *snapshots.Snapshot // the copies, and what the plan puts
-	runs          map[cluster.NodeID]bool
+	store         *snapshots.Snapshot // one of them
+	runs          []cluster.NodeID    // at first, every server that may still run
 	done          map[Kind]bool
 	moved         []cluster.NodeID // their partitions
 	mistakes      []string
@@ -29,7 +33,7 @@ func (p *paper) unless(right bool, format string, arguments ...any) {
 	}
 }
 
-// play follows a plan on paper, and returns what goes wrong. The model of the cluster says after each step whether the partitions answer.
+// play follows a plan on paper, and returns what goes wrong. The cluster must not answer before the step that says so, and always after it.
 func play(t *testing.T, r *Plan, before *snapshots.Snapshot) []string {
 	t.Helper()
 	if len(r.Files) == 0 {
@@ -46,15 +50,16 @@ func play(t *testing.T, r *Plan, before *snapshots.Snapshot) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if after.Nodes == nil { // N1 puts itself there
+	switch {
+	case r.kept:
+		after.Nodes = before.Nodes
+	case after.Nodes == nil: // N1 puts itself there
 		after.Nodes = new(snapshots.Nodes).With(&snapshots.Node{
 			ID: 1, Roles: []cluster.Role{cluster.RoleLogServer, cluster.RoleWorker, cluster.RoleAdmin, cluster.RoleHTTPIngress}, Storage: cluster.StorageReadWrite, Worker: cluster.WorkerActive,
 		})
 	}
-	p := &paper{Plan: r, before: before, after: after, runs: make(map[cluster.NodeID]bool), done: make(map[Kind]bool)}
-	for _, id := range r.nodes(func(n *snapshots.Node) bool { return !r.isLost(n) }) {
-		p.runs[id] = true
-	}
+	p := &paper{Plan: r, before: before, after: after, store: r.captured, runs: r.nodes(func(n *snapshots.Node) bool { return !r.isLost(n) }), done: make(map[Kind]bool)}
+	p.unless(!p.answers(), "the cluster only has to be started")
 	promised := false
 	for _, a := range r.Actions {
 		p.do(a)
@@ -63,7 +68,11 @@ func play(t *testing.T, r *Plan, before *snapshots.Snapshot) []string {
 	}
 	p.unless(promised, "the cluster never answers")
 	for _, n := range after.Nodes.Registered(every) {
-		p.unless(p.runs[n.ID], "%v does not run in the end", n)
+		p.unless(slices.Contains(p.runs, n.ID), "%v does not run in the end", n)
+	}
+	if r.kept {
+		votes, _ := p.now()[0].Votes()
+		p.unless(votes == len(r.nodes((*snapshots.Node).IsMetadataMember)), "%d metadata servers are left", votes)
 	}
 	for i := range r.Partitions {
 		p.read(&r.Partitions[i])
@@ -71,18 +80,59 @@ func play(t *testing.T, r *Plan, before *snapshots.Snapshot) []string {
 	return p.mistakes
 }
 
+// now is the cluster as the model has it.
+func (p *paper) now() worlds.Worlds {
+	var ready, stopped []cluster.NodeID
+	for _, n := range p.store.Nodes.Registered(every) {
+		if !slices.Contains(p.runs, n.ID) || p.done[FillStore] && n.Storage == cluster.StorageDataLoss {
+			stopped = append(stopped, n.ID)
+		} else {
+			ready = append(ready, n.ID)
+		}
+	}
+	repair := worlds.Repair{Nodes: ready, Majority: p.anew()} // no document says where such a cluster has its metadata
+	return worlds.Gather(p.store).Worlds().After(&repair).Without(stopped...)
+}
+
+// answers reports whether the metadata store and all partitions do.
+func (p *paper) answers() bool {
+	migrates := p.done[StartFirst] && !p.done[StartSurvivors]
+	waits := p.done[FillStore] && len(p.trims[SkipGaps]) > 0 && !p.done[SkipGaps]
+	if p.store.Nodes == nil || migrates || waits {
+		return false
+	}
+	now := p.now()
+	if !p.done[FillStore] {
+		now = now.Without(p.nodes(p.emptied)...)
+	}
+	return now.Agree((*worlds.World).Metadata) == worlds.Yes && !slices.ContainsFunc(p.Partitions, func(left PartitionLeft) bool {
+		return now.Agree(func(w *worlds.World) worlds.Answer { return w.Partition(left.Partition) }) != worlds.Yes
+	})
+}
+
+// change changes the entries of nodes in what the plan puts.
+func (p *paper) change(ids []cluster.NodeID, change func(*snapshots.Node)) {
+	for _, id := range ids {
+		n := *p.after.Nodes.Get(id)
+		change(&n)
+		p.after.Nodes = p.after.Nodes.With(&n)
+	}
+}
+
 // do does an action, and notes what it would destroy.
 func (p *paper) do(a Action) {
 	nodes := a.Nodes
-	if len(p.left) == 0 && (a.Kind == StartFirst || a.Kind == StartSurvivors) {
+	if p.anew() && (a.Kind == StartFirst || a.Kind == StartSurvivors) {
 		nodes = []cluster.NodeID{1}
 	}
 	switch a.Kind {
-	case WriteFiles, LookForDisks, StopStrangers, KeepCopies, ChangeSettings, Compare:
+	case WriteFiles, LookForDisks, StopStrangers, KeepCopies, Compare:
 	case StopSurvivors:
-		for _, id := range nodes {
-			delete(p.runs, id)
-		}
+		p.runs = slices.DeleteFunc(p.runs, func(id cluster.NodeID) bool { return slices.Contains(nodes, id) })
+	case ChangeSettings:
+		p.change(p.nodes(func(*snapshots.Node) bool { return p.Files["restate.toml"] != nil && !p.anew() }), func(n *snapshots.Node) {
+			n.Roles = slices.DeleteFunc(slices.Clone(n.Roles), func(role cluster.Role) bool { return role == cluster.RoleMetadataServer })
+		})
 	case RestoreBackups, MovePartitions, StartFirst:
 		p.unless(p.done[KeepCopies], "%s changes the last copy of a disk", a.Kind)
 		p.unless(len(p.runs) == 0, "%s while %v run", a.Kind, p.runs)
@@ -90,22 +140,29 @@ func (p *paper) do(a Action) {
 			p.moved = nodes
 		}
 		if a.Kind == StartFirst {
-			p.unless(p.done[ChangeSettings], "the first server makes an empty cluster by itself")
+			p.unless(p.done[ChangeSettings], "an empty server makes a cluster by itself")
 			p.unless(p.done[StopStrangers] || len(p.folders(OtherCluster, EmptyCopy)) == 0, "strangers still run")
 			p.unless(p.done[RestoreBackups] || len(p.survivors(func(c *Copy) bool { return c.backup })) == 0, "a backup is not in place")
-			p.runs[nodes[0]] = true
+			p.runs = slices.Clone(nodes)
 		}
 	case FillStore:
-		p.unless(p.done[StartFirst] && len(p.runs) == 1, "the store is filled while %v run", p.runs)
+		p.fill()
 	case StartSurvivors, StartEmpty:
 		p.unless(p.done[FillStore], "%s with the old metadata", a.Kind)
-		for _, id := range nodes {
-			p.runs[id] = true
-			state := p.after.Nodes.Get(id).Storage
-			p.unless(a.Kind != StartEmpty || state == cluster.StorageProvisioning, "%v starts empty as %s", id, state)
-			p.unless(state != cluster.StorageDataLoss, "%v stays %s", id, state)
+		if a.Kind == StartSurvivors {
+			p.runs = nil
 		}
-		p.unless(a.Kind != StartEmpty || a.Answers || len(p.left) == 0 || p.done[SavePartitions], "new nodes begin with snapshots that the logs do not reach")
+		p.runs = append(p.runs, nodes...)
+		for _, id := range nodes {
+			n := p.after.Nodes.Get(id)
+			p.unless(a.Kind != StartEmpty || n.Storage == cluster.StorageProvisioning, "%v starts empty as %s", id, n.Storage)
+			p.unless(n.Storage != cluster.StorageDataLoss, "%v stays %s", id, n.Storage)
+			p.unless(!p.isLost(n) || !n.IsMetadataMember(), "%v votes, and has forgotten its votes", id)
+		}
+		p.unless(a.Kind != StartEmpty || a.Answers || p.anew() || p.done[SavePartitions], "new nodes begin with snapshots that the logs do not reach")
+	case AddMembers:
+		p.unless(!slices.ContainsFunc(nodes, func(id cluster.NodeID) bool { return !slices.Contains(p.runs, id) }), "a metadata server that does not run is added")
+		p.change(nodes, func(n *snapshots.Node) { n.Metadata = cluster.MetadataMember })
 	case SkipGaps, TrimLogs:
 		p.unless(p.done[KeepCopies] && p.done[StartSurvivors], "%s comes too early", a.Kind)
 		for _, t := range p.trims[a.Kind] {
@@ -116,29 +173,39 @@ func (p *paper) do(a Action) {
 	case SavePartitions, Register, MakeRules, Replicate:
 		p.unless(p.answers(), "%s in a cluster that does not answer", a.Kind)
 		p.unless(p.done[KeepCopies], "%s lets Restate trim the last copy", a.Kind)
-		p.unless(a.Kind != Replicate || len(p.runs) == p.after.Nodes.Len() && p.done[StartEmpty] == slices.ContainsFunc(p.Actions, func(a Action) bool { return a.Kind == StartEmpty }),
-			"there are too few nodes for more copies")
+		if a.Kind == Replicate && !p.anew() {
+			p.replicate()
+		}
 	}
 	p.done[a.Kind] = true
 }
 
-// answers reports whether all partitions do.
-func (p *paper) answers() bool {
-	if !p.done[FillStore] || !p.done[StartSurvivors] || len(p.trims[SkipGaps]) > 0 && !p.done[SkipGaps] {
-		return false
+// fill does what put.sh does.
+func (p *paper) fill() {
+	p.unless(p.done[StartFirst], "no server leads to the store")
+	if p.kept {
+		p.unless(p.done[KeepCopies], "the only copy of the metadata is overwritten")
+		p.unless(p.now().Agree((*worlds.World).Metadata) == worlds.Yes, "the store does not answer while %v run", p.runs)
+	} else {
+		p.unless(len(p.runs) == 1, "the store is made while %v run", p.runs)
 	}
-	var running, stopped []cluster.NodeID
-	for _, n := range p.after.Nodes.Registered(every) {
-		if !p.runs[n.ID] {
-			stopped = append(stopped, n.ID)
-		} else if n.Storage == cluster.StorageProvisioning { // it makes itself ready
-			running = append(running, n.ID)
-		}
+	for _, command := range regexp.MustCompile(`(?m) N(\d+)(?: --storage-state (\S+) --force)?$`).FindAllStringSubmatch(string(p.Files["nodes.sh"]), -1) {
+		id, _ := strconv.ParseUint(command[1], 10, 32)
+		p.change([]cluster.NodeID{cluster.NodeID(id)}, func(n *snapshots.Node) {
+			if command[2] == "" {
+				n.Metadata = cluster.MetadataStandby
+			} else {
+				n.Storage = cluster.StorageState(command[2])
+			}
+		})
 	}
-	now := worlds.Gather(p.after).Worlds().After(&worlds.Repair{Majority: true, Nodes: running}).Without(stopped...)
-	return !slices.ContainsFunc(p.Partitions, func(left PartitionLeft) bool {
-		return now.Agree(func(w *worlds.World) worlds.Answer { return w.Partition(left.Partition) }) != worlds.Yes
-	})
+	p.store = p.after
+}
+
+// replicate sets the old replication. With too few nodes, logs get no new segments then.
+func (p *paper) replicate() {
+	p.after.Logs.DefaultProvider.Replication, p.after.Partitions.Replication = p.replication()
+	p.unless(p.now().Agree((*worlds.World).Places) == worlds.Yes && p.now().Agree((*worlds.World).Replaces) == worlds.Yes, "there are too few nodes for more copies")
 }
 
 // read makes sure that a partition begins with something that is there, and reads each later record from somebody who has it.
@@ -170,16 +237,18 @@ func (p *paper) read(left *PartitionLeft) {
 
 // The paper notices each step that is left out, but for those that only look, or that add what no partition needs.
 func TestNoStepIsInVain(t *testing.T) {
-	r, s, err := newDay(t, "provisioned-replacements").ask("N1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	all := r.Actions
-	for i, a := range all {
-		r.Actions = slices.Delete(slices.Clone(all), i, i+1)
-		harmless := slices.Contains([]Kind{LookForDisks, Replicate, Compare}, a.Kind)
-		if mistakes := play(t, r, s); harmless != (len(mistakes) == 0) {
-			t.Errorf("without %s: %q", a.Kind, mistakes)
+	for day, lost := range map[string]string{"provisioned-replacements": "N1", "metadata-in-object-store": "N2,N3", "all-data-nodes-lost": "N2,N3,N4"} {
+		r, s, err := newDay(t, day).ask(lost)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all := r.Actions
+		for i, a := range all {
+			r.Actions = slices.Delete(slices.Clone(all), i, i+1)
+			harmless := slices.Contains([]Kind{LookForDisks, Replicate, Compare}, a.Kind)
+			if mistakes := play(t, r, s); harmless != (len(mistakes) == 0) {
+				t.Errorf("%s without %s: %q", day, a.Kind, mistakes)
+			}
 		}
 	}
 }

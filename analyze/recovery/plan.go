@@ -36,7 +36,7 @@ func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request)
 			return nil, err
 		}
 		r.muster(gone)
-		reason := r.stops()
+		reason := r.stops(request.NewStore)
 		if reason == "" {
 			r.onlyStart()
 			return r, nil
@@ -60,6 +60,7 @@ func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request)
 		r.Steps = append(r.Steps, condition.Step{Do: "Ask again."})
 		return r, nil
 	}
+	r.kept = r.kept && !r.outdated(r.services) && !r.outdated(r.rules)
 	r.Headline += " " + strings.Join(r.losses(), " ")
 	if err := r.place(); err != nil {
 		return nil, err

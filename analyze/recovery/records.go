@@ -23,8 +23,8 @@ var ErrNoRecovery = errors.New("no way is known to recover")
 // A PartitionLeft is what is left of a partition.
 type PartitionLeft struct {
 	Partition cluster.PartitionID `json:"partition"`
-	// Until is the LSN up to which the partition keeps everything, and Gone counts the records behind it, as far as the copies know them. Last is when the
-	// last record that it keeps was written; null if that is not known.
+	// Until is the LSN up to which the partition keeps everything, and Gone counts the records behind it; 0 if no copy shows where the log ends. Last is
+	// when the last record that it keeps was written; null if that is not known.
 	Until cluster.LSN `json:"until"`
 	Last  *time.Time  `json:"last"`
 	Gone  uint64      `json:"gone"`
@@ -138,6 +138,9 @@ func (l *leftover) follow(p metadata.Partition, log *snapshots.Log) PartitionLef
 		}
 		whole = whole && next >= end && (!last || left.Until < segment.BaseLSN+cluster.LSN(end)-1) // a store may have more than the log
 		left.Gone += max(end, next) - next
+	}
+	if !ends {
+		left.Gone = 0
 	}
 	left.Cut, p.Behind = !whole || !ends, left.Until
 	left.begin = p

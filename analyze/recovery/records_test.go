@@ -104,6 +104,10 @@ func TestLogsThatMayGoOn(t *testing.T) {
 			t.Errorf("%s: %+v", name, p)
 		}
 	}
+	sealed := &snapshots.Log{Segments: append(log.Segments, snapshots.Segment{BaseLSN: 8, Loglet: cluster.LogletID(id + 1), Placement: log.Segments[0].Placement})}
+	if p := new(leftover).follow(metadata.Partition{}, sealed); p.Gone != 0 || !p.Cut {
+		t.Errorf("nobody has the open segment, and the lost records are counted: %+v", p)
+	}
 	stray := &leftover{has: []cluster.NodeID{2}, tails: map[uint64]uint64{id: 2}, records: records}
 	if p := stray.follow(metadata.Partition{}, log); p.Until != 0 || !p.Cut {
 		t.Errorf("a node outside of the nodeset counts: %+v", p)

@@ -1,7 +1,7 @@
 // Package recovery plans how a cluster works again that lost too many of its disks for good, and compares the cluster with that plan afterwards.
 //
 // NewPlan asks one thing after the other: whose are the copies (copies.go), is a recovery needed (needed.go), what does each partition keep (keep.go,
-// records.go), what does the new metadata store hold (files.go), and what has to be done (steps.go).
+// records.go), what does the metadata store get (files.go), and what has to be done (steps.go).
 package recovery
 
 import (
@@ -38,6 +38,8 @@ type Plan struct {
 
 	captured *snapshots.Snapshot
 	left     []*Copy // the first one begins
+	// kept says that the metadata store lives, and gets the new documents. Otherwise a new one is made.
+	kept bool
 	// services and rules are the newest ones.
 	services, rules *metadata.Document
 	// trims are those of SkipGaps and of TrimLogs.
@@ -81,6 +83,7 @@ const (
 	SavePartitions Kind = "save-partitions"
 	TrimLogs       Kind = "trim-logs"
 	StartEmpty     Kind = "start-empty"
+	AddMembers     Kind = "add-members"
 	Register       Kind = "register-services"
 	MakeRules      Kind = "make-rules"
 	Replicate      Kind = "replicate"
@@ -133,6 +136,14 @@ func (r *Plan) isLost(n *snapshots.Node) bool { return slices.Contains(r.Lost, n
 
 // replaced reports whether an empty server takes the place of a node.
 func (r *Plan) replaced(n *snapshots.Node) bool { return r.isLost(n) && r.copyOf(n.ID) == nil }
+
+// anew reports whether nothing is left of the nodes, not even their ids: N1 begins a cluster alone.
+func (r *Plan) anew() bool { return len(r.left) == 0 && !r.kept }
+
+// lostMembers are the metadata servers that the store has to do without, and gets back empty.
+func (r *Plan) lostMembers() []cluster.NodeID {
+	return r.nodes(func(n *snapshots.Node) bool { return r.kept && n.IsMetadataMember() && r.isLost(n) })
+}
 
 // emptied reports whether a node is there, but its log server began anew.
 func (r *Plan) emptied(n *snapshots.Node) bool {

@@ -14,12 +14,14 @@ import (
 type Request struct {
 	// Lost names the nodes that are gone for good, as for analyze.NodesOf.
 	Lost []string
+	// NewStore says that the metadata store is gone, too. Nothing in a copy of etcd or of a bucket shows that.
+	NewStore bool
 	// Dir is where the files of the plan are, as a word of the shell. Write is the command that writes them; empty if they are written now.
 	Dir, Write string
 }
 
 // actions are the recovery, as it works with Restate 1.8.1. Nothing is changed before all servers are stopped and the copies are safe, and no empty
-// server starts before the new metadata says that it has nothing.
+// server keeps records before the metadata says that it has none.
 func (r *Plan) actions(request Request) (actions []Action) {
 	add := func(needed bool, a Action) {
 		if needed {
@@ -29,7 +31,7 @@ func (r *Plan) actions(request Request) (actions []Action) {
 	addFor := func(kind Kind, nodes []cluster.NodeID) { add(len(nodes) > 0, Action{Kind: kind, Nodes: nodes}) }
 	replaced := r.nodes(r.replaced)
 	add(request.Write != "", Action{Kind: WriteFiles})
-	add(len(replaced) > 0 || len(r.left) == 0, Action{Kind: LookForDisks, Nodes: replaced})
+	add(len(replaced) > 0 || r.anew(), Action{Kind: LookForDisks, Nodes: replaced})
 	add(len(r.folders(OtherCluster, EmptyCopy)) > 0, Action{Kind: StopStrangers})
 	addFor(StopSurvivors, r.nodes(func(n *snapshots.Node) bool { return !r.isLost(n) }))
 	add(true, Action{Kind: KeepCopies})
@@ -37,34 +39,40 @@ func (r *Plan) actions(request Request) (actions []Action) {
 	addFor(MovePartitions, r.survivors((*Copy).torn))
 	add(true, Action{Kind: ChangeSettings})
 
-	first := Action{Kind: StartFirst}
-	start := Action{Kind: StartSurvivors, Answers: true}
-	fill := Action{Kind: FillStore}
-	empty := Action{Kind: StartEmpty}
-	if len(r.left) > 0 {
-		first.Nodes, empty.Nodes = r.Left[:1], replaced
-		start.Nodes = r.nodes(func(n *snapshots.Node) bool { return !r.replaced(n) })
+	put := Action{Kind: FillStore}
+	if r.services != nil && !r.kept {
+		put.Behind = r.services.Version
+	}
+	start, empty := Action{Kind: StartSurvivors}, Action{Kind: StartEmpty}
+	if !r.anew() {
+		start.Nodes, empty.Nodes = r.nodes(func(n *snapshots.Node) bool { return !r.replaced(n) }), replaced
 		empty.Answers = slices.Contains(replaced, r.servers.Nodes[0]) || slices.Contains(replaced, r.workers.Nodes[0]) // it waits for them
-		start.Answers = !empty.Answers
 	}
-	if r.services != nil {
-		fill.Behind = r.services.Version
-	}
-	answers, skips := start.Answers, len(r.trims[SkipGaps]) > 0
+	answers, skips := !empty.Answers, len(r.trims[SkipGaps]) > 0
 	start.Answers = answers && !skips
-	actions = append(actions, first, fill, start)
+	actions = append(actions, Action{Kind: StartFirst, Nodes: r.first()}, put, start)
 	add(skips, Action{Kind: SkipGaps, Answers: answers})
 	add(empty.Answers, empty)
-	add(r.services == nil && !r.captured.HasNoSchema(), Action{Kind: Register})
-	if r.rules != nil {
+	add(r.services == nil && !r.captured.HasNoSchema() && !r.kept, Action{Kind: Register})
+	if r.rules != nil && !r.kept {
 		add(true, Action{Kind: MakeRules, Behind: r.rules.Version})
 	}
-	add(answers && len(r.left) > 0, Action{Kind: SavePartitions})
+	add(answers && !r.anew(), Action{Kind: SavePartitions})
 	add(answers && len(r.trims[TrimLogs]) > 0, Action{Kind: TrimLogs})
-	add(answers && (len(replaced) > 0 || len(r.left) == 0), empty)
+	add(answers && (len(replaced) > 0 || r.anew()), empty)
+	addFor(AddMembers, r.lostMembers())
 	logs, partitions := r.replication()
 	add(r.reduced, Action{Kind: Replicate, Logs: logs.Copies(), Partitions: partitions.Copies()})
 	return append(actions, Action{Kind: Compare})
+}
+
+// first are the nodes that run while the store is filled: its servers if it has any, or else one that leads restatectl to it.
+func (r *Plan) first() []cluster.NodeID {
+	members := r.nodes(func(n *snapshots.Node) bool { return r.kept && n.IsMetadataMember() && !r.isLost(n) })
+	if len(members) > 0 || r.anew() {
+		return members
+	}
+	return slices.Concat(r.Left, r.servers.Nodes)[:1]
 }
 
 // replication is what the cluster had; two copies where nothing tells.
@@ -84,10 +92,6 @@ func (r *Plan) replication() (logs, partitions cluster.Replication) {
 func (r *Plan) step(a Action, request Request) (step condition.Step) {
 	s := r.captured
 	nodes := s.Nodes.Names(a.Nodes)
-	first := "the first server"
-	if len(r.left) > 0 {
-		first = r.left[0].node.String()
-	}
 	script := "sh " + request.Dir + "/" + a.Kind.script()
 	switch a.Kind {
 	case WriteFiles:
@@ -104,45 +108,26 @@ func (r *Plan) step(a Action, request Request) (step condition.Step) {
 	case StopSurvivors:
 		step = r.stop(a)
 	case KeepCopies:
-		step = condition.Step{Do: "Put the copies of all disks and snapshots into a safe place, and keep them.", Danger: "Do not go on without them."}
+		step = condition.Step{Do: "Put all copies into a safe place, and keep them.", Danger: "Do not go on without them."}
 	case RestoreBackups:
 		var places []string
 		for _, id := range a.Nodes {
 			places = append(places, "the folder "+r.copyOf(id).Folder+" to "+s.Nodes.Get(id).String())
 		}
 		step.Do = "Copy " + wording.And(places) + ", as its data directory."
+		if slices.ContainsFunc(r.lostMembers(), func(id cluster.NodeID) bool { return slices.Contains(a.Nodes, id) }) {
+			step.Do += " Leave out " + metadataFolder + ": it has forgotten what the node voted for."
+		}
 	case MovePartitions:
 		step.Do = "Move the folder db out of the data directory of " + wording.And(nodes) + ", and any such as db-0: it is damaged. The partitions read their logs again."
-	case ChangeSettings:
-		step.Do = "Change the restate.toml of all servers as " + request.Dir + "/restate.toml says: the metadata gets a new place."
-		if len(r.left) == 0 {
-			step.Do += " Keep cluster-name = " + s.ClusterName().Literal() + " and worker.snapshots.destination."
-		} else if s.Repository == nil {
+	case ChangeSettings, StartFirst, FillStore, StartSurvivors:
+		if r.kept {
+			step = r.keptStore(a, request.Dir)
+		} else {
+			step = r.newStore(a, request.Dir)
+		}
+		if a.Kind == ChangeSettings && s.Repository == nil {
 			step.Do += " Also set worker.snapshots.destination: new nodes begin with snapshots."
-		}
-	case StartFirst:
-		step.Do = "Start the first server alone, with an empty data directory and --metadata-migration-mode. It must be N1, a worker and a log server."
-		if len(r.left) > 0 {
-			old := ".cluster-marker"
-			if r.left[0].Index > 0 {
-				old = metadataFolder + " and " + old
-			}
-			step.Do = "Move " + old + " out of the data directory of " + first + ", and start it with --metadata-migration-mode."
-		}
-	case FillStore:
-		step = condition.Step{
-			Do: "Copy the folder " + request.Dir + " to " + first + ", and type all commands there. If it does not listen at port 5122, set RESTATECTL_ADDRESS. " +
-				"Then make the new metadata store, and fill it.",
-			Command: "sh " + request.Dir + "/put.sh", Proof: `It prints "done".`,
-			Danger: "Type this only on " + first + ". Anywhere else it makes a second, empty cluster.", Risk: condition.OfCommand,
-		}
-		if len(r.left) == 0 {
-			step.Do += " If the old cluster was made with a release before 1.7, add --disable-feature controlled-idempotent-sharding."
-		}
-	case StartSurvivors:
-		step.Do = "Stop the first server, and start it as always."
-		if len(r.left) > 0 {
-			step.Do = "Stop " + first + ", unless it has ended by itself, and move .cluster-marker back. Start " + wording.And(nodes) + " as always."
 		}
 	case SavePartitions:
 		step = condition.Step{Do: "Save all partitions: new nodes begin with that.", Command: "restatectl snapshots create", Proof: `It prints "Snapshot created" for each partition, and no ERROR.`}
@@ -162,22 +147,107 @@ func (r *Plan) step(a Action, request Request) (step condition.Step) {
 		if len(names) > 0 {
 			step.Do = "Start an empty server in the place of each lost node, with the same node-name: " + wording.And(names) + "."
 		}
+	case AddMembers:
+		step = condition.Step{
+			Do: "Let " + wording.And(nodes) + " keep the metadata again.", Command: "restatectl metadata-server add-node " + wording.Joined(a.Nodes, ","),
+			Proof: "restatectl status shows all of them as Member.",
+		}
 	case Register:
 		step = condition.Step{Do: "Register all services again. Nothing here has them, and invocations that were running do not go on.", Command: "restate deployments register URL"}
 	case MakeRules:
 		step = condition.Step{Do: "Make the rules again.", Command: "sh " + request.Dir + "/rules.sh", Proof: `It prints "done".`}
 	case Replicate:
-		logs, partitions := r.replication()
-		step = condition.Step{
-			Do: "Keep as many copies as before.", Command: fmt.Sprintf("restatectl --yes config set --log-replication '%v' --partition-replication '%v'", logs, partitions),
-			Proof: "restatectl logs list shows " + logs.String() + " for each log, after a while.",
-		}
+		step = r.replicate()
 	case Compare:
 		step = condition.Step{Do: "See whether all that was promised is there, and what to tell whom.", Command: "restate-lint capture | sh | restate-lint recover --verify " + request.Dir + " -"}
 	}
 	if a.Answers {
 		step.Do += " The cluster answers again then."
 		step.Proof = "restatectl partitions list shows a leader for each partition."
+	}
+	return step
+}
+
+// newStore says the four actions that make a metadata store.
+func (r *Plan) newStore(a Action, dir string) (step condition.Step) {
+	s, first := r.captured, "the first server"
+	if !r.anew() {
+		first = r.left[0].node.String()
+	}
+	switch {
+	case a.Kind == ChangeSettings:
+		step.Do = "Change the restate.toml of all servers as " + dir + "/restate.toml says: the metadata gets a new place."
+		if r.anew() {
+			step.Do += " Keep cluster-name = " + s.ClusterName().Literal() + " and worker.snapshots.destination."
+		}
+	case a.Kind == FillStore:
+		step = fill(dir, first, "Then make the new metadata store, and fill it.")
+		step.Danger, step.Risk = "Type this only on "+first+". Anywhere else it makes a second, empty cluster.", condition.OfCommand
+		if r.anew() {
+			step.Do += " If the old cluster was made with a release before 1.7, add --disable-feature controlled-idempotent-sharding."
+		}
+	case a.Kind == StartFirst && r.anew():
+		step.Do = "Start the first server alone, with an empty data directory and --metadata-migration-mode. It must be N1, a worker and a log server."
+	case a.Kind == StartFirst:
+		if keepers := r.survivors(func(c *Copy) bool { return c.Index > 0 }); len(keepers) > 0 { // the next recovery would take it for the metadata
+			step.Do = "Move " + metadataFolder + " out of the data directory of " + wording.And(s.Nodes.Names(keepers)) + ". "
+		}
+		step.Do += "Move .cluster-marker out of the data directory of " + first + ", and start it with --metadata-migration-mode."
+	case r.anew():
+		step.Do = "Stop the first server, and start it as always."
+	default:
+		step.Do = "Stop " + first + ", unless it has ended by itself. Move the old .cluster-marker back, over the new one. Start " + wording.And(s.Nodes.Names(a.Nodes)) + " as always."
+	}
+	return step
+}
+
+// keptStore says the same actions for a store that lives.
+func (r *Plan) keptStore(a Action, dir string) (step condition.Step) {
+	s := r.captured
+	first := s.Nodes.Names(r.first())
+	switch {
+	case a.Kind == ChangeSettings:
+		step.Do = "Set auto-provision = false in the restate.toml of all servers, also of new ones. The metadata stays where it is."
+	case a.Kind == FillStore:
+		step = fill(dir, first[0], "Then tell the metadata store what is left. If that store is gone, too, ask again with --new-store.")
+	case a.Kind == StartFirst && len(r.left) == 0:
+		step.Do = "Start an empty server with the node-name " + s.Nodes.Get(a.Nodes[0]).Name.Literal() + " and --metadata-migration-mode."
+	case a.Kind == StartFirst:
+		step.Do = "Start " + wording.And(first) + " with --metadata-migration-mode."
+	case len(r.left) == 0:
+		step.Do = "Stop that server."
+	default:
+		step.Do = "Stop " + wording.And(first) + ". Then start " + wording.And(s.Nodes.Names(a.Nodes)) + " as always, without that flag."
+	}
+	return step
+}
+
+// fill is the step that runs put.sh on a server.
+func fill(dir, server, then string) condition.Step {
+	return condition.Step{
+		Do:      "Copy the folder " + dir + " to " + server + ", and type all commands there. If it does not listen at port 5122, set RESTATECTL_ADDRESS. " + then,
+		Command: "sh " + dir + "/put.sh", Proof: `It prints "done".`,
+	}
+}
+
+// replicate is the step to more copies. A setting changes a log only when the leader of its partition gets round to it, which once took more than four
+// minutes. "logs reconfigure" does it at once, but keeps the old replication unless it gets a provider and a new one.
+func (r *Plan) replicate() condition.Step {
+	logs, partitions := r.replication()
+	var ids []cluster.LogID
+	for i := range r.Partitions {
+		ids = append(ids, r.Partitions[i].begin.Log)
+	}
+	slices.Sort(ids)
+	step := condition.Step{
+		Do: "Keep as many copies as before. Repeat that if it prints an ERROR.",
+		Command: fmt.Sprintf("restatectl --yes config set --log-replication '%v' --partition-replication '%v' && restatectl logs reconfigure%s --provider replicated --replication '%[1]v'",
+			logs, partitions, condition.Arguments(" --log-id ", ids)),
+		Proof: "restatectl logs list shows " + logs.String() + " for each log.",
+	}
+	if r.captured.Nodes == nil { // nothing tells what it had
+		step.Do = "Keep two copies of everything. Repeat that if it prints an ERROR."
+		step.Danger, step.Risk = "Leave this out if the cluster has only one node: all logs would stop.", condition.OfCommand
 	}
 	return step
 }
@@ -191,6 +261,6 @@ func (r *Plan) stop(a Action) condition.Step {
 		step.Do = "If " + wording.Say(nodes, "still runs", "still run") + ", make snapshots, and go on if some fail. Stop " + them + " as always, not with kill -9: all data is on disk then."
 		step.Command = "restatectl snapshots create"
 	}
-	step.Do += " If a node ran after its copy was made, copy it again, and ask again. If its disk is gone, too, add it to --lost."
+	step.Do += " If a node ran after its copy was made, copy everything again, and ask again. If its disk is gone, too, add it to --lost."
 	return step
 }

@@ -118,6 +118,8 @@ func (r *Plan) unfinished(s *snapshots.Snapshot) (steps []condition.Step) {
 		switch a.Kind {
 		case StartSurvivors, StartEmpty:
 			left = slices.ContainsFunc(a.Nodes, stopped)
+		case AddMembers:
+			left = len(s.Nodes.Registered(func(n *snapshots.Node) bool { return slices.Contains(a.Nodes, n.ID) && n.IsMetadataMember() })) < len(a.Nodes)
 		case FillStore, Register:
 			left = (a.Behind > 0 || a.Kind == Register) && !hasServices(s, processors, a.Behind)
 		case MakeRules:
@@ -145,10 +147,15 @@ func hasServices(s *snapshots.Snapshot, processors []snapshots.Processor, behind
 	return s.Schema.Version > behind && s.Schema.Version >= known
 }
 
-// hasCopies reports whether the settings and the open segments have as many copies as an action gives them.
+// hasCopies reports whether the settings, the open segments and the partitions have as many copies as an action gives them.
 func hasCopies(s *snapshots.Snapshot, a Action) bool {
 	for log := range s.Logs.All() {
 		if tail := log.Tail(); tail != nil && tail.Placement != nil && tail.Placement.Replication.Copies() < a.Logs {
+			return false
+		}
+	}
+	for p := range s.Partitions.All() {
+		if len(s.Live.ProcessorsOf(p.ID)) < a.Partitions {
 			return false
 		}
 	}

@@ -48,6 +48,9 @@ func TestVerify(t *testing.T) {
 		{"old rules count", Action{Kind: MakeRules, Behind: 2}, each(func(p *snapshots.Processor) { p.Rules = 2 }), left},
 		{"there are enough copies", Action{Kind: Replicate, Logs: 2, Partitions: 2}, nil, complete},
 		{"too few of partitions", Action{Kind: Replicate, Logs: 2, Partitions: 3}, nil, left},
+		{"a partition still has one", Action{Kind: Replicate, Partitions: 2}, func(s *snapshots.Snapshot) { s.Live.Processors = s.Live.Processors[1:] }, left},
+		{"the metadata servers are back", Action{Kind: AddMembers, Nodes: []cluster.NodeID{2, 3}}, nil, complete},
+		{"one is on standby", Action{Kind: AddMembers, Nodes: []cluster.NodeID{2, 3}}, func(s *snapshots.Snapshot) { s.Nodes.Get(3).Metadata = cluster.MetadataStandby }, left},
 		{"a log still has one", Action{Kind: Replicate, Logs: 2}, func(s *snapshots.Snapshot) { s.Logs.Get(0).Tail().Placement.Replication.Node = 1 }, left},
 		{"the partitions say nothing", Action{Kind: Compare}, each(func(p *snapshots.Processor) { p.Applied = cluster.InvalidLSN }), "The capture does not show"},
 	} {

@@ -34,6 +34,8 @@ Name that directory here, and say with --lost which nodes are gone for good. Fol
 backups count, too. If the other nodes are enough, the plan is to start them. If no disk is left at all, name the copy of the snapshot
 repository alone.
 
+A metadata store that lives is kept. If most metadata servers are gone, the plan makes a new store in a bucket or in etcd.
+
 Nothing is done and nothing is changed: you do the steps. --output writes the files that they need. A NODE is an id or a
 name.
 
@@ -41,6 +43,7 @@ Afterwards, --verify compares a capture of the cluster with the plan, and says w
 		Flags: []cli.Flag{
 			choiceFlag("format", "how to print the plan", "text", "json"),
 			&cli.StringSliceFlag{Name: "lost", Usage: "the `NODES` whose disks are gone for good"},
+			&cli.BoolFlag{Name: "new-store", Usage: "etcd or the bucket with the metadata is gone, too: its copy is a backup"},
 			&cli.StringFlag{Name: "output", Usage: "write the files for the steps to `DIR`, which must not exist"},
 			&cli.StringFlag{Name: "verify", Usage: "compare the cluster with the plan in `DIR`, which --output wrote"},
 			colourFlag(),
@@ -50,8 +53,8 @@ Afterwards, --verify compares a capture of the cluster with the plan, and says w
 			if err != nil {
 				return err
 			}
-			if c.IsSet("verify") && (c.IsSet("lost") || c.IsSet("output")) {
-				return usagef("--verify goes without --lost and --output: the plan has them")
+			if c.IsSet("verify") && (c.IsSet("lost") || c.IsSet("new-store") || c.IsSet("output")) {
+				return usagef("--verify goes without --lost, --new-store and --output: the plan has them")
 			}
 			if dir := c.String("output"); format.Clean(dir) != dir {
 				return usagef("--output: commands will name this directory: leave out what a terminal cannot show")
@@ -65,11 +68,14 @@ Afterwards, --verify compares a capture of the cluster with the plan, and says w
 					return env.verify(c, s, c.String("verify"))
 				}
 				dir := c.String("output")
-				request := recovery.Request{Lost: lost, Dir: wording.ShellPath(cmp.Or(dir, "plan"))}
+				request := recovery.Request{Lost: lost, NewStore: c.Bool("new-store"), Dir: wording.ShellPath(cmp.Or(dir, "plan"))}
 				if dir == "" {
 					request.Write = "restate-lint recover "
 					if len(lost) > 0 {
 						request.Write += "--lost=" + wording.ShellWord(strings.Join(lost, ",")) + " "
+					}
+					if request.NewStore {
+						request.Write += "--new-store "
 					}
 					request.Write += "--output plan " + reading.Typed(arguments[0])
 				}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -20,6 +21,7 @@ import (
 
 	"restate-lint/analyze/recovery"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/condition"
 )
 
 // A worstDay is how a cluster loses its disks. By default it has three nodes, and is killed.
@@ -33,6 +35,7 @@ type worstDay struct {
 	etcd     bool     // the first plan puts the metadata there
 	stopped  bool     // in order
 	backup   bool     // N1 is copied while it runs, and lost later
+	kept     bool     // the metadata store lives, and the last plan keeps it
 	// before is what happens before the disks are lost, after what happens before somebody asks, and then what has to hold in the end.
 	before, after, then func(*rescuer)
 }
@@ -45,18 +48,17 @@ var worstDays = []worstDay{
 		r.save()
 		answers(r.t, r.Cluster, "behind the snapshots")
 	}},
-	{name: "one was away, and its partitions are on disk as they were before", left: []int{1}, settings: []string{`"1s"`, `"1h"`}, before: func(r *rescuer) {
-		r.Stop(1)
-		old := filepath.Join(r.t.TempDir(), "db")
-		r.shell("cp -r %s/n1/db %s", r.Dir(1), old)
-		r.requests.send(3)
-		r.Restart(1)
-		r.WaitHealthy()
+	{name: "one was away, and its partitions are on disk as they were before", left: []int{1}, settings: []string{`"1s"`, `"1h"`},
+		before: func(r *rescuer) { r.away(r.save) }},
+	{name: "a backup has what the disk missed", left: []int{1}, settings: []string{`"1s"`, `"1h"`},
+		before: func(r *rescuer) { r.away(func() { r.copy(2) }) }, then: func(r *rescuer) { r.uses(2, recovery.InUse) }},
+	{name: "a backup is older than the disk and its snapshots", left: []int{1}, before: func(r *rescuer) {
+		r.copy(2)
+		r.must("logs", "reconfigure", "--log-id", "0-3")
+		r.send(3)
 		r.save()
-		r.requests.send(3)
-		r.Kill(1)
-		r.shell("rm -r %s/n1/db; cp -r %s %[1]s/n1", r.Dir(1), old) // as if it had written nothing since
-	}},
+		r.send(3)
+	}, then: func(r *rescuer) { r.uses(2, recovery.OldCopy) }},
 	{name: "one had ended before a service was registered", left: []int{1}, before: func(r *rescuer) {
 		r.Kill(1)
 		answers(r.t, r.Cluster, "without N1")
@@ -74,7 +76,7 @@ var worstDays = []worstDay{
 		old := maps.Clone(r.bucket.objects)
 		r.bucket.lock.Unlock()
 		r.save() // the leaders write their stores to disk
-		r.requests.send(3)
+		r.send(3)
 		r.bucket.lock.Lock()
 		r.bucket.objects = old
 		r.bucket.lock.Unlock()
@@ -82,9 +84,28 @@ var worstDays = []worstDay{
 	{name: "one was stopped, and there are rules", left: []int{1}, stopped: true, before: func(r *rescuer) { r.limit(3); r.limit(4); r.limit(5) }, then: func(r *rescuer) {
 		r.Eventually("see that the rules count", func() error { return r.none("applied_rule_book_version = 3") })
 	}},
-	{name: "all data nodes, and the metadata servers are others", nodes: 5, left: []int{1, 2, 3}, apart: true, before: (*rescuer).save},
-	{name: "one of three, and the metadata is in a bucket", left: []int{1}, before: (*rescuer).recoverOnce},
-	{name: "one of three, and the metadata is in etcd", left: []int{1}, etcd: true, before: (*rescuer).recoverOnce},
+	{name: "one, and no leader renews its log", left: []int{1}, after: func(r *rescuer) {
+		for _, n := range r.nodes {
+			n.settings += "bifrost.disable-auto-improvement = true\n"
+		}
+	}},
+	{name: "three of five, and they are a majority", nodes: 5, left: []int{1, 2, 3}, kept: true, before: func(r *rescuer) {
+		r.Eventually("put a log on the nodes that are lost", func() error {
+			_, err := r.typed("restatectl config set --log-default-nodeset-size 5 && restatectl logs reconfigure --log-id 0-3 --provider replicated --nodeset N1,N2,N3,N4,N5")
+			return err
+		})
+		r.send(3)
+	}, then: func(r *rescuer) { r.shell("restatectl logs list | grep 'Nodeset size: 5'") }},
+	{name: "all data nodes, and the metadata servers are others", nodes: 5, left: []int{1, 2, 3}, apart: true, kept: true, before: (*rescuer).save},
+	{name: "one of three, and the metadata is in a bucket", left: []int{1}, kept: true, before: (*rescuer).recoverOnce,
+		after: func(r *rescuer) { r.shell("cp -r %s/N1 %s/moved-away", r.aside, r.copies) }},
+	{name: "one of three, and the bucket with the metadata is gone", left: []int{1}, before: (*rescuer).recoverOnce, after: func(r *rescuer) { r.newStore = true }},
+	{name: "all, and the metadata is in a bucket", left: []int{1}, kept: true, before: func(r *rescuer) {
+		r.recoverOnce()
+		r.save()
+		r.day.left = nil
+	}},
+	{name: "one of three, and the metadata is in etcd", left: []int{1}, etcd: true, kept: true, before: (*rescuer).recoverOnce},
 	{name: "one, and the others are a new cluster", left: []int{1}, before: (*rescuer).save, after: func(r *rescuer) {
 		r.Restart(2)
 		r.Restart(3)
@@ -98,8 +119,7 @@ var worstDays = []worstDay{
 		r.Kill(2)
 		r.Wipe(2)
 		r.Restart(2)
-		time.Sleep(5 * time.Second) // not all partitions answer then
-		r.Kill(2)
+		r.WaitEnded(2) // its log server notices
 		r.copy(2)
 	}, after: func(r *rescuer) { r.gone = []string{"N3"} }},
 	{name: "one, and its partitions are damaged", left: []int{1}, stopped: true, before: (*rescuer).save, after: func(r *rescuer) {
@@ -129,9 +149,9 @@ func TestRecovery(t *testing.T) {
 			t.Parallel()
 			defer survive(t)
 			r := newRescuer(t, day)
-			r.requests.send(5)
+			r.send(5)
 			r.save()
-			r.requests.send(5)
+			r.send(5)
 			r.maybe(day.before)
 			if day.backup {
 				r.copy(1)
@@ -139,19 +159,19 @@ func TestRecovery(t *testing.T) {
 			late := 0 // requests that nothing has
 			if day.idle {
 				late = 5
-			} else if len(day.left) == 0 {
+			} else if len(r.day.left) == 0 {
 				late = 3
 				r.requests.send(late)
 			}
 			r.lose()
 			r.maybe(day.after)
 			plan := r.follow()
+			if _, made := os.Stat(filepath.Join(r.plan, "restate.toml")); day.kept == (made == nil) {
+				t.Errorf("it is %v that the metadata store is kept", !day.kept)
+			}
 			r.maybe(day.then)
 			r.repair(r.check())
 			answers(t, r.Cluster, "after the last step")
-			if said, complete := r.compare(plan); !complete {
-				t.Error(said)
-			}
 			for _, p := range plan.Partitions {
 				lost := r.requests.lost(p.Partition)
 				t.Logf("partition %d lost %d of %d requests, and was said to lose %d records", p.Partition, lost, r.requests.sent, p.Gone)
@@ -177,7 +197,9 @@ type rescuer struct {
 	copies   string
 	aside    string
 	plan     string // the folder with its files
-	rounds   int
+	found    []recovery.Copy
+	stores   int  // how many metadata stores the plans made
+	newStore bool // what is said with --new-store
 }
 
 func newRescuer(t *testing.T, day worstDay) *rescuer {
@@ -194,8 +216,9 @@ func newRescuer(t *testing.T, day worstDay) *rescuer {
 		r.Cluster = Start(t, "1.8.1", max(day.nodes, 3), settings)
 	}
 	t.Cleanup(func() {
-		if log, _ := os.ReadFile(r.Log(1)); t.Failed() {
-			t.Logf("N1 wrote last:\n%s", log[max(len(log)-3000, 0):])
+		for id := 1; id <= len(r.nodes) && t.Failed(); id++ {
+			log, _ := os.ReadFile(r.Log(id))
+			t.Logf("N%d wrote last:\n%s", id, log[max(len(log)-5000, 0):])
 		}
 	})
 	r.findRestateLint()
@@ -243,12 +266,47 @@ func (r *rescuer) shell(format string, arguments ...any) {
 }
 
 // none fails while some copy of a partition is as a condition says.
-func (r *rescuer) none(condition string) error {
-	found, err := r.try("sql", "--json", "SELECT count(*) AS n FROM partition_state WHERE "+condition)
+func (r *rescuer) none(where string) error {
+	found, err := r.try("sql", "--json", "SELECT count(*) AS n FROM partition_state WHERE "+where)
 	if err == nil && !strings.Contains(found, `"n":0`) {
 		err = errors.New(found)
 	}
 	return err
+}
+
+// send sends requests that are counted, and waits until all log servers have them: two of them answer a request, and the others get it later.
+func (r *rescuer) send(more int) {
+	r.requests.send(more)
+	r.Eventually("see all log servers end with the same record", func() error {
+		behind, err := r.try("sql", "--json", "SELECT loglet_id FROM loglet_workers WHERE NOT is_sealed GROUP BY loglet_id HAVING min(local_tail) < max(local_tail)")
+		if err == nil && strings.Contains(behind, "loglet_id") {
+			r.Load(10 * partitions) // one may have missed the last one for good
+			err = errors.New(behind)
+		}
+		return err
+	})
+}
+
+// away lets N1 miss requests. Something happens when it is back, and it is killed before it has written its partitions again.
+func (r *rescuer) away(back func()) {
+	r.Stop(1)
+	old := filepath.Join(r.t.TempDir(), "db")
+	r.shell("cp -r %s/n1/db %s", r.Dir(1), old)
+	r.requests.send(3)
+	r.Restart(1)
+	r.WaitHealthy()
+	r.send(1)
+	back()
+	r.send(3)
+	r.Kill(1)
+	r.shell("rm -r %s/n1/db; cp -r %s %[1]s/n1", r.Dir(1), old)
+}
+
+// uses checks what the plan made of the copy of a node.
+func (r *rescuer) uses(id cluster.NodeID, use recovery.CopyUse) {
+	if !slices.ContainsFunc(r.found, func(c recovery.Copy) bool { return c.Node == id.String() && c.Use == use }) {
+		r.t.Errorf("the copy of %v is not %s: %+v", id, use, r.found)
+	}
 }
 
 // serveLater registers a second service.
@@ -277,29 +335,31 @@ func (r *rescuer) recoverOnce() {
 	r.save()
 	r.lose()
 	r.follow()
-	r.requests.send(5)
+	r.send(5)
 	r.copies = r.t.TempDir()
 }
 
-// copy copies the data directory of a node, which may run.
+// copy copies the data directory of a node. One that runs is copied at one moment, as a snapshot of its disk would be.
 func (r *rescuer) copy(id int) {
-	if _, said, err := r.run(fmt.Sprintf("cp -r %s/. %s", r.Dir(id), r.copies)); err != nil {
-		r.t.Logf("copied what was there: %s", said) // databases remove files
+	if r.runs(id) {
+		r.Freeze(id)
+		defer r.Thaw(id)
 	}
+	r.shell("[ ! -d %s ] || cp -r %[1]s/. %s", r.Dir(id), r.copies)
 	r.shell("mkdir -p %s/n%d/db", r.copies, id) // as the plan asks of a node that never ran a partition
 }
 
 // lose ends all nodes, and copies what is left.
 func (r *rescuer) lose() {
 	r.gone = nil
-	time.Sleep(time.Second) // two nodes answer a request: the third gets it a moment later
 	for id := 1; id <= len(r.nodes); id++ {
-		left := slices.Contains(r.day.left, id)
-		if left && r.day.stopped {
+		if slices.Contains(r.day.left, id) && r.day.stopped {
 			r.Stop(id)
 		}
 		r.Kill(id)
-		if left {
+	}
+	for id := 1; id <= len(r.nodes); id++ {
+		if slices.Contains(r.day.left, id) {
 			r.copy(id)
 		} else {
 			r.gone = append(r.gone, fmt.Sprint("N", id))
@@ -307,20 +367,21 @@ func (r *rescuer) lose() {
 		}
 	}
 	r.bucket.save("snapshots", filepath.Join(r.copies, "snapshots"))
-	r.bucket.save(fmt.Sprint("metadata", r.rounds), filepath.Join(r.copies, "metadata"))
-	if r.etcd != "" && r.rounds > 0 {
+	r.bucket.save(fmt.Sprint("metadata", r.stores), filepath.Join(r.copies, "metadata"))
+	if r.etcd != "" && r.stores > 0 {
 		r.shell("etcdctl --endpoints %s snapshot save %s/etcd.db", r.etcd, r.copies)
-		r.etcd = ""
 	}
 }
 
 // follow asks for a plan, and does its steps. Nobody answers a question of a command.
 func (r *rescuer) follow() (plan *recovery.Plan) {
-	r.rounds++
 	r.plan, r.aside = filepath.Join(r.t.TempDir(), "plan"), r.t.TempDir()
 	lost := ""
-	if len(r.day.left) > 0 || r.day.backup {
+	if len(r.day.left) > 0 || r.day.backup || r.stores > 0 {
 		lost = " --lost " + strings.Join(r.gone, ",")
+	}
+	if r.newStore {
+		lost += " --new-store"
 	}
 	printed, said, err := r.run("restate-lint recover --format json" + lost + " --output " + r.plan + " " + r.copies)
 	if err == nil {
@@ -329,19 +390,18 @@ func (r *rescuer) follow() (plan *recovery.Plan) {
 	if err != nil || len(plan.Actions) == 0 {
 		r.t.Fatalf("there is no plan: %v: %s%s", err, said, printed)
 	}
-	if len(r.day.left) > 0 && slices.Index(plan.Left, 1) != 0 {
+	if len(r.day.left) > 0 && !r.day.kept && slices.Index(plan.Left, 1) != 0 {
 		r.t.Fatalf("N1 lived longest, and not %v", plan.Left)
 	}
+	r.found = plan.Copies
 	r.t.Log(plan.Headline)
 	for i, a := range plan.Actions {
 		step := plan.Steps[i]
 		r.t.Logf("%d. %s  %s", i+1, step.Do, step.Command)
-		if a.Kind == recovery.Replicate {
-			if said, complete := r.compare(plan); complete {
-				r.t.Errorf("a step is left: %s", said)
-			}
+		if (a.Kind == recovery.Replicate || a.Kind == recovery.AddMembers) && r.compare(plan) == nil {
+			r.t.Error("it is called complete before this step")
 		}
-		if !r.do(a, plan) {
+		if !r.do(a, step, plan) {
 			continue
 		}
 		shows := regexp.MustCompile(`^It prints "(.*?)"`).FindStringSubmatch(step.Proof)
@@ -352,17 +412,14 @@ func (r *rescuer) follow() (plan *recovery.Plan) {
 					err = fmt.Errorf("it does not print %q:\n%s", shows[1], answer)
 				}
 				if err == nil && a.Kind == recovery.SkipGaps { // it says to repeat it
-					time.Sleep(5 * time.Second)
 					err = r.proven(step.Proof, nil)
 				}
 				return err
 			})
 		}
 		if a.Kind == recovery.FillStore {
-			if r.rounds > 1 { // a server that was restarted before ends by itself meanwhile
-				time.Sleep(12 * time.Second)
-			}
 			r.shell("RESTATECTL_ADDRESS=%s %s | grep 'filled before'", r.node(1).address(), step.Command)
+			r.shell("[ ! -e %s/nodes.sh ] || sh -e %[1]s/nodes.sh", r.plan) // put.sh repeats it after a failure
 		}
 		if shows == nil {
 			r.Eventually("see this: "+step.Proof, func() error { return r.proven(step.Proof, nil) })
@@ -371,22 +428,46 @@ func (r *rescuer) follow() (plan *recovery.Plan) {
 	return plan
 }
 
-// compare types the last step of a plan.
-func (r *rescuer) compare(plan *recovery.Plan) (said string, complete bool) {
+// compare types the last step of a plan, and fails unless the recovery is complete.
+func (r *rescuer) compare(plan *recovery.Plan) error {
 	printed, failure, err := r.run(plan.Steps[len(plan.Steps)-1].Command)
-	r.t.Logf("%s", printed)
-	return string(printed) + string(failure), err == nil && strings.Contains(string(printed), "The recovery is complete")
+	if err != nil || !strings.Contains(string(printed), "The recovery is complete") {
+		return fmt.Errorf("%s%s%s", printed, failure, r.partitions())
+	}
+	return nil
+}
+
+// partitions says where they run, and how they are.
+func (r *rescuer) partitions() string {
+	list, _ := r.try("partitions", "list")
+	return list
+}
+
+// settle waits until each partition has its two copies, and no more: new leaders take over meanwhile.
+func (r *rescuer) settle() {
+	want := fmt.Sprintf(`"leaders":%d,"replicas":%d}`, partitions, 2*partitions)
+	r.Eventually("see the partitions in their places", func() error {
+		got, err := r.try("sql", "--json", state)
+		if err == nil && !strings.Contains(got, want) {
+			err = errors.New(r.partitions())
+		}
+		return err
+	})
 }
 
 // do does what an action needs besides its command, and reports whether that is to be typed.
-func (r *rescuer) do(a recovery.Action, plan *recovery.Plan) bool {
-	first := 1
-	if len(plan.Left) > 0 {
-		first = int(plan.Left[0])
+func (r *rescuer) do(a recovery.Action, step condition.Step, plan *recovery.Plan) bool {
+	first := plan.Actions[slices.IndexFunc(plan.Actions, func(a recovery.Action) bool { return a.Kind == recovery.StartFirst })].Nodes
+	if len(first) == 0 {
+		first = []cluster.NodeID{1}
 	}
-	data := func(id int) string { return filepath.Join(r.Dir(id), fmt.Sprint("n", id)) }
+	data := func(id cluster.NodeID) string { return filepath.Join(r.Dir(int(id)), fmt.Sprint("n", int(id))) }
 	switch a.Kind {
-	case recovery.StopSurvivors, recovery.Compare: // none runs; that comes later
+	case recovery.StopSurvivors: // none runs
+		return false
+	case recovery.Compare:
+		r.settle()
+		r.Eventually("hear that the recovery is complete", func() error { return r.compare(plan) })
 		return false
 	case recovery.StopStrangers:
 		for _, c := range plan.Copies {
@@ -395,23 +476,38 @@ func (r *rescuer) do(a recovery.Action, plan *recovery.Plan) bool {
 			}
 		}
 	case recovery.RestoreBackups:
-		r.shell("mkdir %s; cp -r %s/n1 %[1]s", r.Dir(1), r.copies)
+		for _, id := range a.Nodes {
+			r.shell("mkdir %s; cp -r %s/n%d %[1]s", r.Dir(int(id)), r.copies, int(id))
+		}
 	case recovery.MovePartitions:
-		r.shell("mv %s/db %s", data(int(a.Nodes[0])), r.aside)
+		r.shell("mv %s/db %s", data(a.Nodes[0]), r.aside)
 	case recovery.ChangeSettings:
-		r.settings()
+		if strings.Contains(step.Do, "a new place") {
+			r.settings()
+		}
 	case recovery.StartFirst:
-		if len(plan.Left) > 0 {
-			r.shell("cd %s; mv .cluster-marker %s; [ ! -e replicated-metadata-server ] || mv replicated-metadata-server %[2]s", data(first), r.aside)
+		if strings.Contains(step.Do, "replicated-metadata-server") {
+			for _, id := range plan.Left {
+				r.shell("mkdir %s/%v; mv %s/replicated-metadata-server %[1]s/%[2]v", r.aside, id, data(id))
+			}
 		}
-		r.Restart(first, "--metadata-migration-mode")
-		time.Sleep(3 * time.Second) // with auto-provision it would make a cluster now
+		if strings.Contains(step.Do, ".cluster-marker") {
+			r.shell("mv %s/.cluster-marker %s", data(first[0]), r.aside)
+		}
+		for _, id := range first {
+			r.Restart(int(id), "--metadata-migration-mode")
+			r.waitForPort(int(id))
+		}
 	case recovery.StartSurvivors:
-		r.Stop(first)
-		if len(plan.Left) > 0 {
-			r.shell("mv %s/.cluster-marker %s", r.aside, data(first))
+		for _, id := range first {
+			r.Stop(int(id))
 		}
-		r.Restart(first)
+		if strings.Contains(step.Do, ".cluster-marker") {
+			r.shell("mv %s/.cluster-marker %s", r.aside, data(first[0]))
+		}
+		if strings.Contains(step.Do, "start it as always") {
+			r.Restart(1)
+		}
 		fallthrough
 	case recovery.StartEmpty:
 		for id := 1; id <= len(r.nodes); id++ {
@@ -420,11 +516,23 @@ func (r *rescuer) do(a recovery.Action, plan *recovery.Plan) bool {
 				r.Restart(id)
 			}
 		}
-	case recovery.LookForDisks, recovery.KeepCopies, recovery.FillStore, recovery.SkipGaps, recovery.SavePartitions, recovery.TrimLogs, recovery.MakeRules, recovery.Replicate:
+	case recovery.LookForDisks, recovery.KeepCopies, recovery.FillStore, recovery.SkipGaps, recovery.SavePartitions, recovery.TrimLogs, recovery.MakeRules,
+		recovery.AddMembers, recovery.Replicate:
 	default:
 		r.t.Fatalf("nobody knows how to do this: %s", a.Kind)
 	}
 	return true
+}
+
+// waitForPort waits until a node listens. With auto-provision, it is making a cluster by then.
+func (r *rescuer) waitForPort(id int) {
+	r.Eventually("reach the server", func() error {
+		connection, err := net.Dial("tcp", net.JoinHostPort(r.node(id).host, fmt.Sprint(r.node(id).port)))
+		if err != nil {
+			return err
+		}
+		return connection.Close()
+	})
 }
 
 // save makes a snapshot of each partition.
@@ -466,9 +574,10 @@ func (r *rescuer) settings() {
 	if err != nil {
 		r.t.Fatal(err)
 	}
+	r.stores++
 	top, client, _ := strings.Cut(string(more), "\n[metadata-client]")
 	client, etcd, _ := strings.Cut(client, "# [metadata-client]")
-	client = strings.Replace(client, "BUCKET/metadata", fmt.Sprint("bucket/metadata", r.rounds), 1) + strings.ReplaceAll(r.bucket.access(), "worker.snapshots.", "")
+	client = strings.Replace(client, "BUCKET/metadata", fmt.Sprint("bucket/metadata", r.stores), 1) + strings.ReplaceAll(r.bucket.access(), "worker.snapshots.", "")
 	if r.etcd != "" {
 		client = strings.NewReplacer("\n# ", "\n", "http://ETCD:2379", r.etcd).Replace(etcd)
 	}
@@ -479,11 +588,6 @@ func (r *rescuer) settings() {
 			r.t.Fatal(err)
 		}
 		before, _, _ := strings.Cut(strings.Replace(string(settings), "auto-provision = false\n", "", 1), "[metadata-client]")
-		top := top
-		if r.day.apart { // it has other roles
-			before = strings.Replace(before, `, "metadata-server"`, "", 1)
-			top = regexp.MustCompile(`(?m)^roles = .*$`).ReplaceAllString(top, "")
-		}
 		if err := os.WriteFile(r.Config(i+1), []byte(top+"\n"+before+"[metadata-client]"+client), 0o600); err != nil {
 			r.t.Fatal(err)
 		}

@@ -645,7 +645,9 @@ func (h *hands) proven(proof string, nodes []int) error {
 		seen = regexp.MustCompile(fmt.Sprintf(`\bN%d .* read-write .* Alive `, nodes[0])).MatchString(answer)
 	case "all of them as Alive and read-write":
 		seen = len(regexp.MustCompile(` read-write .* Alive `).FindAllString(answer, -1)) == len(h.nodes)
-	case "{node: 2} for each log, after a while":
+	case "all of them as Member":
+		seen = strings.Count(answer, " Member ") == len(h.nodes)
+	case "{node: 2} for each log", "{node: 2} for each log, after a while":
 		seen = strings.Count(answer, "{node: 2}") > partitions // and the setting
 	case "true for it":
 		seen = regexp.MustCompile(fmt.Sprintf(`\bN%d +true\b`, nodes[0])).MatchString(answer)

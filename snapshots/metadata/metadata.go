@@ -28,6 +28,8 @@ type Document struct {
 type Group struct {
 	Nodes       []cluster.NodeID
 	Replication cluster.Replication
+	// Size is how many of them a new segment uses; 0 leaves that to Restate.
+	Size uint16
 }
 
 // A Partition goes on behind a record with a new segment of its log.
@@ -58,7 +60,7 @@ func Begin(partitions []Partition, servers, workers Group) []Document {
 		}
 		for i := range p.Older {
 			here := slices.DeleteFunc(slices.Clone(p.Older[i].Placement.Nodeset), func(id cluster.NodeID) bool { return !slices.Contains(servers.Nodes, id) })
-			segment(p.Older[i].BaseLSN, p.Older[i].Index, Group{here, cluster.Replication{Node: 1}})
+			segment(p.Older[i].BaseLSN, p.Older[i].Index, Group{Nodes: here, Replication: cluster.Replication{Node: 1}})
 		}
 		segment(p.Behind+1, p.Index, servers)
 		logs = append(logs, []any{p.Log, map[string]any{"chain": chain}})
@@ -74,7 +76,7 @@ func Begin(partitions []Partition, servers, workers Group) []Document {
 	}
 	return append(documents,
 		document(string(snapshots.BifrostConfig), 0, map[string]any{"logs": logs, "modified_at": nil, "config": map[string]any{
-			"default_provider": map[string]any{"replicated": map[string]any{"replication_property": servers.Replication.String(), "target_nodeset_size": 0}},
+			"default_provider": map[string]any{"replicated": map[string]any{"replication_property": servers.Replication.String(), "target_nodeset_size": servers.Size}},
 		}}),
 		document(string(snapshots.PartitionTable), 0, map[string]any{
 			"num_partitions": len(partitions), "partitions": table, "replication": map[string]any{"limit": workers.Replication.String()},
