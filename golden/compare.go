@@ -229,6 +229,9 @@ func (s Summary) String() string {
 			total += n
 		}
 	}
+	if total == 0 {
+		return "nothing to compare"
+	}
 	return wording.Count(total, "capture") + ": " + strings.Join(parts, ", ")
 }
 

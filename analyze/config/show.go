@@ -119,8 +119,8 @@ func (e *Effective) profile(file *File, profile *analyze.Profile, from string, a
 	add(Part{Name: "require-complete", Value: fmt.Sprint(profile.RequireComplete), Usual: "false", From: by})
 }
 
-// Text describes the configuration for people. What differs from what is usual has that in brackets.
-func (e *Effective) Text() string {
+// String describes the configuration for people. What differs from what is usual has that in brackets.
+func (e *Effective) String() string {
 	var b strings.Builder
 	if e.File == "" {
 		fmt.Fprintf(&b, "no configuration (%s)\n", format.Clean(e.Origin))

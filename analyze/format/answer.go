@@ -1,9 +1,6 @@
 package format
 
-import (
-	"io"
-	"strings"
-)
+import "strings"
 
 // An Answer is what a command says to a question. A format writes it: see Format.Answer.
 type Answer struct {
@@ -31,8 +28,5 @@ func (a Answer) Gist() string {
 	return strings.ReplaceAll(strings.Join(a.page(Text{}).gist(), "\n"), hardSpace, " ")
 }
 
-// Print writes an answer for a terminal.
-func (t Text) Print(w io.Writer, a Answer) error {
-	_, err := w.Write(asText(a.page(t)))
-	return err
-}
+// Of is an answer as a terminal shows it.
+func (t Text) Of(a Answer) string { return string(asText(a.page(t))) }

@@ -29,9 +29,7 @@ func describe(t *testing.T, s *snapshots.Snapshot, view analyze.View) *analyze.D
 func describeText(t *testing.T, text format.Text, s *snapshots.Snapshot, view analyze.View) []byte {
 	t.Helper()
 	var out bytes.Buffer
-	if err := text.Print(&out, format.Describe(describe(t, s, view))); err != nil {
-		t.Fatal(err)
-	}
+	out.WriteString(text.Of(format.Describe(describe(t, s, view))))
 	return out.Bytes()
 }
 
@@ -174,9 +172,7 @@ func TestDescribeOfHostileTextDoesNoHarm(t *testing.T) {
 	d.Loglet.Nodeset[0].Name, d.Loglet.Nodeset[0].Label, d.Loglet.Nodeset[0].Location = hostile, hostile, hostile
 	d.Partitions[0].Replication, d.Partitions[0].ReplicaSet[0].Label = hostile, hostile
 	var text, json bytes.Buffer
-	if err := (format.Text{}).Print(&text, format.Describe(d)); err != nil {
-		t.Fatal(err)
-	}
+	text.WriteString(format.Text{}.Of(format.Describe(d)))
 	harmless(t, text.Bytes())
 	if err := format.EncodeJSON(&json, d); err != nil {
 		t.Fatal(err)

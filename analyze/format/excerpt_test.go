@@ -101,8 +101,8 @@ func TestWrapBreaksAtSpacesOnly(t *testing.T) {
 		{" ", 3, ""},
 	}
 	for _, test := range tests {
-		if got := strings.Join(wrap(test.text, test.width), "|"); got != test.want {
-			t.Errorf("wrap(%q, %d) = %q, want %q", test.text, test.width, got, test.want)
+		if got := strings.Join(Wrap(test.text, test.width), "|"); got != test.want {
+			t.Errorf("Wrap(%q, %d) = %q, want %q", test.text, test.width, got, test.want)
 		}
 	}
 	random := rand.New(rand.NewPCG(1, 2))
@@ -112,17 +112,17 @@ func TestWrapBreaksAtSpacesOnly(t *testing.T) {
 			words = append(words, []string{"", "a", "bcd", "averylongword", "大", "e\u0301"}[random.IntN(6)])
 		}
 		text, width := strings.Join(words, " "), 1+random.IntN(12)
-		lines := wrap(text, width)
+		lines := Wrap(text, width)
 		for i, line := range lines {
 			if strings.HasPrefix(line, " ") || columns(line) > width && strings.Contains(line, " ") {
-				t.Fatalf("wrap(%q, %d) has the line %q", text, width, line)
+				t.Fatalf("Wrap(%q, %d) has the line %q", text, width, line)
 			}
 			if first, _, _ := strings.Cut(line, " "); i > 0 && columns(lines[i-1])+1+columns(first) <= width {
-				t.Fatalf("wrap(%q, %d) breaks too early: %q", text, width, lines)
+				t.Fatalf("Wrap(%q, %d) breaks too early: %q", text, width, lines)
 			}
 		}
 		if got, want := strings.Fields(strings.Join(lines, " ")), strings.Fields(text); !slices.Equal(got, want) {
-			t.Fatalf("wrap(%q, %d) has the words %q", text, width, got)
+			t.Fatalf("Wrap(%q, %d) has the words %q", text, width, got)
 		}
 	}
 }

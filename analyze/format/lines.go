@@ -11,9 +11,6 @@ import (
 // lineWidth is how wide lines are made where it is up to the program.
 const lineWidth = 110
 
-// helpWidth is that of help: a manual page indents it, and fits a terminal of 80 columns.
-const helpWidth = 73
-
 const hardSpace = text.HardSpace
 
 // labelsKept keeps "N4 (removed)" on one line.
@@ -27,8 +24,8 @@ var colours = text.Pattern("\x1b\\[[0-9;]*m")
 // columns is the width of a clean text on a terminal. It may have been painted.
 func columns(text string) int { return terminal.StringWidth(colours().ReplaceAllString(text, "")) }
 
-// wrap breaks a text into lines of at most so many columns, at spaces. A word that is longer has a line of its own.
-func wrap(text string, width int) []string {
+// Wrap breaks a text into lines of at most so many columns, at spaces. A word that is longer has a line of its own.
+func Wrap(text string, width int) []string {
 	lines, used := []string{""}, 0
 	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return r == ' ' }) {
 		size, last := columns(word), len(lines)-1
@@ -56,27 +53,6 @@ func soft(line string, width int) string {
 		space = "·"
 	}
 	return strings.ReplaceAll(line, hardSpace, space)
-}
-
-// Hanging breaks a text that stands behind so many columns into lines that all fit behind them.
-func Hanging(text string, behind int) []string { return wrap(text, helpWidth-behind) }
-
-// Paragraphs breaks a text into lines. An empty line parts paragraphs; a line that is indented stays as it is.
-func Paragraphs(text string) string {
-	var lines []string
-	paragraph := ""
-	for line := range strings.SplitSeq(strings.TrimSpace(text)+"\n", "\n") {
-		if line != "" && !strings.HasPrefix(line, " ") {
-			paragraph += line + " "
-			continue
-		}
-		if paragraph != "" {
-			lines = append(lines, wrap(paragraph, helpWidth)...)
-			paragraph = ""
-		}
-		lines = append(lines, line)
-	}
-	return strings.TrimSuffix(strings.Join(lines, "\n"), "\n")
 }
 
 // Align puts the cells of rows into columns, two spaces apart. Rows may have different numbers of cells.

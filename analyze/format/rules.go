@@ -1,7 +1,6 @@
 package format
 
 import (
-	"bytes"
 	"fmt"
 	"strings"
 
@@ -11,19 +10,6 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
-
-// RuleTable lists rules with their severities, and what each finds.
-func RuleTable(w *bytes.Buffer, palette Palette, list []*rules.Rule) {
-	var rows [][]string
-	for _, rule := range list {
-		id, severity := rule.ID, palette.paint(severityStyles[rule.Severity], rule.Severity.String())
-		for _, line := range wrap(rule.Summary, 38) {
-			rows = append(rows, []string{id, severity, line})
-			id, severity = "", ""
-		}
-	}
-	fmt.Fprintln(w, strings.Join(Align(rows), "\n"))
-}
 
 type ruleJSON struct {
 	ID       string           `json:"id"`
@@ -36,32 +22,71 @@ type ruleJSON struct {
 	Doc      rules.Doc        `json:"doc"`
 }
 
-// RulesJSON writes rules with their documentation, and the profile that chooses them if it is not nil.
-func RulesJSON(w *bytes.Buffer, profile *analyze.Profile, list []*rules.Rule) error {
-	all := make([]ruleJSON, len(list))
-	for i, rule := range list {
-		all[i] = ruleJSON{rule.ID, rule.Severity, rule.Category, rule.Summary, append([]snapshots.Kind{}, rule.Needs...), rule.Since, rule.Options, rule.Doc}
+// Rules lists rules, and the thresholds of the profile that chooses them if it is not nil. Programs get the documentation as well.
+func Rules(profile *analyze.Profile, list []*rules.Rule) Answer {
+	all := []ruleJSON{}
+	for _, rule := range list {
+		all = append(all, ruleJSON{rule.ID, rule.Severity, rule.Category, rule.Summary, append([]snapshots.Kind{}, rule.Needs...), rule.Since, rule.Options, rule.Doc})
 	}
-	return EncodeJSON(w, struct {
+	value := struct {
 		Profile *analyze.Profile `json:"profile,omitempty"`
 		Rules   []ruleJSON       `json:"rules"`
-	}{profile, all})
+	}{profile, all}
+	return Answer{values: []any{value}, build: func(p *page) {
+		if profile != nil {
+			p.profile(cleaned(profile), len(list))
+		}
+		ids, severities := 0, 0
+		for _, rule := range list {
+			ids, severities = max(ids, len(rule.ID)+2), max(severities, len(rule.Severity.String())+1)
+		}
+		p.Width = ids + severities + 39
+		for _, rule := range list {
+			p.item(0, ids+severities, phrase(padded(rule.ID, ids), severityStyles[rule.Severity].of(rule.Severity.String())), rule.Summary)
+		}
+	}}
 }
 
-// ProfileTable prints the thresholds of a profile that chooses so many rules.
-func ProfileTable(w *bytes.Buffer, palette Palette, profile *analyze.Profile, chosen int) {
-	fmt.Fprintf(w, "%s: %s\n\n", palette.paint(bold, profile.Name), profile.Summary)
-	rows := [][]string{{"fail-on", profile.FailOn}, {"show", profile.Show}, {"require-complete", fmt.Sprint(profile.RequireComplete)}}
-	add := func(name string, words []string) {
-		if len(words) > 0 {
-			rows = append(rows, []string{name, strings.Join(words, ", ")})
+// profile prints the thresholds of a profile that chooses so many rules.
+func (p *page) profile(profile *analyze.Profile, chosen int) {
+	p.say(bold.of(profile.Name), ": ", profile.Summary).whole = true
+	p.blank()
+	fact := func(name string, words ...string) { p.fact(len("require-complete "), name, strings.Join(words, ", ")) }
+	fact("fail-on", profile.FailOn)
+	fact("show", profile.Show)
+	fact("require-complete", fmt.Sprint(profile.RequireComplete))
+	fact("rules", profile.Rules...)
+	fact("skip", profile.Skip...)
+	fact("only what needs", kindNames(profile.Documents)...)
+	fact("chooses", fmt.Sprintf("%d of %d rules", chosen, len(rules.All())))
+	p.blank()
+}
+
+// Reference is the documentation of rules behind a title and a table of them. It is made for Markdown.
+func Reference(all []*rules.Rule) Answer {
+	return Answer{build: func(p *page) {
+		table := "| rule | severity | found when |\n|---|---|---|"
+		for _, rule := range all {
+			table += fmt.Sprintf("\n| [`%s`](#%[1]s) | %v | %s |", rule.ID, rule.Severity, rule.Summary)
 		}
-	}
-	add("rules", profile.Rules)
-	add("skip", profile.Skip)
-	add("only what needs", kindNames(profile.Documents))
-	add("chooses", []string{fmt.Sprintf("%d of %d rules", chosen, len(rules.All()))})
-	fmt.Fprintf(w, "  %s\n\n", strings.Join(Align(rows), "\n  "))
+		p.heading(1, "Rules")
+		p.say("This is what ", code.of("restate-lint explain --all --format markdown"), " prints.")
+		p.say(authored.of(table))
+		Explain(all...).build(p)
+	}}
+}
+
+// Explain is the whole documentation of rules.
+func Explain(list ...*rules.Rule) Answer {
+	return Answer{build: func(p *page) {
+		p.Width = 80
+		for i, rule := range list {
+			if i > 0 {
+				p.blank()
+			}
+			p.explain(rule)
+		}
+	}}
 }
 
 func kindNames(kinds []snapshots.Kind) (names []string) {
@@ -71,28 +96,8 @@ func kindNames(kinds []snapshots.Kind) (names []string) {
 	return names
 }
 
-// ReferenceMarkdown prints the beginning of the rule reference: a title and a table of the rules that follow.
-func ReferenceMarkdown(w *bytes.Buffer, all []*rules.Rule) {
-	fmt.Fprintf(w, "# Rules\n\nThis is what `restate-lint explain --all --format markdown` prints.\n\n| rule | severity | found when |\n|---|---|---|\n")
-	for _, rule := range all {
-		fmt.Fprintf(w, "| [`%s`](#%[1]s) | %v | %s |\n", rule.ID, rule.Severity, rule.Summary)
-	}
-	fmt.Fprintln(w)
-}
-
-// ExplainMarkdown prints the whole documentation of a rule as Markdown.
-func ExplainMarkdown(w *bytes.Buffer, _ Palette, rule *rules.Rule) {
-	w.Write(asMarkdown(explained(Text{}, rule)))
-}
-
-// ExplainText prints the same for a terminal.
-func ExplainText(w *bytes.Buffer, palette Palette, rule *rules.Rule) {
-	w.Write(asText(explained(Text{Palette: palette, Width: 80}, rule)))
-}
-
-// explained is the documentation of a rule, in the order in which somebody with a finding wants it.
-func explained(t Text, rule *rules.Rule) *page {
-	p := &page{Text: t}
+// explain prints the documentation of a rule, in the order in which somebody with a finding wants it.
+func (p *page) explain(rule *rules.Rule) {
 	list := func(items ...string) {
 		p.blank()
 		for _, item := range items {
@@ -131,5 +136,4 @@ func explained(t Text, rule *rules.Rule) *page {
 	}
 	p.title("Evidence")
 	list(doc.Evidence...)
-	return p
 }

@@ -2,6 +2,7 @@ package format_test
 
 import (
 	"bytes"
+	"slices"
 	"testing"
 
 	"restate-lint/analyze/format"
@@ -32,15 +33,18 @@ var someRules = []*rules.Rule{
 }
 
 func TestRulesAreListedAndExplained(t *testing.T) {
-	var table, json, text, markdown bytes.Buffer
-	format.RuleTable(&table, format.Palette{}, someRules)
-	if err := format.RulesJSON(&json, nil, someRules); err != nil {
-		t.Fatal(err)
+	for _, test := range []struct {
+		golden, format string
+		answer         format.Answer
+	}{
+		{"rules.txt", "text", format.Rules(nil, someRules)}, {"rules.json", "json", format.Rules(nil, someRules)},
+		{"explain.txt", "text", format.Explain(someRules[0])}, {"explain.md", "markdown", format.Explain(someRules[0])},
+	} {
+		formats := format.AnswerFormats()
+		var out bytes.Buffer
+		if err := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == test.format })].Answer(&out, format.Options{}, test.answer); err != nil {
+			t.Fatal(err)
+		}
+		assertGolden(t, test.golden, out.Bytes())
 	}
-	format.ExplainText(&text, format.Palette{}, someRules[0])
-	format.ExplainMarkdown(&markdown, format.Palette{}, someRules[0])
-	assertGolden(t, "rules.txt", table.Bytes())
-	assertGolden(t, "rules.json", json.Bytes())
-	assertGolden(t, "explain.txt", text.Bytes())
-	assertGolden(t, "explain.md", markdown.Bytes())
 }

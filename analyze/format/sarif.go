@@ -1,7 +1,6 @@
 package format
 
 import (
-	"bytes"
 	"fmt"
 	"hash/crc32"
 	"io"
@@ -49,14 +48,12 @@ func sarifText(text string) sarif { return sarif{"text": text} }
 
 // sarifRule describes a rule. All of it is ours.
 func sarifRule(rule *rules.Rule) sarif {
-	var text, markdown bytes.Buffer
-	ExplainText(&text, Palette{}, rule)
-	ExplainMarkdown(&markdown, Palette{}, rule)
+	explained := Explain(rule).page(Text{})
 	return sarif{
 		"id":                   rule.ID,
 		"shortDescription":     sarifText(wording.Sentence(rule.Summary)),
 		"fullDescription":      sarifText(rule.Doc.Why),
-		"help":                 sarif{"text": text.String(), "markdown": markdown.String()},
+		"help":                 sarif{"text": string(asText(explained)), "markdown": string(asMarkdown(explained))},
 		"defaultConfiguration": sarif{"level": rule.Severity},
 		"properties":           sarif{"tags": []string{string(rule.Category)}},
 	}

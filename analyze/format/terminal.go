@@ -101,7 +101,7 @@ func (s *screen) line(text string) { s.WriteString(soft(text, s.width()) + "\n")
 
 // wrapped prints words behind a prefix, and goes on below the words when the line is full.
 func (s *screen) wrapped(prefix, text string) {
-	for _, line := range wrap(text, s.width()-columns(prefix)) {
+	for _, line := range Wrap(text, s.width()-columns(prefix)) {
 		s.line(prefix + line)
 		prefix = under(prefix)
 	}

@@ -15,7 +15,10 @@ var textFormat = Format{
 	print: func(w io.Writer, options Options) Printer {
 		return &pagePrinter{w: w, Text: options.Text, write: asText}
 	},
-	Answer: func(w io.Writer, options Options, a Answer) error { return options.Text.Print(w, a) },
+	Answer: func(w io.Writer, options Options, a Answer) error {
+		_, err := io.WriteString(w, options.Text.Of(a))
+		return err
+	},
 }
 
 var markdownFormat = Format{

@@ -51,9 +51,7 @@ func TestUpgradeTextIsClean(t *testing.T) {
 			t.Fatal(err)
 		}
 		var text bytes.Buffer
-		if err := (format.Text{}).Print(&text, format.Upgrade(report)); err != nil {
-			t.Fatal(err)
-		}
+		text.WriteString(format.Text{}.Of(format.Upgrade(report)))
 		if strings.ContainsAny(text.String(), "\x1b\u202e") || !strings.HasPrefix(text.String(), "no go: ") {
 			t.Errorf("%q", text.String())
 		}
@@ -66,11 +64,9 @@ func TestUpgradeStepsCanBeCopied(t *testing.T) {
 	prose := strings.TrimSpace(strings.Repeat("Wait until each is back. ", 8))
 	step := []condition.Step{{Do: prose, Command: command, Danger: prose}}
 	var text bytes.Buffer
-	if err := (format.Text{}).Print(&text, format.Upgrade(&upgrade.Report{
+	text.WriteString(format.Text{}.Of(format.Upgrade(&upgrade.Report{
 		Verdict: upgrade.NoGo, To: cluster.Release{Major: 1, Minor: 7}, Warnings: []upgrade.Item{{Check: "c", Message: "m", Steps: []condition.Step{{Do: prose, Command: command}}}}, Steps: step,
-	})); err != nil {
-		t.Fatal(err)
-	}
+	})))
 	if strings.Count(text.String(), command+"\n") != 2 {
 		t.Errorf("a command is broken:\n%s", text.String())
 	}

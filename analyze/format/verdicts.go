@@ -71,5 +71,5 @@ func (t Text) said(v Verdict) string {
 	if v.Difference == nil {
 		return ""
 	}
-	return strings.TrimSpace(string(asText(Difference(v.Difference).page(Text{Width: t.Width}))))
+	return strings.TrimSpace(Text{Width: t.Width}.Of(Difference(v.Difference)))
 }

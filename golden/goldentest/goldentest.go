@@ -2,7 +2,6 @@
 package goldentest
 
 import (
-	"bytes"
 	"flag"
 	"os"
 	"strings"
@@ -61,12 +60,11 @@ func Run(t *testing.T, captures ...string) {
 				}),
 				goldie.WithDiffFn(func(_, accepted string) string {
 					d := since([]byte(accepted))
-					var text bytes.Buffer
-					_ = format.Text{}.Print(&text, format.Difference(d.Difference)) // a buffer takes everything
+					text := format.Text{}.Of(format.Difference(d.Difference))
 					for _, fact := range d.Added {
-						text.WriteString("not in the golden: " + fact + "\n")
+						text += "not in the golden: " + fact + "\n"
 					}
-					return text.String()
+					return text
 				}),
 			).Assert(t, strings.TrimSuffix(file, golden.Suffix), current.Encode())
 		})

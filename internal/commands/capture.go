@@ -5,11 +5,11 @@ import (
 	_ "embed"
 	"strings"
 
+	"github.com/urfave/cli/v2"
+
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/redact"
 	"restate-lint/internal/wording"
-
-	"github.com/urfave/cli/v2"
 )
 
 // captureScript captures a cluster. The command fills in what its flags say, and the settings that hold no secret.
@@ -25,44 +25,23 @@ var captureFiles = []struct{ name, usage string }{
 	{"server-log", "add the last 2 MB of the log `FILE`"},
 }
 
-func captureCommand(env *Environment) *cli.Command {
-	flags := []cli.Flag{
-		&cli.StringFlag{Name: "address", Usage: "ask the nodes at `URL,...` (default: RESTATECTL_ADDRESS, or http://localhost:5122/)"},
-	}
+func captureCommand() command {
+	flags := []cli.Flag{&cli.StringFlag{Name: "address", Usage: "ask the nodes at `URL,...` (default: RESTATECTL_ADDRESS, or http://localhost:5122/)"}}
 	for _, files := range captureFiles {
 		flags = append(flags, &cli.StringSliceFlag{Name: files.name, Usage: files.usage})
 	}
-	return &cli.Command{
-		Name:  "capture",
-		Usage: "print a shell script that captures a running cluster",
-		Description: `Run the script where restatectl reaches the cluster. It changes nothing, and prints a tar archive:
-
-  restate-lint capture | sh > capture.tar
-  restate-lint capture | kubectl exec -i POD -- sh > capture.tar
-  restate-lint capture | sh | restate-lint check -
-
-restate-lint itself never uses the network. The script reads the files that you name with flags on the machine where it runs.
-
-Settings that may hold a secret lose their values. Logs and the schema registry stay as they are, with the headers of deployments.
-Run redact before you share a capture.`,
-		Flags: flags,
-		Action: func(c *cli.Context) error {
-			if c.Args().Present() {
-				return usagef("capture takes no arguments; unexpected %q", c.Args().First())
+	return command{name: "capture", flags: flags, run: func(c *call) error {
+		var calls strings.Builder
+		for _, files := range captureFiles {
+			for _, name := range c.StringSlice(files.name) {
+				calls.WriteString("\t" + strings.ReplaceAll(files.name, "-", "_") + " " + wording.ShellWord(format.Clean(name)) + "\n")
 			}
-			var calls strings.Builder
-			for _, files := range captureFiles {
-				for _, name := range c.StringSlice(files.name) {
-					calls.WriteString("\t" + strings.ReplaceAll(files.name, "-", "_") + " " + wording.ShellWord(format.Clean(name)) + "\n")
-				}
-			}
-			plain := strings.Join(format.Hanging(strings.Join(redact.PlainSettings(), " "), 0), "\n")
-			filled := strings.NewReplacer( // at once: no value can pass for a part of the script
-				"address=''\n", "address="+wording.ShellWord(format.Clean(c.String("address")))+"\n",
-				"settings=''\n", "settings='"+plain+"'\n",
-				"files() {\n\t:\n", "files() {\n"+cmp.Or(calls.String(), "\t:\n"),
-			)
-			return write(env.Stdout, []byte(filled.Replace(captureScript)))
-		},
-	}
+		}
+		c.print(strings.NewReplacer( // at once: no value can pass for a part of the script
+			"address=''\n", "address="+wording.ShellWord(format.Clean(c.String("address")))+"\n",
+			"settings=''\n", "settings='"+strings.Join(format.Wrap(strings.Join(redact.PlainSettings(), " "), 73), "\n")+"'\n",
+			"files() {\n\t:\n", "files() {\n"+cmp.Or(calls.String(), "\t:\n"),
+		).Replace(captureScript))
+		return nil
+	}}
 }

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"embed"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -9,7 +10,6 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/upgrade"
-	"restate-lint/internal/spelling"
 	"restate-lint/rules"
 )
 
@@ -21,119 +21,65 @@ var completions embed.FS
 
 var shells = []string{"bash", "zsh", "fish"}
 
-func completionCommand(env *Environment, program *cli.Command) *cli.Command {
-	return &cli.Command{
-		Name:      "completion",
-		Usage:     "print a script that lets a shell complete commands, flags and rules",
-		ArgsUsage: strings.Join(shells, "|"),
-		Description: `Load it when the shell starts:
+func completionCommand() command {
+	return command{name: "completion", arguments: strings.Join(shells, "|"), run: func(c *call) error {
+		shell := c.Args().First()
+		if c.NArg() != 1 {
+			return usagef("completion needs the name of a shell: %s", strings.Join(shells, ", "))
+		} else if !slices.Contains(shells, shell) {
+			return notOneOf("completion: unknown shell", shell, shells)
+		}
+		script, err := completions.ReadFile("completions/" + shell)
+		c.print(string(script))
+		return err
+	}}
+}
 
-  bash   source <(restate-lint completion bash)    in ~/.bashrc
-  zsh    source <(restate-lint completion zsh)     in ~/.zshrc, after compinit
-  fish   restate-lint completion fish | source     in config.fish`,
-		Action: func(c *cli.Context) error {
-			words := c.Args().Slice()
-			switch {
-			case len(words) > 0 && words[0] == "candidates": // the scripts ask, with the words up to the cursor
-				return write(env.Stdout, []byte(strings.Join(complete(program, words[1:]), "")))
-			case len(words) != 1:
-				return usagef("completion needs the name of a shell: %s", strings.Join(shells, ", "))
-			case !slices.Contains(shells, words[0]):
-				return usagef("completion: unknown shell %q; choose one of %s%s", words[0], strings.Join(shells, ", "), spelling.DidYouMean(words[0], shells))
-			}
-			script, err := completions.ReadFile("completions/" + words[0])
-			if err != nil {
-				return err
-			}
-			return write(env.Stdout, script)
-		},
+// complete prints what may follow the words before the cursor, and nothing where a file may stand. The scripts add a "-" if a flag is
+// begun. The library knows commands and flags; their values are ours.
+func complete(c *cli.Context, words []string) {
+	last := words[len(words)-2]
+	flag := findFlag(c.Command, last)
+	var offers []string
+	switch {
+	case looksLikeFlag(last) && flag != nil && flag.TakesValue() && !strings.Contains(last, "="):
+		offers = valuesOf(flag)
+	case last == "-" || (last == c.Command.Name || last == "help") && c.Command.Subcommands != nil:
+		cli.DefaultCompleteWithFlags(c.Command)(c)
+	case c.Command.Name == "explain":
+		offers = ruleOffers(slices.Concat(rules.All(), upgrade.Gates()))
+	case last == "completion":
+		offers = shells
+	}
+	for _, offer := range offers {
+		_, _ = fmt.Fprintln(c.App.Writer, offer) // the call remembers what cannot be written
 	}
 }
 
-// complete returns what may stand in the place of the last word, which may be empty or begun: lines with a word, a tab, and what it
-// means. It returns nothing where a file may stand: the shell completes those.
-func complete(program *cli.Command, words []string) []string {
-	if len(words) == 0 {
-		return nil
-	}
-	if words[len(words)-1] == "=" {
-		words = append(words, "")
-	}
-	words = slices.DeleteFunc(words, func(word string) bool { return word == "=" }) // bash takes --flag=value for three words
-	before, last := words[:len(words)-1], words[len(words)-1]
-	if slices.Contains(before, "--") {
-		return nil
-	}
-	var candidates []string
-	if name, _, hasValue := strings.Cut(last, "="); hasValue && looksLikeFlag(last) {
-		if c, err := parseCall(program, before); err == nil {
-			for _, value := range valuesOf(findFlag(c.command, name)) {
-				candidates = append(candidates, name+"="+value)
-			}
-		}
-	} else if c, err := parseCall(program, before); err == nil {
-		candidates = c.candidates(strings.HasPrefix(last, "-"))
-	} else if c, err := parseCall(program, before[:len(before)-1]); err == nil { // the last flag lacks its value
-		candidates = valuesOf(findFlag(c.command, before[len(before)-1]))
-	}
-	return slices.DeleteFunc(candidates, func(line string) bool { return !strings.HasPrefix(line, last) })
-}
-
-// candidates are the flags, or the other words, that may follow.
-func (c *call) candidates(flags bool) (lines []string) {
-	switch arguments := c.command.ArgsUsage; {
-	case flags:
-		lines = append(lines, "--help\tsay more\n")
-		for _, flag := range c.command.Flags {
-			lines = append(lines, "--"+flag.Names()[0]+"\t"+flagHelp(flag.(cli.DocGenerationFlag))[1]+"\n")
-		}
-	case strings.HasPrefix(arguments, "RULE"):
-		return ruleCandidates(slices.Concat(rules.All(), upgrade.Gates()))
-	case strings.Contains(arguments, "|") && len(c.files) == 0:
-		return choices(arguments)
-	default:
-		for _, sub := range c.command.Subcommands {
-			lines = append(lines, sub.Name+"\t"+sub.Usage+"\n")
+// valuesOf are the values of a flag, each with what it means behind a colon.
+func valuesOf(flag cli.DocGenerationFlag) (offers []string) {
+	switch flag := flag.(type) {
+	case choice:
+		return flag.words
+	case formatFlag:
+		for _, f := range flag.formats {
+			offers = append(offers, f.Name+":"+f.Usage)
 		}
 	}
-	return lines
-}
-
-func ruleCandidates(all []*rules.Rule) (lines []string) {
-	for _, rule := range all {
-		lines = append(lines, rule.ID+"\t"+rule.Summary+"\n")
-	}
-	return lines
-}
-
-// valuesOf are the values of a flag: the words that its usage lists, or what the name of its value stands for.
-func valuesOf(flag cli.DocGenerationFlag) (lines []string) {
-	if flag == nil {
-		return nil
-	}
-	words := strings.Fields(flagHelp(flag)[0]) // "--format, -o text|json"
-	name, value := words[0], words[len(words)-1]
-	switch formats, isFormat := flag.(formatFlag); {
-	case strings.Contains(value, "|"):
-		return choices(value)
-	case value == "RULE":
-		return ruleCandidates(rules.All())
-	case isFormat:
-		for _, f := range formats.formats {
-			lines = append(lines, f.Name+"\t"+f.Usage+"\n")
-		}
-	case name == "--profile":
+	switch flag.Names()[0] {
+	case "rule", "skip":
+		return ruleOffers(rules.All())
+	case "profile":
 		for _, profile := range analyze.Profiles() {
-			lines = append(lines, profile.Name+"\t"+profile.Summary+"\n")
+			offers = append(offers, profile.Name+":"+profile.Summary)
 		}
 	}
-	return lines
+	return offers
 }
 
-// choices are the words of a usage such as text|json.
-func choices(usage string) (lines []string) {
-	for word := range strings.SplitSeq(usage, "|") {
-		lines = append(lines, word+"\t\n")
+func ruleOffers(all []*rules.Rule) (offers []string) {
+	for _, rule := range all {
+		offers = append(offers, rule.ID+":"+rule.Summary)
 	}
-	return lines
+	return offers
 }

@@ -15,11 +15,28 @@ import (
 	"restate-lint/rules"
 )
 
-func wordsToComplete(words ...string) []string {
+// wordsToComplete asks the program as the script of bash does. The last word is the one at the cursor.
+func wordsToComplete(t *testing.T, words ...string) []string {
+	t.Helper()
+	program, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	before, begun := slices.Clone(words[:len(words)-1]), words[len(words)-1]
+	if strings.HasPrefix(begun, "-") {
+		before = append(before, "-")
+	}
+	cmd := exec.Command(program, append(before, completing)...) // the library looks at the arguments of the process
+	cmd.Env = append(os.Environ(), "RESTATE_LINT_AS_PROGRAM=1")
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Errorf("%q: %v: %s", words, err, out)
+	}
 	var list []string
-	for _, line := range complete(newProgram(&Environment{}), words) {
-		word, _, _ := strings.Cut(line, "\t")
-		list = append(list, word)
+	for line := range strings.Lines(string(out)) {
+		if word, _, _ := strings.Cut(strings.TrimSpace(line), ":"); strings.HasPrefix(word, begun) {
+			list = append(list, word)
+		}
 	}
 	return list
 }
@@ -27,13 +44,13 @@ func wordsToComplete(words ...string) []string {
 func TestCompletionOffersWhatTheParserTakes(t *testing.T) {
 	has := func(want string, words ...string) {
 		t.Helper()
-		if got := wordsToComplete(words...); !slices.Contains(got, want) {
+		if got := wordsToComplete(t, words...); !slices.Contains(got, want) {
 			t.Errorf("%q: %q, want %q", words, got, want)
 		}
 	}
 	only := func(want string, words ...string) {
 		t.Helper()
-		if got := strings.Join(wordsToComplete(words...), " "); got != want {
+		if got := strings.Join(wordsToComplete(t, words...), " "); got != want {
 			t.Errorf("%q: %q, want %q", words, got, want)
 		}
 	}
@@ -48,11 +65,8 @@ func TestCompletionOffersWhatTheParserTakes(t *testing.T) {
 	has("--format", "check", "somewhere", "-")
 	only("--fail-on", "check", "--fail")
 	only("sarif", "check", "--format", "s")
-	only("--format=sarif", "check", "--format=s")
-	only("sarif", "check", "--format", "=", "s") // as bash has it
-	has("text", "check", "--format", "=", "")
-	has("json", "check", "--format", "=")
 	only("", "check", "--format", "sarif=o") // a file
+	only("", "check", "--all", "")
 	only("note never", "check", "--fail-on", "n")
 	only("ci", "check", "--profile", "c")
 	only("log-not-writable", "check", "--all", "--rule", "log-not-w")
@@ -61,23 +75,22 @@ func TestCompletionOffersWhatTheParserTakes(t *testing.T) {
 	only("zsh", "completion", "z")
 	only("", "completion", "bash", "")
 	only("", "check", "") // files
-	only("", "check", "--", "--")
 	only("", "frobnicate", "")
 	only("", "check", "--config", "")
 }
 
 // Every flag with a fixed set of values offers exactly those that the parser takes.
 func TestEveryChoiceThatIsOfferedIsTaken(t *testing.T) {
-	program := newProgram(&Environment{})
+	program := newCall(Environment{}).program()
 	checked := 0
 	eachCommand(program.Subcommands, nil, func(path []string, command *cli.Command) {
 		for _, flag := range command.Flags {
-			choice, ok := flag.(*cli.StringFlag)
-			if !ok || choice.Action == nil {
+			choice, ok := flag.(choice)
+			if !ok {
 				continue
 			}
 			checked++
-			offered := wordsToComplete(append(path, "--"+choice.Name, "")...)
+			offered := wordsToComplete(t, append(path, "--"+choice.Name, "")...)
 			if len(offered) < 2 {
 				t.Errorf("%q: --%s offers %q", path, choice.Name, offered)
 			}
@@ -91,10 +104,10 @@ func TestEveryChoiceThatIsOfferedIsTaken(t *testing.T) {
 	if checked < 10 {
 		t.Errorf("%d flags were looked at", checked)
 	}
-	if offered := wordsToComplete("whatif", "--format", ""); len(offered) != len(format.AnswerFormats()) {
+	if offered := wordsToComplete(t, "whatif", "--format", ""); len(offered) != len(format.AnswerFormats()) {
 		t.Errorf("whatif --format offers %q", offered)
 	}
-	if offered := wordsToComplete("check", "--format", ""); len(offered) != len(format.Formats()) {
+	if offered := wordsToComplete(t, "check", "--format", ""); len(offered) != len(format.Formats()) {
 		t.Errorf("--format offers %q", offered)
 	}
 }
@@ -122,10 +135,19 @@ func TestCompletionInShells(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(bin, "restate-lint"), []byte("#!/bin/sh\nRESTATE_LINT_AS_PROGRAM=1 exec '"+program+"' \"$@\"\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
+	// Behind -- the program would take the question of the shell for an argument, and run.
+	const writing = "restate-lint config init -- zzz"
+	defer func() {
+		if os.Remove(completing) == nil {
+			t.Error("a script ran the command")
+		}
+	}()
 	for line, want := range map[string]string{
 		"restate-lint des":                "describe",
 		"restate-lint check --format = s": "sarif",
+		"restate-lint check --fail":       "--fail-on",
 		"restate-lint check --format =":   "text json ndjson sarif junit github gitlab markdown html",
+		writing:                           "",
 		"restate-lint golden r":           "review",
 		"restate-lint check ''":           "",
 	} {
@@ -144,6 +166,7 @@ func TestCompletionInShells(t *testing.T) {
 			"restate-lint des":                  "describe",
 			"restate-lint golden r":             "review",
 			"restate-lint check --format ":      "github gitlab html json junit markdown ndjson sarif text",
+			writing:                             "",
 			"restate-lint check --format=s":     "--format=sarif",
 			"restate-lint check ./completion_t": "./completion_test.go", // a file
 		} {
@@ -178,27 +201,21 @@ func TestCompletionInShells(t *testing.T) {
 }
 
 func TestTheManualHasEveryCommandAndFlag(t *testing.T) {
-	program := newProgram(&Environment{})
-	page := manual(program)
+	program := newCall(Environment{}).program()
+	_, page, _ := runQuietly([]string{"man"})
+	plain := strings.NewReplacer(`\-`, "-", `\fB`, "", `\fP`, "", `\&`, "").Replace(page)
 	eachCommand(program.Subcommands, nil, func(path []string, command *cli.Command) {
-		name := strings.ToUpper(strings.ReplaceAll(Name+" "+strings.Join(path, " "), "-", `\-`))
-		_, section, ok := strings.Cut(page, ".SH \""+name+"\"\n")
+		_, section, ok := strings.Cut(plain, "usage: "+Name+" "+strings.Join(path, " "))
 		if !ok {
 			t.Errorf("no section on %q", path)
 		}
-		section, _, _ = strings.Cut(section, "\n.EE")
-		for _, flag := range command.Flags {
-			if !strings.Contains(section, "\n\\&  "+strings.ReplaceAll("--"+flag.Names()[0], "-", `\-`)) {
+		section, _, _ = strings.Cut(section, "\n.S")
+		for _, flag := range command.VisibleFlags() {
+			if !strings.Contains(section, "\n--"+flag.Names()[0]) {
 				t.Errorf("the section on %q has nothing on --%s", path, flag.Names()[0])
 			}
 		}
 	})
-	for line := range strings.Lines(page) {
-		macro, _, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if strings.HasPrefix(line, ".") && !slices.Contains([]string{".TH", ".SH", ".EX", ".EE"}, macro) || strings.HasPrefix(line, "'") {
-			t.Errorf("the line %q is none that was meant", line)
-		}
-	}
 	groff, err := exec.LookPath("groff")
 	if err != nil {
 		t.Log("no groff on this machine: the page cannot be set here")

@@ -2,8 +2,6 @@ package commands
 
 import (
 	"crypto/sha256"
-	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -14,6 +12,7 @@ import (
 
 	"golang.org/x/term"
 
+	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -25,6 +24,8 @@ const Name = "restate-lint"
 // Version is the version of the program, as reports state it.
 const Version = "0.1.0"
 
+var tool = analyze.Tool{Name: Name, Version: Version}
+
 // An Environment is what a command knows of the world around it.
 type Environment struct {
 	Stdin          io.Reader
@@ -33,25 +34,8 @@ type Environment struct {
 	Getenv func(name string) string
 }
 
-// complain writes a line to standard error, or several. Clean what may hold line breaks of a capture first.
-func (env *Environment) complain(text string, args ...any) {
-	lines := strings.Split(fmt.Sprintf(text, args...), "\n")
-	for i := range lines {
-		lines[i] = format.Clean(lines[i])
-	}
-	// There is nobody left to tell if even this cannot be written.
-	_, _ = fmt.Fprintf(env.Stderr, "%s: %s\n", Name, strings.Join(lines, "\n"))
-}
-
 // shown is a name or a path, of a capture or the command line, as people may see it.
 func shown(name string) string { return snapshots.Untrusted(name).String() }
-
-func write(w io.Writer, text []byte) error {
-	if _, err := w.Write(text); err != nil {
-		return fmt.Errorf("standard output: %w", err)
-	}
-	return nil
-}
 
 func isTerminal(stream any) bool {
 	file, ok := stream.(*os.File)
@@ -79,8 +63,7 @@ func ruleSet(all []*rules.Rule) string {
 	for _, rule := range all {
 		fmt.Fprintf(&list, "%s %s\n", rule.ID, rule.Severity)
 	}
-	hash := sha256.Sum256([]byte(list.String()))
-	return fmt.Sprintf("%d, %s", len(all), hex.EncodeToString(hash[:6]))
+	return fmt.Sprintf("%d, %.6x", len(all), sha256.Sum256([]byte(list.String())))
 }
 
 // An exitCode is what the program exits with.
@@ -116,28 +99,18 @@ type exit struct {
 
 func (e *exit) Error() string { return e.message }
 
-// exitWith ends a command that has said everything; nil when the code is clean.
-func exitWith(code exitCode) error {
-	if code == clean {
-		return nil
-	}
-	return &exit{code: code}
-}
-
 // usagef ends a command that was called in a wrong way.
-func usagef(format string, args ...any) error {
-	return &exit{code: wrongUsage, message: fmt.Sprintf(format, args...)}
+func usagef(text string, args ...any) error {
+	return &exit{code: wrongUsage, message: message(text, args...)}
 }
 
-// conclude reports how a command ended and returns its exit code. An error of unknown origin is one of reading or writing.
-func conclude(env *Environment, err error) exitCode {
-	if err == nil {
-		return clean
+// message fills in a text. An error may hold line breaks of a capture, so it is cleaned.
+func message(text string, args ...any) string {
+	filled := slices.Clone(args)
+	for i, arg := range args {
+		if err, ok := arg.(error); ok {
+			filled[i] = format.Clean(err.Error())
+		}
 	}
-	end := &exit{code: unreadable, message: err.Error()}
-	errors.As(err, &end)
-	if end.message != "" {
-		env.complain("%s", end.message)
-	}
-	return end.code
+	return fmt.Sprintf(text, filled...)
 }

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -102,9 +103,13 @@ func (panickingFS) Open(string) (fs.File, error) { panic("a bad \x1b day") }
 
 func TestACrashOnOneCaptureIsReportedAndEndsThere(t *testing.T) {
 	env, _, stderr := buffers()
-	_, code, err := env.readCapture(reading.Capture{Name: "bad", FS: panickingFS{}, Files: []string{"f"}}, func(*snapshots.Snapshot) error { return nil })
-	if code != crashed || err != nil || !strings.Contains(stderr.String(), `bad: internal error, please report it: a bad \x1b day`) {
-		t.Errorf("got code %d, error %v, %q", code, err, stderr)
+	c, read := newCall(env), 0
+	c.inputs = slices.Repeat([]reading.Capture{{Name: "bad", FS: panickingFS{}, Files: []string{"f"}}}, 2)
+	for range readAll(c, func(reading.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
+		read++
+	}
+	if c.code != crashed || read != 2 || !strings.Contains(stderr.String(), `bad: internal error, please report it: a bad \x1b day`) {
+		t.Errorf("got code %d, %d captures, %q", c.code, read, stderr)
 	}
 }
 
@@ -149,11 +154,12 @@ func FuzzArguments(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, line string) {
 		env, stdout, _ := buffers()
-		call, err := parseCall(newProgram(&env), strings.Split(line, "\x00"))
-		if err != nil && conclude(&env, err) != wrongUsage {
+		c := newCall(env)
+		arranged, err := arrange(c.program(), strings.Split(line, "\x00"))
+		if err != nil && c.conclude(err) != wrongUsage {
 			t.Errorf("%q: %v", line, err)
 		}
-		if err == nil && call == nil || stdout.Len() > 0 {
+		if err == nil && arranged == nil || stdout.Len() > 0 {
 			t.Errorf("%q: neither a call nor an error, or output", line)
 		}
 	})

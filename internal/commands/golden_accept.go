@@ -1,7 +1,6 @@
 package commands
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
@@ -14,72 +13,40 @@ import (
 	"restate-lint/snapshots"
 )
 
-func goldenAcceptCommand(env *Environment) *cli.Command {
-	return &cli.Command{
-		Name:      "accept",
-		Usage:     "accept the reports of captures: write their goldens",
-		ArgsUsage: "CAPTURE... | --pending DIR [NAME...]",
-		Description: `Accepts every difference, but nothing at all of a capture with a new error. To accept an error, name its rule or its fingerprint:
---key RULE also accepts what the error causes. With --key, nothing else is accepted. "--key cluster" accepts what happened to the
-cluster, and "--only gone" that problems are solved.
-
-With --pending DIR, it accepts the reports that "golden check --pending DIR" left there, and removes them. The captures are not
-needed.
-
-Some texts must not be committed? The file ` + golden.RedactionsFile + ` beside the goldens replaces them. It has a list of redactions: a regular expression
-to match, a placeholder such as "[node name]", and the reason.
-
-Prints what changed, and what it wrote. A golden with merge-conflict markers is replaced. Other files that are no goldens are kept,
-and so is a golden if a rule crashes on its capture. Nothing is ever written into a capture. The exit code is 1 if a new error was
-not accepted.`,
-		Flags: append([]cli.Flag{
-			goldenDirFlag(),
-			pendingFlag("accept the pending reports in `DIR`: all, or those that you name"),
-			onlyFlag("accept only"),
-			&cli.StringSliceFlag{Name: "key", Usage: "accept this rule or fingerprint, even a new error, or \"cluster\"; `KEY` may be repeated"},
-			forceFlag(),
-			&cli.BoolFlag{Name: "all", Usage: "print long lists as a whole"},
-		}, configFlags()...),
-		Action: goldenAction(env, (*goldenRun).mayWrite, (*goldenRun).takeToDecide, (*goldenRun).accept),
-	}
+func goldenAcceptCommand() command {
+	flags := goldenFlags("accept", "accept the pending reports in `DIR`: all, or those that you name",
+		&cli.StringSliceFlag{Name: "key", Usage: "accept what this `KEY` names, even a new error: a rule, a fingerprint, or \"cluster\""},
+		toggle("force", "write in CI, too"),
+		allFlag(),
+	)
+	return command{name: "accept", arguments: "CAPTURE... | --pending DIR [NAME...]", flags: flags, run: withVerdicts(true, accept)}
 }
 
 // accept accepts what is named, or all that need not be named.
-func (run *goldenRun) accept() error {
-	verdicts, err := run.judge()
-	if err != nil {
+func accept(run *goldenRun) error {
+	keys := run.StringSlice("key")
+	if err := known(keys, run.verdicts); err != nil {
 		return err
 	}
-	keys := run.c.StringSlice("key")
-	if err := known(keys, verdicts); err != nil {
-		return err
-	}
-	for _, verdict := range verdicts {
+	for _, verdict := range run.verdicts {
 		if verdict.Difference == nil {
 			run.complainAbout(verdict)
 			continue
 		}
-		var unnamed []string
-		if len(keys) == 0 {
-			unnamed = withNewErrors(verdict)
+		if unnamed := withNewErrors(verdict); len(keys) == 0 && len(unnamed) > 0 {
+			run.print(run.changes(verdict))
+			run.note(found)
+			run.complain("%s: nothing written: a new error is accepted only if you name its rule: --key %s", shown(verdict.Capture), strings.Join(unnamed, " --key "))
+			continue
 		}
-		wrote := ""
-		if len(unnamed) == 0 {
-			wrote = run.write(verdict, func(key string) bool { return len(keys) == 0 || named(keys, key, verdict.Current.Findings) })
-		}
-		text := run.changes(verdict) + wrote
+		wrote := run.write(verdict, func(key string) bool { return len(keys) == 0 || named(keys, key, verdict) })
 		if verdict.State == golden.Accepted && wrote == "" {
-			text = shown(verdict.Capture) + ": as accepted, nothing written\n"
-		}
-		if err := write(run.env.Stdout, []byte(text)); err != nil {
-			return err
-		}
-		if len(unnamed) > 0 {
-			run.fail(found)
-			run.env.complain("%s: nothing written: a new error is accepted only if you name its rule: --key %s", shown(verdict.Capture), strings.Join(unnamed, " --key "))
+			run.print(shown(verdict.Capture) + ": as accepted, nothing written\n")
+		} else {
+			run.print(run.changes(verdict) + wrote)
 		}
 	}
-	return run.end("")
+	return nil
 }
 
 // withNewErrors are the rules of the problems that have errors which the golden does not have.
@@ -102,18 +69,16 @@ func withNewErrors(verdict *golden.Verdict) (ids []string) {
 }
 
 // named reports whether somebody named a difference, by its fingerprint or its rule, or one of its causes: a problem is one decision.
-func named(keys []string, key string, findings []rules.Finding) bool {
-	asked, seen := []string{key}, make(map[string]bool)
-	for len(asked) > 0 {
-		key, asked = asked[0], asked[1:]
-		rule, _, _ := strings.Cut(key, "@")
-		if slices.Contains(keys, key) || slices.Contains(keys, rule) {
+func named(keys []string, key string, verdict *golden.Verdict) bool {
+	findings := slices.Concat(verdict.Current.Findings, verdict.Accepted.Findings)
+	for asked := []string{key}; len(asked) > 0; asked = asked[1:] {
+		i := slices.IndexFunc(findings, func(f rules.Finding) bool { return f.Fingerprint == asked[0] })
+		if slices.Contains(keys, asked[0]) || i >= 0 && slices.Contains(keys, findings[i].Rule) {
 			return true
-		}
-		if i := slices.IndexFunc(findings, func(f rules.Finding) bool { return f.Fingerprint == key }); i >= 0 && !seen[key] {
+		} else if i >= 0 {
 			asked = append(asked, findings[i].CausedBy...)
+			findings = slices.Delete(findings, i, i+1) // causes may run in a circle
 		}
-		seen[key] = true
 	}
 	return false
 }
@@ -133,21 +98,4 @@ func known(keys []string, verdicts []*golden.Verdict) error {
 		}
 	}
 	return nil
-}
-
-// write writes the golden with what is taken over, removes a pending report that is done with, and returns what to say.
-func (run *goldenRun) write(verdict *golden.Verdict, take func(key string) bool) (text string) {
-	next := verdict.Next(take)
-	d := golden.Compare(verdict.Accepted, next)
-	if d.Any() || len(d.Added) > 0 || verdict.Accepted.Capture == next.Capture && !bytes.Equal(verdict.Accepted.Encode(), next.Encode()) {
-		if err := run.store.Write(next); err != nil {
-			run.complain(err)
-			return ""
-		}
-		text = "wrote " + shown(run.store.Path(next.Capture)) + "\n"
-	}
-	if run.from != nil && !golden.Compare(next, verdict.Current).Any() {
-		run.complain(run.from.Remove(verdict.Capture))
-	}
-	return text
 }

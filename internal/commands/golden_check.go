@@ -1,12 +1,10 @@
 package commands
 
 import (
-	"bytes"
-	"os"
+	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/format"
 	"restate-lint/golden"
@@ -14,128 +12,85 @@ import (
 	"restate-lint/snapshots/reading"
 )
 
-func goldenCheckCommand(env *Environment) *cli.Command {
-	return &cli.Command{
-		Name:      "check",
-		Usage:     "say what happened since reports were accepted, and exit with 1 if they differ",
-		ArgsUsage: "CAPTURE...",
-		Description: `Says what happened to the cluster, then which findings differ. The layout and order of a capture do not matter, nor do the words of
-a finding, and rules that find nothing. A capture without a golden counts as different. No golden is written.
-
-An old cluster has findings on the first day. Accept its report once, and check with --only new. Then it fails only on new
-and graver findings, and if the cluster got worse or less was captured.
-
-With --pending DIR, each report that differs is left in DIR, as NAME` + golden.PendingSuffix + `. Decide about it later, with "golden review" or "golden
-accept". That works on another machine too, without the captures. Reports that do not differ are removed from DIR.
-
-You are told if a golden is left over, because its capture is gone. That does not fail.
-
-Name the captures as you did when you accepted them: the names of the goldens depend on it. "captures/a" is "a", and "x/..." finds
-"x/y/a" as "y/a". A capture with a date in its name needs no golden: it is compared with the newest one of the same cluster.
-
-` + configHelp,
-		Flags: slices.Concat(formatFlags(goldenFormats()), []cli.Flag{
-			goldenDirFlag(),
-			onlyFlag("compare only"),
-			pendingFlag("write the reports that differ to `DIR`"),
-			&cli.BoolFlag{Name: "all", Usage: "print long lists as a whole"},
-		}, configFlags()),
-		Action: goldenAction(env, func(run *goldenRun) error { return run.take(run.pending) }, (*goldenRun).check),
-	}
-}
-
-// goldenFormats are those of goldenCheckCommand.
-func goldenFormats() []format.Format {
-	return slices.DeleteFunc(format.Formats(), func(f format.Format) bool {
+func goldenCheckCommand() command {
+	formats := slices.DeleteFunc(format.Formats(), func(f format.Format) bool {
 		return f.Name != "text" && f.Name != "json" && format.VerdictFormats[f.Name] == nil
 	})
+	flags := goldenFlags("compare", "write the reports that differ to `DIR`", formatFlags(formats, allFlag())...)
+	return command{name: "check", arguments: "CAPTURE...", flags: flags, run: withVerdicts(false, checkGoldens)}
 }
 
-// check prints how the reports stand to their goldens, and leaves those that are not as accepted among the pending ones.
-func (run *goldenRun) check() error {
-	outputs, err := outputsOf(run.c, goldenFormats())
-	if err != nil {
+// checkGoldens prints how the reports stand to their goldens, and leaves those that are not as accepted among the pending ones.
+func checkGoldens(run *goldenRun) error {
+	if err := run.open(format.Options{Text: run.text()}); err != nil {
 		return err
 	}
-	for _, o := range outputs {
-		if o.file != "" {
-			if err := apart(run.captures, o.file); err != nil {
-				return err
+	var text strings.Builder
+	var listed []format.Verdict
+	for _, v := range run.verdicts {
+		run.complainAbout(v)
+		said := format.Verdict{Capture: v.Capture, Problem: v.Problem}
+		if v.State == golden.Accepted && run.pending != nil {
+			run.fail(run.pending.Remove(v.Capture))
+		} else if v.State != golden.Accepted && v.Difference != nil {
+			said.Problem, said.Difference = v.Summary(), v.Difference.Difference
+			text.WriteString(run.changes(v))
+			if run.pending != nil {
+				run.fail(run.pending.Write(v.Current))
 			}
 		}
-	}
-	verdicts, err := run.judge()
-	if err != nil {
-		return err
-	}
-	var text bytes.Buffer
-	for _, verdict := range verdicts {
-		run.complainAbout(verdict)
-		if verdict.Difference != nil && verdict.State != golden.Accepted {
-			text.WriteString(run.changes(verdict))
-		}
-		if run.pending == nil {
-			continue
-		}
-		if verdict.State == golden.Accepted {
-			run.complain(run.pending.Remove(verdict.Capture))
-		} else if verdict.Difference != nil {
-			run.complain(run.pending.Write(verdict.Current))
-		}
+		listed = append(listed, said)
 	}
 	// If a whole tree was named, and all of it was found, a golden without a capture is an orphan.
 	var orphaned []string
-	if run.codes[0] == clean && slices.ContainsFunc(run.c.Args().Slice(), isTree) {
+	if run.allFound && slices.ContainsFunc(run.Args().Slice(), isTree) {
 		orphaned = run.orphans()
 	}
-	counts := golden.Summarize(verdicts)
-	var advice []string
-	for _, name := range orphaned {
-		advice = append(advice, shown(run.store.Path(name))+": its capture was not found. If the capture is gone for good, delete the golden")
-	}
-	lacking, added := 0, ""
-	for _, verdict := range verdicts {
-		if verdict.Difference != nil && len(verdict.Added) > 0 {
-			lacking++
-			added = verdict.Added[0]
-		}
-	}
-	if counts[golden.Different] > 0 {
-		advice = append(advice, "to decide about the differences: "+run.typed("review", "pending", "only"))
-	} else if counts[golden.Missing] > 0 {
-		advice = append(advice, "accept it first: "+run.typed("accept", "pending"))
-	} else if lacking > 0 {
-		advice = append(advice, wording.Counted(lacking, "golden", "lacks", "lack")+" what this version reports, such as "+format.Clean(added)+". To add it: "+run.typed("accept"))
-	}
-	summary := counts.String() + "\n"
-	if len(verdicts) == 0 {
-		summary = "nothing to compare\n"
-	} else if text.Len() > 0 {
+	counts := golden.Summarize(run.verdicts)
+	if text.Len() > 0 {
 		text.WriteString("\n")
 	}
-	text.WriteString(summary)
-	printed := summary // if all goes to files, the log of a job tells the verdict
-	for _, o := range outputs {
-		said, err := run.verdictsAs(o.format.Name, text.String(), verdicts, orphaned)
-		if err != nil {
-			return err
-		}
-		if o.file == "" {
-			printed = said
-		} else if err := os.WriteFile(o.file, []byte(said), 0o644); err != nil { //nolint:gosec // a report for everybody
-			return err
+	run.gist(counts.String)
+	for _, o := range run.outputs {
+		if write := format.VerdictFormats[o.format.Name]; write != nil {
+			run.fail(write(o.options.Text, o.to, listed))
+		} else if o.format.Name == "json" {
+			run.fail(golden.JSON(o.to, run.verdicts, orphaned, run.remarks))
+		} else {
+			_, _ = fmt.Fprintln(o.to, text.String()+counts.String()) // the call remembers what cannot be written
 		}
 	}
-	if len(outputs) == 1 && outputs[0].format.Name == "json" {
-		advice = nil // programs know what to do
+	if len(run.outputs) > 1 || run.outputs[0].format.Name != "json" { // programs know what to do
+		advise(run, counts, orphaned)
 	}
-	return run.end(printed, advice...)
+	return nil
+}
+
+func isTree(argument string) bool {
+	return argument == "..." || strings.HasSuffix(filepath.ToSlash(argument), "/...")
+}
+
+// advise says what to do now.
+func advise(run *goldenRun, counts golden.Summary, orphaned []string) {
+	for _, name := range orphaned {
+		run.complain("%s: its capture was not found. If the capture is gone for good, delete the golden", shown(run.store.Path(name)))
+	}
+	lacking := slices.DeleteFunc(slices.Clone(run.verdicts), func(v *golden.Verdict) bool { return v.Difference == nil || len(v.Added) == 0 })
+	switch {
+	case counts[golden.Different] > 0:
+		run.complain("to decide about the differences: %s", typed(run, "review", "pending", "only"))
+	case counts[golden.Missing] > 0:
+		run.complain("accept it first: %s", typed(run, "accept", "pending"))
+	case len(lacking) > 0:
+		run.complain("%s what this version reports, such as %s. To add it: %s",
+			wording.Counted(len(lacking), "golden", "lacks", "lack"), format.Clean(lacking[len(lacking)-1].Added[0]), typed(run, "accept"))
+	}
 }
 
 // typed is another golden command about the same reports, as people type it. It keeps the flags that say where goldens and configurations
 // are, and the given ones.
-func (run *goldenRun) typed(command string, flags ...string) string {
-	arguments := run.c.Args().Slice()
+func typed(run *goldenRun, command string, flags ...string) string {
+	arguments := run.Args().Slice()
 	if run.pending != nil && slices.Contains(flags, "pending") {
 		arguments = nil
 	} else if timesStdin(arguments) > 0 {
@@ -143,45 +98,15 @@ func (run *goldenRun) typed(command string, flags ...string) string {
 	}
 	words := []string{Name, "golden", command}
 	for _, flag := range append(flags, "dir", "config") {
-		if run.c.IsSet(flag) {
-			words = append(words, "--"+flag, wording.ShellPath(run.c.String(flag)))
+		if run.IsSet(flag) {
+			words = append(words, "--"+flag, wording.ShellPath(run.String(flag)))
 		}
 	}
-	if run.c.Bool("no-config") {
+	if run.Bool("no-config") {
 		words = append(words, "--no-config")
 	}
 	for _, argument := range arguments {
 		words = append(words, reading.Typed(argument))
 	}
 	return strings.Join(words, " ")
-}
-
-// verdictsAs are the verdicts in a format. Text is what people read.
-func (run *goldenRun) verdictsAs(name, text string, verdicts []*golden.Verdict, orphaned []string) (string, error) {
-	var b bytes.Buffer
-	switch write := format.VerdictFormats[name]; {
-	case name == "json":
-		err := golden.JSON(&b, verdicts, orphaned, run.remarks)
-		return b.String(), err
-	case write != nil:
-		list := make([]format.Verdict, len(verdicts))
-		for i, v := range verdicts {
-			list[i] = format.Verdict{Capture: v.Capture, Problem: v.Problem}
-			if v.Difference != nil && v.State != golden.Accepted {
-				list[i].Problem, list[i].Difference = v.Summary(), v.Difference.Difference
-			}
-		}
-		err := write(run.env.textOf(run.c, 0, false), &b, list)
-		return b.String(), err
-	}
-	return text, nil
-}
-
-// changes says in a line how a report stands to its golden, then what happened.
-func (run *goldenRun) changes(verdict *golden.Verdict) string {
-	text := bytes.NewBufferString(shown(verdict.Capture) + ": " + verdict.Summary() + "\n")
-	if verdict.Accepted != nil {
-		_ = run.env.textOf(run.c, 0, false).Print(text, format.Difference(verdict.Difference.Difference)) // a buffer takes everything
-	}
-	return text.String()
 }

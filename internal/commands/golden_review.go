@@ -2,12 +2,11 @@ package commands
 
 import (
 	"bufio"
-	"bytes"
+	_ "embed"
 	"fmt"
-	"io"
+	"maps"
+	"slices"
 	"strings"
-
-	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
@@ -15,228 +14,137 @@ import (
 	"restate-lint/rules"
 )
 
-func goldenReviewCommand(env *Environment) *cli.Command {
-	return &cli.Command{
-		Name:      "review",
-		Usage:     "decide about the differences one by one",
-		ArgsUsage: "CAPTURE... | --pending DIR [NAME...]",
-		Description: `Shows the differences one by one, and asks what to do. Type a letter, then Enter.
-
-` + reviewKeys + `
-
-If you skip a difference, checks go on to report it as long as the cluster has it.
-
-A golden is written when you have decided about all differences of its capture, or when you quit. After Ctrl-C, the golden of the
-current capture stays as it was. The exit code is 1 if a difference is left. "golden accept" decides without questions.`,
-		Flags: append([]cli.Flag{
-			goldenDirFlag(),
-			pendingFlag("review the pending reports in `DIR`: all, or those that you name"),
-			onlyFlag("review only"),
-			forceFlag(),
-			colourFlag(),
-		}, configFlags()...),
-		Action: goldenAction(env, (*goldenRun).mayReview, (*goldenRun).takeToDecide, (*goldenRun).review),
-	}
+func goldenReviewCommand() command {
+	flags := goldenFlags("review", "review the pending reports in `DIR`: all, or those that you name", toggle("force", "write in CI, too"), colourFlag())
+	return command{name: "review", arguments: "CAPTURE... | --pending DIR [NAME...]", flags: flags, run: func(c *call) error {
+		if !c.IsSet("pending") && timesStdin(c.Args().Slice()) > 0 {
+			return usagef("standard input cannot hold the capture and the answers: decide with golden accept")
+		}
+		return withVerdicts(true, review)(c)
+	}}
 }
 
-// mayReview refuses a review that cannot ask or write.
-func (run *goldenRun) mayReview() error {
-	if run.pending == nil && timesStdin(run.c.Args().Slice()) > 0 {
-		return usagef("standard input cannot hold the capture and the answers: decide with golden accept")
-	}
-	return run.mayWrite()
-}
-
-func (run *goldenRun) review() error {
-	verdicts, err := run.judge()
-	if err != nil {
-		return err
-	}
-	a := &asker{
-		in: bufio.NewScanner(run.env.Stdin), out: run.env.Stdout, text: format.Text{Palette: run.env.palette(run.c)},
-		echo: !isTerminal(run.env.Stdin), rules: make(map[string]bool),
-	}
-	for _, verdict := range verdicts {
+func review(run *goldenRun) error {
+	a := &asker{call: run.call, in: bufio.NewScanner(run.Stdin), style: format.Text{Palette: run.text().Palette}, rules: make(map[string]bool)}
+	for _, verdict := range run.verdicts {
 		if verdict.Difference == nil {
 			run.complainAbout(verdict)
 			continue
 		}
 		questions := questionsOf(verdict)
-		if err := a.decide(verdict.Capture, questions); err != nil {
-			return err
-		}
-		accepted := make(map[string]bool)
-		for _, q := range questions {
-			if q.accepted {
-				accepted[q.key] = true
-			}
+		accepted := a.decide(verdict.Capture, questions)
+		if err := a.in.Err(); err != nil {
+			return fmt.Errorf("standard input: %w", err)
+		} else if run.stdout.err != nil {
+			return nil // nobody saw the questions
 		}
 		text := fmt.Sprintf("%s: %d accepted, %d left\n", shown(verdict.Capture), len(accepted), len(questions)-len(accepted))
 		if len(questions) == 0 {
 			text = shown(verdict.Capture) + ": nothing to decide\n"
 		}
-		if len(accepted) < len(questions) {
-			run.fail(found)
-		}
+		run.noteIf(len(accepted) < len(questions), found)
 		if len(accepted) > 0 {
 			text += run.write(verdict, func(key string) bool { return accepted[key] })
 		}
-		if err := write(run.env.Stdout, []byte(text)); err != nil {
-			return err
-		}
+		run.print(text)
 	}
-	return run.end("")
+	return nil
 }
-
-// questionsOf are the differences of a report: the cluster, then each finding. Without a golden, the whole report is one.
-func questionsOf(verdict *golden.Verdict) (questions []*question) {
-	show := func(d *analyze.Difference) func(format.Text, *bytes.Buffer) error {
-		return func(t format.Text, text *bytes.Buffer) error { return t.Print(text, format.Difference(d)) }
-	}
-	switch {
-	case verdict.Accepted == nil:
-		return []*question{{key: golden.Cluster, what: verdict.Summary(), show: show(&analyze.Difference{Findings: verdict.Findings})}}
-	case len(verdict.Events)+len(verdict.Unseen) > 0:
-		questions = []*question{{key: golden.Cluster, what: "the cluster", show: show(&analyze.Difference{Events: verdict.Events, Unseen: verdict.Unseen})}}
-	}
-	for _, c := range verdict.Findings {
-		q := &question{key: c.Fingerprint, what: string(c.Kind), rule: c.Finding.Rule, isError: verdict.IsNewError(c)}
-		q.show = func(t format.Text, text *bytes.Buffer) error { return t.Print(text, format.Finding(c.Finding)) }
-		questions = append(questions, q)
-	}
-	return questions
-}
-
-// reviewKeys are the answers of a review.
-const reviewKeys = `  a   accept    accept this difference
-  s   skip      leave the golden as it is
-  b   back      go back to the previous difference
-  e   explain   say what the rule checks, why it matters, and what to do
-  ar  accept    accept all that follow of the same rule, in all captures
-  A   accept    accept all that follow, but ask about every new error
-  q   quit      skip the rest, except what ar accepts
-  ?   help      show these letters`
-
-const prompt = "\n[a]ccept  [s]kip  [b]ack  [e]xplain  all of this rule: [ar]  all: [A]  [q]uit  [?]: "
 
 // A question is about one difference.
 type question struct {
 	key, what string
+	shows     format.Answer
 	rule      string // empty for what happened to the cluster
 	isError   bool   // a new one, which is accepted by itself only
-	show      func(format.Text, *bytes.Buffer) error
-	accepted  bool
 }
+
+// questionsOf are the differences of a report: the cluster, then each finding. Without a golden, the whole report is one.
+func questionsOf(verdict *golden.Verdict) (questions []question) {
+	switch {
+	case verdict.Accepted == nil:
+		return []question{{key: golden.Cluster, what: verdict.Summary(), shows: format.Difference(&analyze.Difference{Findings: verdict.Findings})}}
+	case len(verdict.Events)+len(verdict.Unseen) > 0:
+		questions = []question{{key: golden.Cluster, what: "the cluster", shows: format.Difference(&analyze.Difference{Events: verdict.Events, Unseen: verdict.Unseen})}}
+	}
+	for _, c := range verdict.Findings {
+		questions = append(questions, question{c.Fingerprint, string(c.Kind), format.Finding(c.Finding), c.Finding.Rule, verdict.IsNewError(c)})
+	}
+	return questions
+}
+
+// reviewKeys explains the answers of a review.
+//
+//go:embed help/review-keys
+var reviewKeys string
+
+const prompt = "\n[a]ccept  [s]kip  [b]ack  [e]xplain  all of this rule: [ar]  all: [A]  [q]uit  [?]: "
 
 // An asker shows differences and asks what to do about them.
 type asker struct {
-	in   *bufio.Scanner
-	out  io.Writer
-	text format.Text
-	// echo repeats what was read, because no terminal has shown it.
-	echo bool
+	*call
+	in    *bufio.Scanner
+	style format.Text
 	// all accepts what follows, quit skips it, and rules has those that are accepted.
 	all, quit bool
 	rules     map[string]bool
 }
 
-func (a *asker) decide(name string, questions []*question) error {
+// decide returns the keys of the differences of a capture that are accepted.
+func (a *asker) decide(name string, questions []question) map[string]bool {
+	accepted := make(map[string]bool)
 	var asked []int // the differences that were shown before
-	for i := 0; i < len(questions); {
+	for i := 0; i < len(questions); i++ {
 		q := questions[i]
-		q.accepted = a.rules[q.rule] || a.all && !q.isError
-		if q.accepted || a.quit {
-			i++
+		accepted[q.key] = a.rules[q.rule] || a.all && !q.isError
+		if accepted[q.key] || a.quit {
 			continue
 		}
-		text := new(bytes.Buffer)
 		if len(asked) == 0 {
-			fmt.Fprintf(text, "\n== %s ==\n", shown(name))
+			a.print("\n== " + shown(name) + " ==\n")
 		}
-		fmt.Fprintf(text, "\n%d of %d: %s\n", i+1, len(questions), q.what)
-		if err := q.show(a.text, text); err != nil {
-			return err
-		}
-		if err := a.say(text.String()); err != nil {
-			return err
-		}
-		back, err := a.answer(q)
-		switch {
-		case err != nil:
-			return err
-		case !back:
-			asked = append(asked, i)
-			i++
+		a.print(fmt.Sprintf("\n%d of %d: %s\n%s", i+1, len(questions), q.what, a.style.Of(q.shows)))
+		switch answer := a.ask(q); {
+		case answer != "b":
+			accepted[q.key], asked = answer != "s" && answer != "q", append(asked, i)
+			a.all, a.quit = a.all || answer == "A", answer == "q"
+			a.rules[q.rule] = answer == "ar"
 		case len(asked) > 0:
-			i = asked[len(asked)-1]
-			asked = asked[:len(asked)-1]
-			delete(a.rules, questions[i].rule) // the answer to it is taken back
-		}
-	}
-	return nil
-}
-
-// answer reads answers until one of them decides about the question, or asks for the one before.
-func (a *asker) answer(q *question) (back bool, err error) {
-	for err == nil {
-		var answer string
-		if answer, err = a.read(); err != nil {
-			break
-		}
-		switch answer {
-		case "a", "A":
-			q.accepted, a.all = true, a.all || answer == "A"
-			return false, nil
-		case "s", "q":
-			a.quit = answer == "q"
-			return false, nil
-		case "b":
-			return true, nil
-		case "ar", "e":
-			switch {
-			case q.rule == "":
-				err = a.say("\nthis comes from no rule\n")
-			case answer == "e":
-				err = a.explain(q.rule)
-			default:
-				q.accepted, a.rules[q.rule] = true, true
-				return false, nil
-			}
-		case "?":
-			err = a.say("\n" + reviewKeys + "\n")
+			i, asked = asked[len(asked)-1]-1, asked[:len(asked)-1]
+			delete(a.rules, questions[i+1].rule) // the answer to it is taken back
 		default:
-			err = a.say("type one of these letters, then Enter. ? explains them\n")
+			i--
 		}
 	}
-	return false, err
+	maps.DeleteFunc(accepted, func(_ string, yes bool) bool { return !yes })
+	return accepted
 }
 
-// read reads one answer. The end of the input means to quit.
-func (a *asker) read() (string, error) {
-	if err := a.say(prompt); err != nil {
-		return "", err
-	}
-	if !a.in.Scan() {
-		if err := a.in.Err(); err != nil {
-			return "", fmt.Errorf("standard input: %w", err)
+// ask reads answers until one of them decides about a question, or asks for the one before. The end of the input means to quit.
+func (a *asker) ask(q question) string {
+	for {
+		a.print(prompt)
+		if !a.in.Scan() {
+			a.print("\n")
+			return "q"
 		}
-		return "q", a.say("\n")
+		answer := strings.TrimSpace(a.in.Text())
+		if !isTerminal(a.Stdin) { // nothing has shown it
+			a.print(format.Clean(answer) + "\n")
+		}
+		switch rule := rules.Find(q.rule); {
+		case (answer == "ar" || answer == "e") && q.rule == "":
+			a.print("\nthis comes from no rule\n")
+		case slices.Contains([]string{"a", "A", "ar", "s", "q", "b"}, answer):
+			return answer
+		case answer == "e" && rule == nil:
+			a.print("\nthis version has no rule " + shown(q.rule) + "\n")
+		case answer == "e":
+			a.print("\n" + a.style.Of(format.Explain(rule)))
+		case answer == "?":
+			a.print("\n" + reviewKeys)
+		default:
+			a.print("type one of these letters, then Enter. ? explains them\n")
+		}
 	}
-	answer := strings.TrimSpace(a.in.Text())
-	if a.echo {
-		return answer, a.say(format.Clean(answer) + "\n")
-	}
-	return answer, nil
-}
-
-func (a *asker) say(text string) error { return write(a.out, []byte(text)) }
-
-func (a *asker) explain(id string) error {
-	rule := rules.Find(id)
-	if rule == nil {
-		return a.say("\nthis version has no rule " + shown(id) + "\n")
-	}
-	text := bytes.NewBufferString("\n")
-	format.ExplainText(text, a.text.Palette, rule)
-	return a.say(text.String())
 }

@@ -1,11 +1,11 @@
 package commands
 
 import (
-	"math"
+	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -14,234 +14,205 @@ import (
 	"restate-lint/golden"
 	"restate-lint/internal/spelling"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/reading"
 )
 
-func goldenDirFlag() cli.Flag {
-	return &cli.StringFlag{Name: "dir", Value: "goldens", Usage: "keep the accepted reports in `DIR`, as DIR/NAME" + golden.Suffix + " for the capture NAME"}
+// goldenFlags are those of every golden command, with its own ones. Verb says what it does with differences, and pending what with that flag.
+func goldenFlags(verb, pending string, own ...cli.Flag) []cli.Flag {
+	return withConfig(append(own,
+		&cli.StringFlag{Name: "dir", Value: "goldens", Usage: "keep the accepted reports in `DIR`, as DIR/NAME" + golden.Suffix + " for the capture NAME"},
+		&cli.StringFlag{Name: "pending", Usage: pending},
+		choiceFlag("only", verb+" only what is new or graver, or what is gone or milder", "all", string(golden.OnlyNew), string(golden.OnlyGone)),
+	)...)
 }
 
-// onlyFlag chooses a golden.Part; everything else stands for all of it.
-func onlyFlag(usage string) cli.Flag {
-	return choiceFlag("only", usage+" what is new or graver, or what is gone or milder: ", "all", string(golden.OnlyNew), string(golden.OnlyGone))
-}
-
-func pendingFlag(usage string) cli.Flag { return &cli.StringFlag{Name: "pending", Usage: usage} }
-
-func forceFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "force", Usage: "write in CI, too"}
-}
-
-// A goldenRun compares reports with their goldens, and remembers what the exit code depends on.
+// A goldenRun compares reports with their goldens.
 type goldenRun struct {
-	env        *Environment
-	c          *cli.Context
+	*call
 	store      golden.Store
 	accepted   []string // the names of the captures that have a golden
 	redactions golden.Redactions
 	pending    *golden.Store // the one that --pending names, or nil
-
-	// Reports are made of captures, or taken from a store of pending reports.
-	captures []reading.Capture
-	checker  *checker
-	from     *golden.Store
-	names    []string // of the pending reports
-
-	codes   []exitCode
-	remarks []analyze.Remark
+	// fromPending is true if the reports are taken from there. Otherwise they are made of captures.
+	fromPending bool
+	allFound    bool // every argument led to captures
+	verdicts    []*golden.Verdict
+	remarks     []analyze.Remark
 }
 
-func newGoldenRun(env *Environment, c *cli.Context) (*goldenRun, error) {
-	run := &goldenRun{env: env, c: c, store: golden.Store{Dir: c.String("dir")}}
-	if info, err := os.Stat(run.store.Dir); run.store.Dir == "" || err == nil && !info.IsDir() {
-		return nil, usagef("--dir: %q is not a directory", snapshots.Untrusted(run.store.Dir))
+// withVerdicts compares reports with their goldens, and goes on with a step. One that decides may write goldens.
+func withVerdicts(decides bool, step func(*goldenRun) error) func(*call) error {
+	return func(c *call) error {
+		run := &goldenRun{call: c, store: golden.Store{Dir: c.String("dir")}, fromPending: decides && c.IsSet("pending")}
+		err := run.openStores()
+		switch {
+		case err != nil:
+		case decides && !slices.Contains([]string{"", "0", "false"}, c.Getenv("CI")) && !c.Bool("force"): // a job that accepts what it finds checks nothing
+			err = usagef("golden %s does not write in CI. Use --force to write anyway", c.Command.Name)
+		case run.fromPending:
+			err = run.judgePending()
+		case decides:
+			err = run.judgeCaptures(&run.store)
+		default:
+			err = run.judgeCaptures(run.pending)
+		}
+		if err != nil {
+			return err
+		}
+		return step(run)
 	}
-	if c.IsSet("pending") {
-		run.pending = &golden.Store{Dir: c.String("pending"), Pending: true}
+}
+
+func (run *goldenRun) openStores() (err error) {
+	if info, err := os.Stat(run.store.Dir); run.store.Dir == "" || err == nil && !info.IsDir() {
+		return usagef("--dir: %q is not a directory", snapshots.Untrusted(run.store.Dir))
+	}
+	if run.IsSet("pending") {
+		run.pending = &golden.Store{Dir: run.String("pending"), Pending: true}
 		if run.pending.Dir == "" {
-			return nil, usagef("--pending: the name of the directory is empty")
+			return usagef("--pending: the name of the directory is empty")
 		}
 	}
-	var err error
 	if run.redactions, err = run.store.Redactions(); err != nil {
-		return nil, usagef("%v", err)
+		return usagef("%s", err.Error()) // it may show lines of the file
 	}
 	run.accepted, err = run.store.List()
-	return run, err
+	return err
 }
 
-// goldenAction makes a run and does what is to be done, one step after the other, until one fails.
-func goldenAction(env *Environment, steps ...func(*goldenRun) error) cli.ActionFunc {
-	return func(c *cli.Context) error {
-		run, err := newGoldenRun(env, c)
-		for _, step := range steps {
-			if err == nil {
-				err = step(run)
-			}
-		}
+// judgePending compares the pending reports that are named, or all.
+func (run *goldenRun) judgePending() error {
+	if !isDir(run.pending.Dir) {
+		return errors.New(shown(run.pending.Dir) + ": not a directory")
+	}
+	names, err := run.pending.List()
+	if err != nil {
 		return err
 	}
-}
-
-// mayWrite refuses to write goldens in CI: a job that accepts what it finds checks nothing.
-func (run *goldenRun) mayWrite() error {
-	if !slices.Contains([]string{"", "0", "false"}, run.env.Getenv("CI")) && !run.c.Bool("force") {
-		return usagef("golden %s does not write in CI. Use --force to write anyway", run.c.Command.Name)
+	for _, name := range run.Args().Slice() {
+		if !slices.Contains(names, name) {
+			return usagef("%s has no pending report for %q%s", shown(run.pending.Dir), name, spelling.DidYouMean(name, names))
+		}
+	}
+	if run.Args().Present() {
+		names = run.Args().Slice()
+	}
+	for _, name := range names {
+		verdict := golden.Unjudged(name, "the pending report cannot be read")
+		current, err := run.pending.Read(name)
+		if err == nil {
+			verdict = run.judge(current)
+		}
+		run.fail(err)
+		run.verdicts = append(run.verdicts, verdict)
 	}
 	return nil
 }
 
-// take prepares to check the captures that were named, and to write to a store, nil for none, which must not lie in them.
-func (run *goldenRun) take(store *golden.Store) error {
-	arguments, err := captureArguments(run.c, math.MaxInt)
-	if err != nil {
-		return err
-	}
-	captures, _, code := run.env.searchCaptures(arguments)
-	run.captures = captures
-	run.fail(code)
-	if store != nil {
+// judgeCaptures checks the captures that are named, and compares their reports. The store that will be written to must not lie in them; it may be nil.
+func (run *goldenRun) judgeCaptures(written *golden.Store) error {
+	failures, err := run.findAll()
+	if err == nil && written != nil {
 		var paths []string
-		for _, capture := range run.captures {
-			paths = append(paths, store.Path(capture.Name))
+		for _, capture := range run.inputs {
+			paths = append(paths, written.Path(capture.Name))
 		}
-		if err := apart(run.captures, paths...); err != nil {
-			return err
-		}
+		err = apart(run.inputs, paths...)
 	}
-	run.checker, err = run.env.newChecker(run.c, run.captures)
-	return err
-}
-
-// orphans are the captures that have a golden and are not among those that were found.
-func (run *goldenRun) orphans() []string {
-	kept := run.store.Baselines()
-	for _, capture := range run.captures {
-		kept = append(kept, capture.Name)
-	}
-	return slices.DeleteFunc(slices.Clone(run.accepted), func(name string) bool { return slices.Contains(kept, name) })
-}
-
-// takeToDecide prepares to write goldens: from captures, or with --pending from the pending reports that are named, or all.
-func (run *goldenRun) takeToDecide() error {
-	if run.pending == nil {
-		return run.take(&run.store)
-	}
-	if info, err := os.Stat(run.pending.Dir); err != nil || !info.IsDir() {
-		return &exit{code: unreadable, message: shown(run.pending.Dir) + ": not a directory"}
-	}
-	all, err := run.pending.List()
-	run.from, run.names = run.pending, run.c.Args().Slice()
-	for _, name := range run.names {
-		if err == nil && !slices.Contains(all, name) {
-			err = usagef("%s has no pending report for %q%s", shown(run.from.Dir), name, spelling.DidYouMean(name, all))
-		}
-	}
-	if len(run.names) == 0 {
-		run.names = all
-	}
-	return err
-}
-
-func (run *goldenRun) fail(code exitCode) { run.codes = append(run.codes, code) }
-
-// complain says that a file could not be read or written; it does nothing without an error.
-func (run *goldenRun) complain(err error) {
 	if err != nil {
-		run.fail(unreadable)
-		run.env.complain("%s", format.Clean(err.Error()))
-	}
-}
-
-// end writes the result, says what to do now, and ends the run.
-func (run *goldenRun) end(text string, advice ...string) error {
-	if err := write(run.env.Stdout, []byte(text)); err != nil {
 		return err
 	}
-	for _, line := range advice {
-		run.env.complain("%s", line)
-	}
-	return exitWith(worst(run.codes...))
-}
-
-// judge makes or reads all reports and compares them with their goldens, in the order of their names.
-func (run *goldenRun) judge() ([]*golden.Verdict, error) {
-	var verdicts []*golden.Verdict
-	for _, name := range run.names {
-		verdict := golden.Unjudged(name, "the pending report cannot be read")
-		current, err := run.from.Read(name)
-		if err == nil {
-			verdict = run.judgeOne(current)
-		}
-		run.complain(err)
-		verdicts = append(verdicts, verdict)
+	checker, err := run.newChecker(run.inputs, cluster.Release{})
+	if err != nil {
+		return err
 	}
 	type judged struct {
 		verdict *golden.Verdict
 		crash   *analyze.Outcome // of a rule: there is no verdict then
 	}
-	for capture, read := range readCaptures(run.env, run.captures, func(_ reading.Capture, snapshot *snapshots.Snapshot) (judged, error) {
-		result := run.checker.check(snapshot)
+	for capture, read := range readAll(run.call, func(_ reading.Capture, s *snapshots.Snapshot) (judged, error) {
+		result := checker.check(s)
 		if i := slices.IndexFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.State == analyze.Crashed }); i >= 0 {
 			return judged{crash: &result.Outcomes[i]}, nil
 		}
 		err := result.Locate()
-		return judged{verdict: run.judgeOne(golden.Of(result))}, err
+		return judged{verdict: run.judge(golden.Of(result))}, err
 	}) {
 		verdict, crash := read.made.verdict, read.made.crash
 		switch {
 		case read.err != nil:
-			return nil, read.err
-		case read.code != clean:
-			run.checker.unread(capture.Name)
+			return read.err
+		case read.failure != nil:
+			checker.plans[capture.Name].account.Unread(capture.Name)
 			verdict = golden.Unjudged(capture.Name, "the capture cannot be read")
 		case crash != nil:
 			verdict = golden.Unjudged(capture.Name, "the rule "+crash.Rule+" crashed")
-			run.fail(crashed)
-			run.env.complain("%s: %s; please report it: %s", capture.Name, verdict.Problem, format.Clean(crash.Crash))
-		}
-		run.fail(read.code)
-		if verdict.State == golden.Accepted && run.c.Command.Name == "check" {
+			run.note(crashed)
+			run.complain("%s: %s; please report it: %s", capture.Name, verdict.Problem, format.Clean(crash.Crash))
+		case verdict.State == golden.Accepted && written != &run.store:
 			verdict.Accepted, verdict.Current = nil, nil // there is nothing to write, and a fleet has many
 		}
-		verdicts = append(verdicts, verdict)
+		run.verdicts = append(run.verdicts, verdict)
 	}
-	if run.checker != nil {
-		run.remarks = run.checker.conclude()
+	run.allFound, run.remarks = len(failures) == 0, checker.conclude()
+	// A redaction that matches nothing in all captures of the store is wrong: they may say what it hides in other words.
+	if useless := run.redactions.Useless(); len(useless) > 0 && run.code == clean && len(run.orphans()) == 0 {
+		return usagef("%s: match %q: matches nothing in these reports: correct it, or remove it",
+			shown(filepath.Join(run.store.Dir, golden.RedactionsFile)), useless[0].Match)
 	}
-	return verdicts, run.checkRedactions()
+	return nil
 }
 
-func (run *goldenRun) judgeOne(current *golden.Golden) *golden.Verdict {
-	verdict := run.store.Judge(run.redactions.Apply(current), golden.Part(run.c.String("only")))
+func (run *goldenRun) judge(current *golden.Golden) *golden.Verdict {
+	verdict := run.store.Judge(run.redactions.Apply(current), golden.Part(run.String("only")))
 	if verdict.Difference != nil && verdict.Accepted != nil {
 		run.redactions.Apply(verdict.Accepted) // notes which redactions were of use when it was accepted
 	}
 	return verdict
 }
 
-// checkRedactions fails if a redaction matches nothing in all captures of the store: they may say what it hides in other words.
-func (run *goldenRun) checkRedactions() error {
-	useless := run.redactions.Useless()
-	if len(useless) == 0 || run.from != nil || worst(run.codes...) >= unreadable || len(run.orphans()) > 0 {
-		return nil
+// orphans are the captures that have a golden and are not among those that were found.
+func (run *goldenRun) orphans() []string {
+	kept := run.store.Baselines()
+	for _, capture := range run.inputs {
+		kept = append(kept, capture.Name)
 	}
-	return usagef("%s: match %q: matches nothing in these reports: correct it, or remove it",
-		shown(filepath.Join(run.store.Dir, golden.RedactionsFile)), useless[0].Match)
-}
-
-func isTree(argument string) bool {
-	return argument == "..." || strings.HasSuffix(filepath.ToSlash(argument), "/...")
+	return slices.DeleteFunc(slices.Clone(run.accepted), func(name string) bool { return slices.Contains(kept, name) })
 }
 
 // complainAbout says why there is no golden to compare a report with.
 func (run *goldenRun) complainAbout(verdict *golden.Verdict) {
-	if run.from == nil && verdict.State != golden.Accepted {
-		run.fail(found)
-	}
-	if run.from == nil && verdict.State == golden.Missing {
-		run.env.complain("%s: no golden %s", shown(verdict.Capture), shown(run.store.Path(verdict.Capture)))
+	run.noteIf(!run.fromPending && verdict.State != golden.Accepted, found)
+	if !run.fromPending && verdict.State == golden.Missing {
+		run.complain("%s: no golden %s", shown(verdict.Capture), shown(run.store.Path(verdict.Capture)))
 	} else if verdict.State == golden.Unreadable {
-		run.complain(verdict.Err)
+		run.fail(verdict.Err)
 	}
+}
+
+// changes says in a line how a report stands to its golden, then what happened.
+func (run *goldenRun) changes(verdict *golden.Verdict) string {
+	text := shown(verdict.Capture) + ": " + verdict.Summary() + "\n"
+	if verdict.Accepted != nil {
+		text += run.text().Of(format.Difference(verdict.Difference.Difference))
+	}
+	return text
+}
+
+// write writes the golden with what is taken over, removes a pending report that is done with, and returns what to say.
+func (run *goldenRun) write(verdict *golden.Verdict, take func(key string) bool) (text string) {
+	next := verdict.Next(take)
+	d := golden.Compare(verdict.Accepted, next)
+	if d.Any() || len(d.Added) > 0 || verdict.Accepted.Capture == next.Capture && !bytes.Equal(verdict.Accepted.Encode(), next.Encode()) {
+		if err := run.store.Write(next); err != nil {
+			run.fail(err)
+			return ""
+		}
+		text = "wrote " + shown(run.store.Path(next.Capture)) + "\n"
+	}
+	if run.fromPending && !golden.Compare(next, verdict.Current).Any() {
+		run.fail(run.pending.Remove(verdict.Capture))
+	}
+	return text
 }

@@ -9,17 +9,17 @@ import (
 )
 
 func TestHelpFitsEightyColumns(t *testing.T) {
-	fits := func(path []string, _ *cli.Command) {
+	fits := func(path []string, command *cli.Command) {
 		_, help, _ := runQuietly(append(path, "--help"))
 		for line := range strings.SplitSeq(help, "\n") {
 			if utf8.RuneCountInString(line) > 80 {
 				t.Errorf("%q: %q", path, line)
 			}
 		}
-		if help == "" {
+		if command != nil && command.Usage == "" || help == "" {
 			t.Errorf("%q has no help", path)
 		}
 	}
 	fits(nil, nil)
-	eachCommand(newProgram(&Environment{}).Subcommands, nil, fits)
+	eachCommand(newCall(Environment{}).program().Subcommands, nil, fits)
 }

@@ -145,7 +145,7 @@ func TestNoComplaintDoesHarm(t *testing.T) {
 	for _, text := range hostileTexts {
 		try(text)
 		try("--" + text)
-		eachCommand(newProgram(&Environment{}).Subcommands, nil, func(path []string, command *cli.Command) {
+		eachCommand(newCall(Environment{}).program().Subcommands, nil, func(path []string, command *cli.Command) {
 			try(append(path, text)...)
 			try(append(path, text, text)...)
 			try(append(path, "--"+text)...)

@@ -29,15 +29,19 @@ func TestReadingSideBySideLooksLikeOneAfterTheOther(t *testing.T) {
 	}
 	env, _, want := buffers()
 	for _, capture := range captures {
-		failure, code, err := env.readCapture(capture, func(*snapshots.Snapshot) error { return nil })
-		fmt.Fprintln(want, capture.Name, failure, code, err)
+		alone := newCall(env)
+		alone.inputs = []reading.Capture{capture}
+		for _, read := range readAll(alone, func(reading.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
+			fmt.Fprintln(want, capture.Name, read.failure, read.err)
+		}
 	}
 	for _, cores := range []int{1, 2, 7} {
 		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(cores))
 		env, _, got := buffers()
 		var begun atomic.Int64
-		used := 0
-		for capture, read := range readCaptures(&env, captures, func(capture reading.Capture, _ *snapshots.Snapshot) (string, error) {
+		c, used := newCall(env), 0
+		c.inputs = captures
+		for capture, read := range readAll(c, func(capture reading.Capture, _ *snapshots.Snapshot) (string, error) {
 			begun.Add(1)
 			time.Sleep(time.Duration(rand.IntN(1000)) * time.Microsecond)
 			return capture.Name, nil
@@ -45,10 +49,10 @@ func TestReadingSideBySideLooksLikeOneAfterTheOther(t *testing.T) {
 			if used++; int(begun.Load()) > used+cores {
 				t.Errorf("%d captures were begun with %d cores, and %d used", begun.Load(), cores, used)
 			}
-			if read.code == clean && read.made != capture.Name {
+			if read.failure == nil && read.made != capture.Name {
 				t.Errorf("%s came of %s", read.made, capture.Name)
 			}
-			fmt.Fprintln(got, capture.Name, read.failure, read.code, read.err)
+			fmt.Fprintln(got, capture.Name, read.failure, read.err)
 		}
 		if got.String() != want.String() {
 			t.Errorf("%d cores: got\n%s\nwant\n%s", cores, got, want)
@@ -60,7 +64,9 @@ func TestReadingSideBySideLooksLikeOneAfterTheOther(t *testing.T) {
 func TestReadingSideBySideEndsWithItsUser(t *testing.T) {
 	before := runtime.NumGoroutine()
 	env, _, _ := buffers()
-	for range readCaptures(&env, make([]reading.Capture, 20), func(reading.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
+	c := newCall(env)
+	c.inputs = make([]reading.Capture, 20)
+	for range readAll(c, func(reading.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
 		break
 	}
 	for deadline := time.Now().Add(10 * time.Second); runtime.NumGoroutine() > before; time.Sleep(time.Millisecond) {

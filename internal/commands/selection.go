@@ -12,32 +12,31 @@ import (
 	"restate-lint/rules"
 )
 
-func selectionFlags() []cli.Flag {
-	return []cli.Flag{
-		&cli.StringSliceFlag{Name: "rule", Usage: "run only this `RULE`, or those of a pattern such as 'nodeset-*'; may be repeated"},
-		&cli.StringSliceFlag{Name: "skip", Usage: "do not run this `RULE`, or those of a pattern; may be repeated"},
+// matching are the rules that some patterns mean, each once.
+func matching(all []*rules.Rule, patterns []string) (meant []*rules.Rule, err error) {
+	for _, pattern := range patterns {
+		some, err := rules.Matching(all, pattern)
+		if err != nil {
+			return nil, err
+		}
+		meant = append(meant, slices.DeleteFunc(slices.Clone(some), func(rule *rules.Rule) bool { return slices.Contains(meant, rule) })...)
 	}
+	return meant, nil
 }
 
 // selectedRules are the rules that a command runs: chosenRules, or those of --rule, without those of --skip.
-func selectedRules(c *cli.Context, profile *analyze.Profile, file *config.File) ([]*rules.Rule, error) {
-	selected := chosenRules(profile, file)
-	for _, flag := range []string{"rule", "skip"} {
-		var named []*rules.Rule
-		for _, pattern := range c.StringSlice(flag) {
-			some, err := rules.Matching(rules.All(), pattern)
-			if err != nil {
-				return nil, usagef("--%s: %v", flag, err)
-			}
-			named = append(named, some...)
-		}
-		isNamed := func(rule *rules.Rule) bool { return slices.Contains(named, rule) }
-		if flag == "skip" {
-			selected = slices.DeleteFunc(selected, isNamed)
-		} else if len(named) > 0 {
-			selected = slices.DeleteFunc(rules.All(), func(rule *rules.Rule) bool { return !isNamed(rule) })
-		}
+func (c *call) selectedRules(profile *analyze.Profile, file *config.File) ([]*rules.Rule, error) {
+	selected, err := matching(rules.All(), c.StringSlice("rule"))
+	if err != nil {
+		return nil, usagef("--rule: %v", err)
+	} else if selected == nil {
+		selected = chosenRules(profile, file)
 	}
+	skipped, err := matching(rules.All(), c.StringSlice("skip"))
+	if err != nil {
+		return nil, usagef("--skip: %v", err)
+	}
+	selected = slices.DeleteFunc(selected, func(rule *rules.Rule) bool { return slices.Contains(skipped, rule) })
 	if len(selected) == 0 {
 		return nil, usagef("the flags, profile and configuration leave no rule to run")
 	}
@@ -55,8 +54,8 @@ func profileFlag(usage string) cli.Flag {
 	return &cli.StringFlag{Name: "profile", Usage: usage + strings.Join((*config.File)(nil).ProfileNames(), ", ") + ", or a `NAME` from the configuration"}
 }
 
-// profileOf is the profile that a command was asked for, or that of the configuration; nil for none, and without a profileFlag.
-func profileOf(c *cli.Context, file *config.File) (*analyze.Profile, error) {
+// profile is the one that a command was asked for, or that of the configuration; nil for none, and without a profileFlag.
+func (c *call) profile(file *config.File) (*analyze.Profile, error) {
 	if !c.IsSet("profile") {
 		if file == nil || findFlag(c.Command, "profile") == nil {
 			return nil, nil
@@ -72,8 +71,15 @@ func profileOf(c *cli.Context, file *config.File) (*analyze.Profile, error) {
 	return profile, nil
 }
 
-func showFlag() cli.Flag {
-	return choiceFlag("show", "print findings of this severity and above; --all adds notes", "warning", "note", "error")
+// reportFlags say which findings a report shows, and which ones fail. More flags follow them.
+func reportFlags(fails string, more ...cli.Flag) []cli.Flag {
+	return append([]cli.Flag{
+		choiceFlag("fail-on", fails+" on findings of this severity and above", "error", "warning", "note", "never"),
+		choiceFlag("show", "print findings of this severity and above", "warning", "note", "error"),
+		toggle("all", "print every finding in full, including notes"),
+		toggle("show-suppressed", "print suppressed findings too; they never count"),
+		colourFlag(),
+	}, more...)
 }
 
 // chosen are the thresholds of a run: those of the flags that were given, then of the profile, then the flags' defaults.
@@ -82,25 +88,20 @@ type chosen struct {
 	requireComplete bool
 }
 
-func thresholds(c *cli.Context, profile *analyze.Profile) chosen {
-	failOn := c.String("fail-on")
-	show := c.String("show")
-	complete := c.Bool("require-complete")
-	if profile != nil {
-		if !c.IsSet("fail-on") {
-			failOn = profile.FailOn
-		}
-		if !c.IsSet("show") {
-			show = profile.Show
-		}
-		if !c.IsSet("require-complete") {
-			complete = profile.RequireComplete
-		}
+func (c *call) thresholds(profile *analyze.Profile) chosen {
+	t := chosen{severityOf(c.String("fail-on")), severityOf(c.String("show")), c.Bool("require-complete")}
+	if profile != nil && !c.IsSet("fail-on") {
+		t.failOn = severityOf(profile.FailOn)
+	}
+	if profile != nil && !c.IsSet("require-complete") {
+		t.requireComplete = profile.RequireComplete
 	}
 	if c.Bool("all") && !c.IsSet("show") {
-		show = rules.Note.String()
+		t.show = rules.Note
+	} else if profile != nil && !c.IsSet("show") {
+		t.show = severityOf(profile.Show)
 	}
-	return chosen{severityOf(failOn), severityOf(show), complete}
+	return t
 }
 
 const never = rules.Error + 1

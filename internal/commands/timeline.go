@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"time"
 
-	multierror "github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/format"
@@ -17,73 +16,44 @@ import (
 	"restate-lint/snapshots/timeline"
 )
 
-func timelineCommand(env *Environment) *cli.Command {
-	return &cli.Command{
-		Name:      "timeline",
-		Usage:     "say what happened, and when partitions did not answer, from server logs",
-		ArgsUsage: "PATH...",
-		Description: `A PATH is a log, a directory, an archive, or - for standard input. Directories and archives are read with all that is in them.
-Give the logs of all nodes: only the log of its leader says who led a partition. Servers up to 1.7.2 do not say it: their logs should
-begin with the start of the server, or outages may be missing. Rotated and compressed logs are fine, in any order, and so is
-what tools put before or around the lines. Clocks that differ are corrected. Captures and metadata stores add what was changed.
-Each cluster has its own timeline. All times are UTC.
+func timelineCommand() command {
+	return command{name: "timeline", arguments: "PATH...", run: tell, flags: answerFlags(
+		&cli.StringFlag{Name: "since", Usage: "leave out what ended before `TIME`"},
+		&cli.StringFlag{Name: "until", Usage: "leave out what began after `TIME`"},
+		&cli.StringSliceFlag{Name: "partition", Usage: "show only partition `N`"},
+		&cli.StringSliceFlag{Name: "node", Usage: "show only the events of `NODE`: N3 or a name"},
+		toggle("all", "print every event"),
+	)}
+}
 
-  kubectl logs --prefix -l app=restate --tail=-1 | restate-lint timeline -
-
-A TIME is 07:22, 2026-12-22T07:22:21Z, or 2h for two hours before the end of the logs.
-
-` + answerHelp + `
-
-exit codes: 0 the logs were read, 2 wrong usage, 3 an input could not be read`,
-		Flags: append(formatFlags(format.AnswerFormats()),
-			&cli.StringFlag{Name: "since", Usage: "leave out what ended before `TIME`"},
-			&cli.StringFlag{Name: "until", Usage: "leave out what began after `TIME`"},
-			&cli.StringSliceFlag{Name: "partition", Usage: "show only partition `N`; may be repeated"},
-			&cli.StringSliceFlag{Name: "node", Usage: "show only the events of `NODE`: N3 or a name; may be repeated"},
-			&cli.BoolFlag{Name: "all", Usage: "print every event"},
-			colourFlag(),
-		),
-		Action: func(c *cli.Context) error {
-			outputs, err := outputsOf(c, format.AnswerFormats())
-			if err != nil {
-				return err
-			}
-			if !c.Args().Present() {
-				return usagef("timeline needs a PATH: logs, or directories and archives with logs")
-			}
-			if timesStdin(c.Args().Slice()) > 1 {
-				return usagef("standard input (-) can be read only once")
-			}
-			logs, captures, err := reading.Gather(env.Stdin, c.Args().Slice()...)
-			code := clean
-			if several := (*multierror.Error)(nil); errors.As(err, &several) {
-				for _, problem := range several.Errors {
-					env.complain("%s", problem)
-					if !errors.Is(problem, reading.ErrSkipped) {
-						code = unreadable
-					}
-				}
-			}
-			timelines := timeline.Each(logs, captures...)
-			if len(timelines) == 0 {
-				if code == clean {
-					env.complain("found no log of a Restate server, and no metadata that shows changes")
-				}
-				return exitWith(unreadable)
-			}
-			selection, err := selectionOf(c, timelines)
-			if err != nil {
-				return err
-			}
-			for _, t := range timelines {
-				t.Select(selection)
-			}
-			if err := env.answer(c, outputs, format.Timelines(Version, timelines), inputsAt(c.Args().Slice())...); err != nil {
-				return err
-			}
-			return exitWith(code)
-		},
+func tell(c *call) error {
+	paths := c.Args().Slice()
+	if len(paths) == 0 {
+		return usagef("timeline needs a PATH: logs, or directories and archives with logs")
+	} else if timesStdin(paths) > 1 {
+		return errStdinTwice
 	}
+	logs, captures, err := reading.Gather(c.Stdin, paths...)
+	for _, problem := range problemsIn(err) {
+		c.complain("%v", problem)
+		c.noteIf(!errors.Is(problem, reading.ErrSkipped), unreadable)
+	}
+	timelines := timeline.Each(logs, captures...)
+	if len(timelines) == 0 {
+		if c.code == clean {
+			return errors.New("found no log of a Restate server, and no metadata that shows changes")
+		}
+		return nil
+	}
+	selection, err := selectionOf(c.Context, timelines)
+	if err != nil {
+		return err
+	}
+	for _, t := range timelines {
+		t.Select(selection)
+	}
+	c.inputs = inputsAt(paths)
+	return c.answer(format.Timelines(Version, timelines))
 }
 
 // inputsAt are the files and directories that paths name or lead into. Nothing is written there.

@@ -26,7 +26,7 @@ var (
 func TestACaptureIsNeverCalledASnapshot(t *testing.T) {
 	told := func(where any, text string) {
 		for line := range strings.Lines(text) {
-			if strings.Contains(strings.ToLower(asKey.ReplaceAllString(line, "")), "snapshot") && !ofRestate.MatchString(line) && !strings.Contains(line, "copy of the snapshot") {
+			if strings.Contains(strings.ToLower(asKey.ReplaceAllString(line, "")), "snapshot") && !ofRestate.MatchString(line) {
 				t.Errorf("%v: say capture: %s", where, line)
 			}
 		}
@@ -50,6 +50,16 @@ func TestACaptureIsNeverCalledASnapshot(t *testing.T) {
 			if !strings.HasSuffix(defined.Type().String(), "snapshots.Snapshot") { // what holds that type may be called after it
 				t.Errorf("%v: %s is named after snapshots", p.Fset.Position(name.Pos()), name.Name)
 			}
+		}
+	}
+	help, _ := filepath.Glob("../commands/help/*.txt")
+	for _, file := range help {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for sentence := range strings.SplitSeq(strings.ReplaceAll(string(text), "\n", " "), ". ") {
+			told(file, sentence)
 		}
 	}
 	blocks := regexp.MustCompile("(?s)```(yaml|sql).*?```")
