@@ -15,6 +15,7 @@ import (
 
 	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
 
@@ -73,8 +74,10 @@ func identify(findings []rules.Finding) error {
 	seen := make(map[string]bool)
 	for i := range findings {
 		f := &findings[i]
-		rule, _, ok := strings.Cut(f.Fingerprint, "@")
-		f.Rule = cmp.Or(f.Rule, rule)
+		rule, entity, ok := strings.Cut(f.Fingerprint, "@")
+		if f.Rule == "" { // a golden says no more than the fingerprint
+			f.Rule, f.Subject = rule, outermost(entity)
+		}
 		switch {
 		case !ok:
 			return fmt.Errorf("%q is not the fingerprint of a finding", f.Fingerprint)
@@ -90,6 +93,25 @@ func identify(findings []rules.Finding) error {
 		seen[f.Fingerprint] = true
 	}
 	return nil
+}
+
+// outermost reads the first entity in a path such as "log/3/segment/0", if it is one that can come and go.
+func outermost(path string) (s rules.Subject) {
+	kind, rest, _ := strings.Cut(path, "/")
+	name, _, _ := strings.Cut(rest, "/")
+	name, _, _ = strings.Cut(name, "#")
+	switch id, err := cluster.ParseNodeID(name); { // which reads plain numbers, too
+	case kind == "deployment":
+		s.Deployment = name
+	case err != nil:
+	case kind == "node":
+		s.Node = &id
+	case kind == "log":
+		s.Log = new(cluster.LogID(id))
+	case kind == "partition":
+		s.Partition = new(cluster.PartitionID(id))
+	}
+	return s
 }
 
 // ReadReport is DecodeReport for a report that is to be printed again: it has to be whole, and what it says has to be possible. The sources

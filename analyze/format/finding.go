@@ -84,7 +84,7 @@ func (p *page) finding(f *rules.Finding, lines map[snapshots.Position]snapshots.
 	named := func(name string) words { return phrase(faint.ornament("="), plain.ornament(" "), name) }
 	const width = len("= caused by")
 	entity := f.Subject.Entity()
-	if f.Fingerprint != f.Rule+"@"+entity { // a golden keeps no subject
+	if f.Fingerprint != f.Rule+"@"+entity { // a golden keeps only a part of the subject
 		entity = f.Fingerprint
 	}
 	shown := *f
