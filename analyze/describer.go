@@ -99,8 +99,8 @@ func logletOf(log *snapshots.Log, i int) (id cluster.LogletID, ok bool) {
 
 // replicationOf is the replication property as it is printed, or why it cannot be used.
 func replicationOf(placement *snapshots.Placement) string {
-	if placement.Invalid != "" {
-		return "invalid: " + placement.Invalid
+	if placement.Invalid != nil {
+		return "invalid: " + placement.Invalid.Error()
 	}
 	return placement.Replication.String()
 }
@@ -222,7 +222,7 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 			m.Name, m.Location = w.snapshot.Nodes.Get(id).Name, member.Location.String()
 		}
 	}
-	if known && placement.Invalid == "" {
+	if known && placement.Invalid == nil {
 		described.Quorums = &QuorumDescription{
 			Effective: effective, Missing: shortfallWords(checker.Missing()), WriteQuorum: checker.WriteQuorum(writes), FMajority: checker.FMajority(cluster.Member.MayAnswer),
 		}

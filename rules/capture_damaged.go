@@ -121,9 +121,6 @@ func reportRivals(pass *Pass) {
 			At:       wholeDocument(kept),
 			Steps:    do("Capture everything again, into an empty folder."),
 		}
-		if more := len(others) - listShown; more > 0 {
-			f.Why += fmt.Sprintf(" %d more are not listed.", more)
-		}
 		for i, other := range others {
 			if i < listShown {
 				f.Observed += fmt.Sprintf(", %v in %s", other.Version, other.Source.Name)

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/disks"
 )
 
@@ -27,22 +28,22 @@ var _ = register(Rule{
 				own.Fingerprint = 0
 			}
 		}
-		foreign := make(map[string][]*disks.Marker) // by what tells that they are of another cluster
+		foreign := make(map[cluster.Fingerprint][]*disks.Marker) // 0 where only the name tells that they are of another cluster
 		for _, marker := range pass.Snapshot.Markers {
 			switch {
 			case marker.Fingerprint != 0 && own.Fingerprint != 0 && marker.Fingerprint != own.Fingerprint:
-				foreign[marker.Fingerprint.String()] = append(foreign[marker.Fingerprint.String()], marker)
+				foreign[marker.Fingerprint] = append(foreign[marker.Fingerprint], marker)
 			case marker.ClusterName != "" && own.ClusterName != "" && marker.ClusterName != own.ClusterName:
-				foreign["cluster-name"] = append(foreign["cluster-name"], marker)
+				foreign[0] = append(foreign[0], marker)
 			case marker.Fingerprint == 0:
 				pass.Lacks(snapshots.ClusterMarker)
 			}
 		}
-		for part, markers := range foreign {
+		for fingerprint, markers := range foreign {
 			first := markers[0]
 			sources := mapped(markers, func(marker *disks.Marker) string { return marker.Document.Source.Name.String() })
 			f := Finding{
-				Subject:  Subject{Document: first.Document.Key(), Part: part},
+				Subject:  Subject{Document: first.Document.Key(), Part: fingerprint.String()},
 				Title:    wording.Say(sources, "belongs", "belong") + " to another cluster",
 				Observed: fmt.Sprintf("cluster name %q, fingerprint %v", first.ClusterName, first.Fingerprint),
 				Expected: fmt.Sprintf("cluster name %q, fingerprint %v, as in %s", own.ClusterName, own.Fingerprint, own.Document.Source.Name),
@@ -51,7 +52,8 @@ var _ = register(Rule{
 				Related:  see(own.FingerprintAt, "the cluster"),
 				Steps:    []Step{{Do: "Do not start a server with this data directory: give the node its own."}, {Do: "Find out whose it is, and keep it: it may be the only copy of its cluster."}},
 			}
-			if part == "cluster-name" {
+			if fingerprint == 0 {
+				f.Subject.Part = "cluster-name"
 				f.Why, f.At = "A server refuses to start with it.", first.ClusterNameAt
 			}
 			pass.Report(f)

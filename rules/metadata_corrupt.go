@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -96,6 +97,7 @@ func reportChains(pass *Pass) {
 				Expected: "a chain as Restate writes it",
 				Why:      consequence(log, i),
 				At:       at(i),
+				Place:    i,
 				Steps:    repairChain(pass.Snapshot),
 			})
 		}
@@ -131,7 +133,7 @@ func consequence(log *snapshots.Log, i int) string {
 	switch {
 	case log.Defect(i) != "":
 		return "No server can read it. All use the older version in their memory."
-	case segment.Placement != nil && segment.Placement.Invalid == cluster.Replication{}.Validate().Error():
+	case segment.Placement != nil && errors.Is(segment.Placement.Invalid, cluster.ErrNoScope):
 		return "A server that uses this segment panics."
 	case segment.Placement != nil && segment.Placement.Replication.Copies() == 0:
 		return "It is not known what a server does with it."
@@ -183,7 +185,7 @@ func faults(pass *Pass, log *snapshots.Log, i int) (at func(int) snapshots.Posit
 	if want := cluster.NewLogletID(log.ID, segment.Index); segment.Loglet != want {
 		report(log.LogletAt, "its loglet id is %v, not %v", segment.Loglet, want)
 	}
-	if placement.Invalid != "" {
+	if placement.Invalid != nil {
 		report(log.ReplicationAt, "replication is not usable: %s", placement.Invalid)
 	}
 	switch wanted := placement.Replication.Copies(); {
@@ -191,7 +193,7 @@ func faults(pass *Pass, log *snapshots.Log, i int) (at func(int) snapshots.Posit
 		report(log.ReplicationAt, "its nodeset is empty")
 	case placement.Count.Distinct < len(placement.Nodeset):
 		report(log.ReplicationAt, "its nodeset names a node twice")
-	case placement.Invalid == "" && wanted > placement.Count.Distinct:
+	case placement.Invalid == nil && wanted > placement.Count.Distinct:
 		report(log.ReplicationAt, "replication %v wants %d copies on %s", placement.Replication, wanted, wording.Count(placement.Count.Distinct, "node"))
 	}
 	return at, problems

@@ -19,7 +19,7 @@ var _ = register(Rule{
 		pass.requires(len(pass.Condition.Partitions.Undecided) == 0, snapshots.LiveProcessors)
 		for partition := range pass.Snapshot.InUse().Partitions.All() {
 			said := pass.Snapshot.Live.ProcessorsOf(partition.ID)
-			leaders := those(said, func(p snapshots.Processor) bool { return p.Effective == "leader" && p.Broken == "" })
+			leaders := those(said, func(p snapshots.Processor) bool { return p.Effective == cluster.Leader && p.Broken == "" })
 			f := Finding{Subject: Subject{Partition: &partition.ID}, Expected: "one leader that works", At: partition.At, Steps: []Step{{Command: "restatectl partitions list"}}}
 			if len(said) > 0 {
 				f.At = said[0].At()

@@ -25,7 +25,7 @@ func nodesOf(processors []snapshots.Processor) []cluster.NodeID {
 }
 
 // starting is true for a copy that has not begun to read its log.
-func starting(p snapshots.Processor) bool { return p.ReplayStatus == "starting" }
+func starting(p snapshots.Processor) bool { return p.ReplayStatus == cluster.ReplayStarting }
 
 // isDown reports whether nobody answers for a partition.
 func isDown(pass *Pass, id cluster.PartitionID) bool {

@@ -113,7 +113,7 @@ func leaderGone(pass *Pass, epoch *snapshots.Epoch) string {
 	case pass.Condition.IsSilent(leader.ID):
 		down, _ := pass.Condition.Down(leader.ID)
 		return leader.ID.String() + " " + down
-	case len(said) > 0 && !slices.ContainsFunc(said, func(p snapshots.Processor) bool { return p.Effective == "leader" }):
+	case len(said) > 0 && !slices.ContainsFunc(said, func(p snapshots.Processor) bool { return p.Effective == cluster.Leader }):
 		return "nobody leads it"
 	}
 	return ""

@@ -121,7 +121,7 @@ var knownFaults = []fault{
 		until: do("If you used restate state edit, patch or clear, do it again after the upgrade."),
 		meets: func(pass *Pass) string {
 			return copiesThat(pass, "copies with vqueues: ", func(p snapshots.Processor) bool {
-				return p.Effective == "follower" && slices.Contains(p.Features, "vqueues")
+				return p.Effective == cluster.Follower && slices.Contains(p.Features, "vqueues")
 			})
 		},
 	},
@@ -156,7 +156,7 @@ var knownFaults = []fault{
 				return ""
 			}
 			return copiesThat(pass, "signals are not recorded: ", func(p snapshots.Processor) bool {
-				return p.Effective == "leader" && !slices.Contains(p.Features, "preflight_signal_recording")
+				return p.Effective == cluster.Leader && !slices.Contains(p.Features, "preflight_signal_recording")
 			})
 		},
 	},

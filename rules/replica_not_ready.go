@@ -61,7 +61,7 @@ var _ = register(Rule{
 				continue // partition-not-working says why
 			}
 			for _, p := range s.Live.ProcessorsOf(id) {
-				state := p.ReplayStatus
+				state := string(p.ReplayStatus)
 				if p.Broken != "" {
 					state = "parked: " + p.Broken
 				} else if late, known := worlds.IsLate(s, id, p.Node.ID); !starting(p) || known && !late {

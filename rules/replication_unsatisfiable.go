@@ -42,7 +42,7 @@ func checkLogReplication(pass *Pass) {
 		Expected: "log servers that can hold the default replication " + replication.String(),
 		Why:      "Restate accepted this setting. It closes every log sooner or later, and cannot open it again.",
 		At:       logs.DefaultProvider.At,
-		Steps:    alternatives(lowerReplication(pass, "log", replication, candidates)...),
+		Steps:    alternatives(lowerReplication(pass, cluster.RoleLogServer, replication, candidates)...),
 	}
 	soon := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
 		return node.MayTakeSegments() || node.Has(cluster.RoleLogServer) && node.Storage == cluster.StorageProvisioning
@@ -106,7 +106,7 @@ func checkPartitionReplication(pass *Pass) {
 	if len(selection.Unlocated) > 0 {
 		f.Observed += "; without the zone that the replication needs: " + idList(selection.Unlocated)
 	}
-	ways := lowerReplication(pass, "partition", table.Replication, candidates)
+	ways := lowerReplication(pass, cluster.RoleWorker, table.Replication, candidates)
 	if cluster.SelectReplicas(pass.Snapshot.Nodes.Members(idsOf(slices.Concat(candidates, left))), table.Replication).Possible() {
 		ids := wording.Joined(idsOf(left), ",")
 		ways = append([]way{{"take the workers back", []Step{{Command: "restatectl nodes set-worker-state --nodes " + ids + " --worker-state active"}}}}, ways...)
@@ -127,11 +127,11 @@ func replicasUnsatisfiable(pass *Pass, table *snapshots.Partitions) bool {
 
 // lowerReplication are the ways to a replication that the candidates meet: one that asks for less, and, where it is about
 // zones or regions, more of those.
-func lowerReplication(pass *Pass, what string, replication cluster.Replication, candidates []*snapshots.Node) (ways []way) {
-	server := "log servers"
+func lowerReplication(pass *Pass, role cluster.Role, replication cluster.Replication, candidates []*snapshots.Node) (ways []way) {
+	server, what := "log servers", "log"
 	lowered := cluster.LowerForLogs
-	if what == "partition" {
-		server = "workers"
+	if role == cluster.RoleWorker {
+		server, what = "workers", "partition"
 		lowered = cluster.LowerForPartitions
 	}
 	if lower, ok := lowered(replication, pass.Snapshot.Nodes.Members(idsOf(candidates))); ok {

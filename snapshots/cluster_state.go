@@ -9,8 +9,8 @@ import (
 
 // runModes and replayStates are named as in the tables.
 var (
-	runModes     = map[uint64]string{1: "leader", 2: "follower"}
-	replayStates = map[uint64]string{1: "starting", 2: "active", 3: "catching_up"}
+	runModes     = map[uint64]cluster.Mode{1: "leader", 2: "follower"}
+	replayStates = map[uint64]cluster.ReplayStatus{1: "starting", 2: "active", 3: "catching_up"}
 )
 
 // clusterState reads what the cluster controller knows of nodes and their processors, which is a part of what the tables say: a ClusterState, in

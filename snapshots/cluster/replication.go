@@ -99,13 +99,16 @@ func (replication Replication) Copies() int {
 	return copies
 }
 
+// ErrNoScope says that a replication property asks for nothing.
+var ErrNoScope = errors.New("no scope is given")
+
 // Validate says why Restate would refuse the property as text: no scope is given, or the factor of a bigger scope exceeds
 // that of a smaller one. The object form in the parameters of a loglet is not checked when Restate reads it, so a
 // capture may hold either. Restate panics on the first when it uses it (1.2 to 1.7).
 func (replication Replication) Validate() error {
 	copies, given := replication.Factor(NodeScope)
 	if !given {
-		return errors.New("no scope is given")
+		return ErrNoScope
 	}
 	smaller, limit := NodeScope, copies
 	for _, scope := range scopes[1:] {

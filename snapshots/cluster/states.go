@@ -120,6 +120,24 @@ var MetadataServerStates = []MetadataServerState{MetadataProvisioning, MetadataS
 // Known reports whether the state is one of MetadataServerStates.
 func (state MetadataServerState) Known() bool { return slices.Contains(MetadataServerStates, state) }
 
+// Mode is what a copy of a partition does, in lower case. Releases from 1.7.3 know more modes than these; such a spelling is kept.
+type Mode string
+
+// The modes of all releases.
+const (
+	Leader   Mode = "leader"
+	Follower Mode = "follower"
+)
+
+// ReplayStatus says how far a copy of a partition has got with its log. It is empty for one that does not run. Other spellings are kept.
+type ReplayStatus string
+
+// A copy goes through "catching_up" between these two.
+const (
+	ReplayStarting ReplayStatus = "starting"
+	ReplayActive   ReplayStatus = "active"
+)
+
 // Role is a service that a node runs. A spelling that this package does not know is kept.
 type Role string
 

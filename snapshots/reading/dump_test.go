@@ -176,8 +176,8 @@ func (d *dumper) log(log *snapshots.Log) {
 			text += fmt.Sprintf(", loglet %v", segment.Loglet)
 			if p := segment.Placement; p != nil {
 				text += fmt.Sprintf(", sequencer %v, replication %v, nodeset %v", segment.Sequencer, p.Replication, p.Nodeset)
-				if p.Invalid != "" {
-					text += ", invalid: " + p.Invalid
+				if p.Invalid != nil {
+					text += ", invalid: " + p.Invalid.Error()
 				}
 			}
 		case snapshots.SealMarker:

@@ -2,6 +2,7 @@ package settings
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"path"
 	"slices"
@@ -29,11 +30,7 @@ func ReadManifest(source *text.Source, file []byte) (servers []*Server, err erro
 	var keys, weight int
 	offset := int64(0)
 	for len(file) > 0 {
-		end := bytes.Index(file, divider)
-		end++
-		if end == 0 {
-			end = len(file)
-		}
+		end := cmp.Or(bytes.Index(file, divider)+1, len(file))
 		document := file[:end]
 		lower := bytes.ToLower(document)
 		if (bytes.Contains(lower, []byte("restate")) || bytes.Contains(lower, []byte("configmap")) || bytes.Contains(lower, []byte("kind: service"))) && !empty().Match(document) {
@@ -62,6 +59,26 @@ func ReadManifest(source *text.Source, file []byte) (servers []*Server, err erro
 		servers = append(servers, w.server(source))
 	}
 	return servers, nil
+}
+
+// ManifestJSON returns the documents of a YAML file as JSON, with all scalars as texts. Aliases are resolved, and comments left out.
+func ManifestJSON(file []byte) (documents [][]byte, err error) {
+	if len(file) > mostBytes {
+		return nil, ErrOther
+	}
+	weight := 0
+	for _, document := range bytes.Split(file, divider) {
+		if empty().Match(document) {
+			continue
+		}
+		root := parseYAML(document, 0)
+		weight += root.weight()
+		if root == nil || weight > 8*mostWeight {
+			return nil, errors.New("no YAML, or too much of it")
+		}
+		documents = append(documents, root.print(nil))
+	}
+	return documents, nil
 }
 
 // name matches the variables that count for a server.

@@ -4,6 +4,7 @@ package settings
 
 import (
 	_ "embed"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -71,6 +72,23 @@ func (s *Setting) isTable() bool { return s.Type == "table" }
 
 // Find returns the setting of this name; nil if no release reads it.
 func Find(name string) *Setting { return known().settings[name] }
+
+// parts are what dots divide in the names of all settings, without the signs between their words.
+var parts = sync.OnceValue(func() map[string]bool {
+	parts := make(map[string]bool)
+	for name := range known().settings {
+		for part := range strings.SplitSeq(name, ".") {
+			parts[plain.Replace(part)] = true
+		}
+	}
+	return parts
+})
+
+// Names returns the whole names of all settings, sorted.
+func Names() []string { return slices.Sorted(maps.Keys(known().settings)) }
+
+// Known reports whether some setting, or the table of one, is called so.
+func Known(name string) bool { return parts()[plain.Replace(name)] }
 
 // Asked returns the releases that were asked for their settings, the oldest first.
 func Asked() []cluster.Release { return slices.Clone(known().asked) }

@@ -138,15 +138,11 @@ func (s *Setting) Refuses(value any) bool {
 		kind, ok := kinds[s.Type]
 		return ok && !kind.fits(value)
 	}
-	values := []any{value}
+	chosen := func(word string) bool { return slices.Contains(known, word) }
 	if s.isList() {
-		list, ok := value.([]any)
-		if !ok {
-			return true
-		}
-		values = list
+		return !lists(chosen)(value)
 	}
-	return slices.ContainsFunc(values, func(value any) bool { word, ok := value.(string); return !ok || !slices.Contains(known, word) })
+	return !texts(chosen)(value)
 }
 
 // limits are those of a whole number.

@@ -2,6 +2,7 @@ package settings
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/goccy/go-yaml/lexer"
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
+	"github.com/tidwall/gjson"
 )
 
 // What a document may have at most. The parser takes time that grows with the square of the number of keys.
@@ -68,30 +70,17 @@ func (v *value) get(path ...string) *value {
 	return v
 }
 
+// found is the same, and an empty value where the path leads nowhere.
+func (v *value) found(path []string) *value { return cmp.Or(v.get(path...), nothing) }
+
+var nothing = new(value)
+
 // str is the text of a scalar; empty for everything else.
-func (v *value) str(path ...string) string {
-	v = v.get(path...)
-	if v == nil {
-		return ""
-	}
-	return v.text
-}
+func (v *value) str(path ...string) string { return v.found(path).text }
 
-func (v *value) list(path ...string) []*value {
-	v = v.get(path...)
-	if v == nil {
-		return nil
-	}
-	return v.items
-}
+func (v *value) list(path ...string) []*value { return v.found(path).items }
 
-func (v *value) mapping(path ...string) []field {
-	v = v.get(path...)
-	if v == nil {
-		return nil
-	}
-	return v.fields
-}
+func (v *value) mapping(path ...string) []field { return v.found(path).fields }
 
 // start is where a scalar stands.
 func (v *value) start() int64 { return v.line(0) }
@@ -102,6 +91,27 @@ func (v *value) line(line int) int64 {
 		return 0
 	}
 	return v.starts[min(line, len(v.starts)-1)]
+}
+
+// print appends the value as JSON.
+func (v *value) print(out []byte) []byte {
+	switch {
+	case v == nil || v.null:
+		return append(out, "null"...)
+	case len(v.fields) > 0:
+		out = append(out, '{')
+		for _, f := range v.fields {
+			out = append(f.print(append(gjson.AppendJSONString(out, f.name), ':')), ',')
+		}
+		return append(out[:len(out)-1], '}')
+	case len(v.items) > 0:
+		out = append(out, '[')
+		for _, item := range v.items {
+			out = append(item.print(out), ',')
+		}
+		return append(out[:len(out)-1], ']')
+	}
+	return gjson.AppendJSONString(out, v.text)
 }
 
 // parseYAML reads one document, which stands at an offset of its file. It returns nil for what is no YAML, or too much of it.

@@ -34,7 +34,7 @@ func (e *Evidence) place(id cluster.PartitionID, log *logFacts) *Place {
 	said := e.Live.ProcessorsOf(id)
 	for i := range said {
 		p.told = append(p.told, said[i].Node.ID)
-		p.moves = p.moves || said[i].ReplayStatus == "active" && said[i].Idle > 0 && said[i].Idle < moving
+		p.moves = p.moves || said[i].ReplayStatus == cluster.ReplayActive && said[i].Idle > 0 && said[i].Idle < moving
 	}
 	if len(said) > 0 {
 		p.hear(e, id, said)
@@ -62,7 +62,7 @@ func (p *Place) hear(e *Evidence, id cluster.PartitionID, said []snapshots.Proce
 	for i := range said {
 		processor, node := &said[i], said[i].Node.ID
 		electing = electing || !p.Frozen && processor.Idle > 0 && processor.Idle < election
-		if processor.Broken != "" || processor.ReplayStatus == "starting" {
+		if processor.Broken != "" || processor.ReplayStatus == cluster.ReplayStarting {
 			p.Starting = append(p.Starting, node)
 			if late, known := IsLate(e.Snapshot, id, node); late && known && !e.Live.IsClosed(node) {
 				p.Late = append(p.Late, node)
@@ -71,7 +71,7 @@ func (p *Place) hear(e *Evidence, id cluster.PartitionID, said []snapshots.Proce
 		}
 		p.Stuck = false
 		// Of two that think they lead, only the one with the newer epoch can write.
-		if processor.Effective != "leader" {
+		if processor.Effective != cluster.Leader {
 			continue
 		}
 		p.torn = p.torn || p.Leader != Nobody && (e.misses(p.Leader, node) || e.misses(node, p.Leader))
