@@ -14,15 +14,13 @@ var _ = register(Rule{
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
 	Run: func(pass *Pass) {
-		byAddress := make(map[endpoint][]*snapshots.Node)
-		for _, node := range pass.nodes() {
-			if address, ok := parseEndpoint(node.Address); ok && address.scheme != "unix" {
-				address.scheme = ""
-				byAddress[address] = append(byAddress[address], node)
-			}
+		at := func(node *snapshots.Node) endpoint {
+			address, _ := parseEndpoint(node.Address)
+			address.scheme = ""
+			return address
 		}
-		for _, same := range byAddress {
-			if len(same) < 2 {
+		for _, same := range grouped(pass.nodes(), at) {
+			if len(same) < 2 || at(same[0]).host == "" { // each machine has its own unix sockets
 				continue
 			}
 			f := Finding{

@@ -14,17 +14,9 @@ var _ = register(Rule{
 	Category: Nodes,
 	Needs:    []snapshots.Kind{snapshots.NodesConfig},
 	Run: func(pass *Pass) {
-		var with, without []*snapshots.Node
-		for _, node := range pass.nodes() {
-			_, located := node.Location.Domain(cluster.ZoneScope)
-			switch {
-			case !node.Has(cluster.RoleLogServer) && !isWorker(node):
-			case located:
-				with = append(with, node)
-			default:
-				without = append(without, node)
-			}
-		}
+		holders := those(pass.nodes(), func(node *snapshots.Node) bool { return node.Has(cluster.RoleLogServer) || isWorker(node) })
+		with := those(holders, func(node *snapshots.Node) bool { return node.Location.Zone != "" })
+		without := those(holders, func(node *snapshots.Node) bool { return node.Location.Zone == "" })
 		choice := selectNodeset(pass, defaultReplication(pass))
 		if len(with) == 0 || len(without) == 0 || len(choice.Unlocated) > 0 { // replication-unsatisfiable reports the last
 			return

@@ -7,7 +7,6 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/references"
 )
 
 var _ = register(Rule{
@@ -32,13 +31,7 @@ var _ = register(Rule{
 				Why:      "Every log segment that lists it has one copy fewer. Its log server refuses to start.",
 				At:       node.StorageAt,
 			}
-			needs := condition.Needs{}
-			if open := references.Logs(named.Only(references.Open)); len(open) > 0 {
-				needs[condition.WriteElsewhere] = condition.Logs(open...)
-			}
-			if len(named) > 0 {
-				needs.AddTrim(condition.NewCopies, pass.Snapshot, references.Logs(named)...)
-			}
+			needs := toReplace(pass.Snapshot, condition.NewCopies, named)
 			switch node.Storage {
 			case cluster.StorageGone:
 				f.Severity = Warning

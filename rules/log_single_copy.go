@@ -46,7 +46,7 @@ var _ = register(Rule{
 			} else {
 				f.At = first.Log.SegmentAt(first.Place)
 			}
-			if logs := references.Logs(open); len(logs) > 0 {
+			if logs := open.Logs(); len(logs) > 0 {
 				f.Steps = append(f.Steps, pass.steps(condition.WriteElsewhere, condition.Logs(logs...))...)
 			}
 			pass.Report(f)
@@ -73,7 +73,7 @@ var _ = register(Rule{
 				Severity: Warning,
 				Title:    "Old log segments are on the disk of one node only",
 				Why:      "No other node can read them. No node can be removed before they are trimmed.",
-				Steps:    trimSteps(pass, condition.Trim, references.Logs(local)...),
+				Steps:    trimSteps(pass, condition.Trim, local.Logs()...),
 			})
 		}
 		if len(writers) > 1 {

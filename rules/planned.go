@@ -47,27 +47,22 @@ func subjectServer(c *settings.Server, setting string) Subject {
 	return subjectSetting(partName(cmp.Or(string(name), setting)))
 }
 
-// A reporter reports what is wrong with a setting of a server. Without a title, the finding says it of the setting.
-type reporter func(config *settings.Server, setting string, f Finding)
-
-// reportSettings returns a reporter that reports each place once: servers can share files and variables.
-func reportSettings(pass *Pass) reporter {
-	reported := make(map[snapshots.Position]bool)
-	return func(config *settings.Server, setting string, f Finding) {
-		f.At = cmp.Or(f.At, config.At(setting))
-		if reported[f.At] {
-			return
-		}
-		reported[f.At] = true
-		written := config.Written(setting)
-		f.Subject = subjectSetting(partName(setting))
-		f.Title = cmp.Or(f.Title, written+" "+f.Says)
-		f.Why = cmp.Or(f.Why, "The server does not start with it.")
-		if f.Steps == nil {
-			f.Steps = do("Set " + written + " to " + f.Expected + ".")
-		}
-		pass.Report(f)
+// reportSetting reports what is wrong with a setting of a server, at each place once: servers can share files and variables. Without a title,
+// the finding says it of the setting.
+func reportSetting(pass *Pass, config *settings.Server, setting string, f Finding) {
+	f.At = cmp.Or(f.At, config.At(setting))
+	if pass.places[f.At] {
+		return
 	}
+	pass.places[f.At] = true
+	written := config.Written(setting)
+	f.Subject = subjectSetting(partName(setting))
+	f.Title = cmp.Or(f.Title, written+" "+f.Says)
+	f.Why = cmp.Or(f.Why, "The server does not start with it.")
+	if f.Steps == nil {
+		f.Steps = do("Set " + written + " to " + f.Expected + ".")
+	}
+	pass.Report(f)
 }
 
 // copiesOf is how many copies of each record the settings ask for; 0 if they do not say.

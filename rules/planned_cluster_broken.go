@@ -15,11 +15,10 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Nodes,
 	Run: func(pass *Pass) {
-		report := reportSettings(pass)
 		var kept []*settings.Server
 		for _, together := range plannedClusters(pass) {
 			for _, all := range grouped(together, startOf) {
-				checkPlanned(all, report)
+				checkPlanned(pass, all)
 			}
 			kept = append(kept, those(together, func(c *settings.Server) bool { return c.Container != nil && c.Container.Volume != "" })...)
 		}
@@ -27,13 +26,13 @@ var _ = register(Rule{
 			return [3]string{string(c.Source.Name), c.Container.Scope, c.Container.Volume}
 		}
 		for _, all := range grouped(kept, volumeOf) {
-			sameSetting(all, "node-name", "They are on one volume, and would use the same data directory.", report)
+			sameSetting(pass, all, "node-name", "They are on one volume, and would use the same data directory.")
 		}
 	},
 })
 
 // checkPlanned looks at the servers that one file starts for a cluster.
-func checkPlanned(all []*settings.Server, report reporter) {
+func checkPlanned(pass *Pass, all []*settings.Server) {
 	nodes := nodesIn(all)
 	hosts := make(map[string]bool)
 	ports := map[string]bool{"5122": true}
@@ -55,7 +54,7 @@ func checkPlanned(all []*settings.Server, report reporter) {
 		}
 		if nodes > 0 && len(hosts) <= nodes && every(all, without) {
 			written := all[0].Written("roles")
-			report(all[0], "roles", Finding{
+			reportSetting(pass, all[0], "roles", Finding{
 				Title:    "No node has the role " + string(role),
 				Expected: written + " with " + string(role) + " on some nodes",
 				Why:      "The partitions do not start.",
@@ -63,14 +62,14 @@ func checkPlanned(all []*settings.Server, report reporter) {
 			})
 		}
 	}
-	sameSetting(all, "node-name", "A node finds its entry in the cluster by its name, so only one of them can run.", report)
-	sameSetting(all, "advertised-address", "The other nodes reach only one of them there.", report)
-	sameSetting(all, "force-node-id", "Only one of them can join with this id.", report)
+	sameSetting(pass, all, "node-name", "A node finds its entry in the cluster by its name, so only one of them can run.")
+	sameSetting(pass, all, "advertised-address", "The other nodes reach only one of them there.")
+	sameSetting(pass, all, "force-node-id", "Only one of them can join with this id.")
 	for _, config := range all {
 		name, several := servers(config)
 		for _, at := range endpoints(config, "advertised-address") {
 			if at.onlyHere() && len(hosts) > 1 {
-				report(config, "advertised-address", Finding{
+				reportSetting(pass, config, "advertised-address", Finding{
 					Title:    "Other nodes cannot reach " + name + " at " + snapshots.Untrusted(at.host).String(),
 					Expected: "an address that the other nodes reach",
 					Why:      "They connect to themselves there, and consider this node dead.",
@@ -81,7 +80,7 @@ func checkPlanned(all []*settings.Server, report reporter) {
 		for _, at := range metadataServers(config) {
 			if (at.port == "8080" || at.port == "9070") && !ports[at.port] {
 				written := config.Written(snapshots.MetadataAddresses)
-				report(config, snapshots.MetadataAddresses, Finding{
+				reportSetting(pass, config, snapshots.MetadataAddresses, Finding{
 					Title:    written + " has port " + at.port + ", which is not for nodes",
 					Expected: "the advertised addresses of the metadata servers",
 					Why:      "The node waits for the cluster, and does not find it there.",
@@ -91,7 +90,7 @@ func checkPlanned(all []*settings.Server, report reporter) {
 		}
 		if copies := copiesOf(config); copies > nodes && (len(all) > 1 || several && nodes > 1) && len(hosts) <= nodes {
 			written := config.Written("default-replication")
-			report(config, "default-replication", Finding{
+			reportSetting(pass, config, "default-replication", Finding{
 				Title:    fmt.Sprintf("%s needs %d nodes, and there are %d", written, copies, nodes),
 				Expected: "no more copies than nodes",
 				Why:      "Nothing can be written without enough nodes.",
@@ -103,7 +102,7 @@ func checkPlanned(all []*settings.Server, report reporter) {
 			if !config.Has(setting) {
 				setting = "advertised-host"
 			}
-			report(config, setting, Finding{
+			reportSetting(pass, config, setting, Finding{
 				Title:    "Nothing is called " + c.Nowhere.String() + ", where " + name + " shall be",
 				Expected: "the name of a service",
 				Why:      "Nobody reaches the node there.",
@@ -111,7 +110,7 @@ func checkPlanned(all []*settings.Server, report reporter) {
 			})
 		}
 		if c := config.Container; c != nil && c.Provisioned && config.NoTOML.Source == nil && (!config.Off(autoProvision) || !config.InFile(autoProvision)) {
-			report(config, autoProvision, Finding{
+			reportSetting(pass, config, autoProvision, Finding{
 				Title:    "The operator refuses " + name + ": its config needs auto-provision = false",
 				Expected: "auto-provision = false in spec.config",
 				Why:      "With autoProvision the operator makes the cluster. A node that does so as well makes another one.",
@@ -122,7 +121,7 @@ func checkPlanned(all []*settings.Server, report reporter) {
 }
 
 // sameSetting reports servers that have a setting alike which must differ.
-func sameSetting(all []*settings.Server, setting, why string, report reporter) {
+func sameSetting(pass *Pass, all []*settings.Server, setting, why string) {
 	set := those(all, func(c *settings.Server) bool { return c.Get(setting) != nil })
 	for _, same := range grouped(set, func(c *settings.Server) string { return c.Value(setting) }) {
 		last, value := same[len(same)-1], same[0].Value(setting)
@@ -131,7 +130,7 @@ func sameSetting(all []*settings.Server, setting, why string, report reporter) {
 		if len(same) == 1 && !copied || settings.Placeholder.MatchString(value) {
 			continue
 		}
-		report(last, setting, Finding{
+		reportSetting(pass, last, setting, Finding{
 			Title:    wording.And(mapped(same, serverName)) + " have the same " + written + ", " + snapshots.Untrusted(value).String(),
 			Expected: "another one for each node",
 			Why:      why,

@@ -38,10 +38,10 @@ func ToLeave(now *condition.Condition, index *references.Index, n *references.No
 		needs[condition.PartitionsMove] = condition.Nodes(n.ID)
 	}
 	add(condition.UnfreezePlacement, those(replicas, func(id cluster.PartitionID) bool { return s.Epoch(id).PlacementFreeze != nil }))
-	if open := references.Logs(n.Nodesets.Only(references.Open), n.Sequences.Only(references.Open)); len(open) > 0 {
+	if open := slices.Concat(n.Nodesets, n.Sequences).Only(references.Open).Logs(); len(open) > 0 {
 		needs[condition.WriteElsewhere] = condition.Logs(open...)
 	}
-	if named := references.Logs(n.Nodesets, index.Local); len(named) > 0 {
+	if named := slices.Concat(n.Nodesets, index.Local).Logs(); len(named) > 0 {
 		trim := condition.Trim
 		if lost {
 			trim = condition.NewCopies
@@ -66,7 +66,7 @@ func trimsWaitFor(s *snapshots.Snapshot, now *condition.Condition, logs []cluste
 	}
 	index := references.To(s, now.Silent...)
 	return s.Nodes.Registered(func(n *snapshots.Node) bool {
-		return slices.ContainsFunc(references.Logs(index.Of(n.ID).Nodesets), waits)
+		return slices.ContainsFunc(index.Of(n.ID).Nodesets.Logs(), waits)
 	})
 }
 

@@ -33,6 +33,7 @@ func tooEarly(pass *Pass, node *snapshots.Node, index *references.Index) Finding
 	needs, left := ToLeave(pass.Condition, index, n, true), "removed"
 	if !node.Removed {
 		left = "disabled"
+		needs[condition.ReadAgain] = condition.Nodes(n.ID)
 	}
 	finding := Finding{
 		Subject:  subjectNode(node),
@@ -48,8 +49,6 @@ func tooEarly(pass *Pass, node *snapshots.Node, index *references.Index) Finding
 	if !node.Removed {
 		finding.Why = "Restate does not read the copies on it any more. Their records have fewer copies than configured."
 		finding.At = node.StorageAt
-		needs[condition.ReadAgain] = condition.Nodes(n.ID)
-		finding.Steps = needs.Steps(pass.Snapshot)
 	}
 	return finding
 }

@@ -77,7 +77,7 @@ var _ = register(Rule{
 // captureTime is the latest moment that the capture knows of: it was made then or later. It is the zero time where
 // nothing says.
 func captureTime(s *snapshots.Snapshot) time.Time {
-	var times []time.Time
+	times := []time.Time{{}}
 	if s.Live != nil {
 		times = append(times, s.Live.At)
 	}
@@ -90,5 +90,5 @@ func captureTime(s *snapshots.Snapshot) time.Time {
 			times = append(times, configuration.ModifiedAt)
 		}
 	}
-	return slices.MaxFunc(append(times, time.Time{}), time.Time.Compare)
+	return slices.MaxFunc(times, time.Time.Compare)
 }

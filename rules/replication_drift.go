@@ -100,15 +100,11 @@ func checkPartitionDrift(pass *Pass) {
 	if table == nil || table.Replication.Copies() == 0 || replicasUnsatisfiable(pass, table) {
 		return // not captured, everywhere, not stated, or impossible
 	}
-	behind := make(map[bool][]*snapshots.Epoch) // the frozen ones, and the others
-	for _, epoch := range pass.Snapshot.Epochs {
+	behind := those(pass.Snapshot.Epochs, func(epoch *snapshots.Epoch) bool {
 		current, pending := epoch.Current, epoch.Next != nil && !epoch.Next.Replication.Weaker(table.Replication)
-		if current != nil && current.Version > 0 && current.Replication.Copies() > 0 && current.Replication.Weaker(table.Replication) && !pending {
-			frozen := epoch.PlacementFreeze != nil
-			behind[frozen] = append(behind[frozen], epoch)
-		}
-	}
-	for frozen, epochs := range behind {
+		return current != nil && current.Version > 0 && current.Replication.Copies() > 0 && current.Replication.Weaker(table.Replication) && !pending
+	})
+	for _, epochs := range grouped(behind, func(epoch *snapshots.Epoch) bool { return epoch.PlacementFreeze != nil }) {
 		first, ids := epochs[0], mapped(epochs, func(epoch *snapshots.Epoch) cluster.PartitionID { return epoch.Partition })
 		f := Finding{
 			Subject: subjectDocument(snapshots.PartitionTable, ""),
@@ -122,7 +118,7 @@ func checkPartitionDrift(pass *Pass) {
 			Related:  see(table.ReplicationAt, "the partition replication is %v", table.Replication),
 			Steps:    []Step{{Do: "Restate 1.4 to 1.7.2 needs this. Later releases do it by themselves.", Command: fmt.Sprintf("restatectl partitions reconfigure --id %d", first.Partition)}},
 		}
-		if frozen {
+		if first.PlacementFreeze != nil {
 			f.Subject.Part = "frozen"
 			f.Why = "Nothing changes that until somebody unfreezes the placement."
 			for _, epoch := range shown(epochs) {

@@ -179,13 +179,15 @@ type Pass struct {
 	// Crash says what the rule panicked with; empty when it did not.
 	Crash string
 
-	ofLog map[cluster.LogID]int
+	ofLog  map[cluster.LogID]int
+	places map[snapshots.Position]bool // of settings that were reported
 }
 
 // Check runs the rule over a snapshot and its condition, for the given target and with the given values of its options. A panic ends
 // the rule and keeps what it found before.
 func (r *Rule) Check(snapshot *snapshots.Snapshot, now *condition.Condition, target cluster.Release, options map[string]int64) (pass *Pass) {
-	pass = &Pass{Snapshot: snapshot, Condition: now, Target: target, rule: r, options: options, ofLog: make(map[cluster.LogID]int)}
+	pass = &Pass{Snapshot: snapshot, Condition: now, Target: target, rule: r, options: options}
+	pass.ofLog, pass.places = make(map[cluster.LogID]int), make(map[snapshots.Position]bool)
 	pass.most = min(2*FindingsOfLog+int(snapshot.Size/BytesOfFinding), FindingsOfRule)
 	defer func() {
 		if problem := recover(); problem != nil {

@@ -9,7 +9,6 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/settings"
 )
 
@@ -18,26 +17,26 @@ var _ = register(Rule{
 	Severity: Error,
 	Category: Nodes,
 	Run: func(pass *Pass) {
-		report := reportSettings(pass)
 		for _, config := range pass.Snapshot.Configs {
 			if !config.Mounted { // else it counts with its container
-				checkValues(config, releaseOf(pass, config), report)
+				checkValues(pass, config)
 			}
 		}
 	},
 })
 
-func checkValues(config *settings.Server, release cluster.Release, report reporter) {
+func checkValues(pass *Pass, config *settings.Server) {
+	release := releaseOf(pass, config)
 	if config.NoTOML.Source != nil {
-		report(config, "syntax", Finding{Title: "The configuration is not valid TOML", Expected: "TOML", At: config.NoTOML, Steps: do("Correct this line. Texts need quotes, and a name may stand only once.")})
+		reportSetting(pass, config, "syntax", Finding{Title: "The configuration is not valid TOML", Expected: "TOML", At: config.NoTOML, Steps: do("Correct this line. Texts need quotes, and a name may stand only once.")})
 	}
 	for setting, value := range config.All() {
-		if slices.Contains(filledIn, setting) && hasPlaceholder(config, setting, report) {
+		if slices.Contains(filledIn, setting) && hasPlaceholder(pass, config, setting) {
 			continue
 		}
 		if known := settings.Find(setting); config.Refused(setting) && known.ReadBy(release) {
 			expected := cmp.Or(known.Instead(value, !config.InFile(setting)), known.Takes())
-			report(config, setting, dropsKind(config, setting, Finding{Says: "must be " + expected, Expected: expected}))
+			reportSetting(pass, config, setting, dropsKind(config, setting, Finding{Says: "must be " + expected, Expected: expected}))
 		}
 	}
 	if config.Container != nil && config.Container.Open {
@@ -48,7 +47,7 @@ func checkValues(config *settings.Server, release cluster.Release, report report
 		if settings.Ignored(setting, release) == "" {
 			names := wording.And(mapped(missing[setting], func(name string) string { return config.Spelt(name, setting) }))
 			f := Finding{Says: "needs " + names, Expected: names + " as well", Steps: do("Set " + names + " as well.")}
-			report(config, setting, dropsKind(config, setting, f))
+			reportSetting(pass, config, setting, dropsKind(config, setting, f))
 		}
 	}
 }
@@ -68,18 +67,18 @@ func dropsKind(config *settings.Server, setting string, f Finding) Finding {
 const unreached = "The server does not start with it, or nobody reaches it."
 
 // hasPlaceholder reports a placeholder in a setting.
-func hasPlaceholder(config *settings.Server, setting string, report reporter) bool {
+func hasPlaceholder(pass *Pass, config *settings.Server, setting string) bool {
 	for _, text := range config.Texts(setting) {
 		if found := settings.Placeholder.FindString(text); found != "" {
 			f := Finding{Says: "has a placeholder that nobody filled in: " + settings.ShownPlaceholder(found), Expected: "the real value", Why: unreached}
 			if variable, ok := strings.CutPrefix(found, "$("); ok && !config.InFile(setting) && settings.Searchable.MatchString(found) {
 				f.Steps = do("Declare " + strings.TrimSuffix(variable, ")") + " in env, and " + config.Written(setting) + " below it. Kubernetes fills in variables only there.")
 			}
-			report(config, setting, f)
+			reportSetting(pass, config, setting, f)
 			return true
 		}
 		if found := exampleHost.FindString(text); found != "" {
-			report(config, setting, Finding{Severity: Warning, Says: "leads to " + found + ", which stands for nobody", Expected: "the real value", Why: unreached})
+			reportSetting(pass, config, setting, Finding{Severity: Warning, Says: "leads to " + found + ", which stands for nobody", Expected: "the real value", Why: unreached})
 			return true
 		}
 	}

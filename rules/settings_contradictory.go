@@ -23,17 +23,16 @@ var _ = register(Rule{
 		if !pass.Snapshot.OnlySettings() {
 			return // running nodes know better
 		}
-		report := reportSettings(pass)
 		for _, config := range pass.Snapshot.Configs {
 			checkProbes(pass, config)
 			if !config.Mounted {
-				checkRelations(config, report)
+				checkRelations(pass, config)
 			}
 		}
 	},
 })
 
-func checkRelations(config *settings.Server, report reporter) {
+func checkRelations(pass *Pass, config *settings.Server) {
 	special := []contradiction{{
 		setting: sharedPort(config), says: "has a port that the server uses already", expected: "three different ports",
 		do: "Choose another port: 5122 is for nodes, 9070 for the admin API, 8080 for requests.",
@@ -43,7 +42,7 @@ func checkRelations(config *settings.Server, report reporter) {
 	}}
 	for _, c := range slices.Concat(special, contradictions) {
 		if c.setting != "" && config.Has(c.setting) && c.in(config) {
-			report(config, c.setting, Finding{Severity: c.severity, Says: c.says, Expected: c.expected, Why: cmp.Or(c.why, stops), Steps: do(c.do)})
+			reportSetting(pass, config, c.setting, Finding{Severity: c.severity, Says: c.says, Expected: c.expected, Why: cmp.Or(c.why, stops), Steps: do(c.do)})
 		}
 	}
 }

@@ -71,12 +71,10 @@ func (list Segments) IDs() (ids []cluster.LogletID) {
 	return ids
 }
 
-// Logs are the logs of some segments, in ascending order.
-func Logs(lists ...Segments) (logs []cluster.LogID) {
-	for _, list := range lists {
-		for _, s := range list {
-			logs = appendOnce(logs, s.Log.ID)
-		}
+// Logs are their logs, in ascending order.
+func (list Segments) Logs() (logs []cluster.LogID) {
+	for _, s := range list {
+		logs = appendOnce(logs, s.Log.ID)
 	}
 	slices.Sort(logs)
 	return slices.Compact(logs)
