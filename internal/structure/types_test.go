@@ -41,11 +41,11 @@ func TestAnswersHoldTypes(t *testing.T) {
 	}
 }
 
-// Ids and releases are parsed where a capture or a person says them, and never again.
+// Ids and releases are parsed where a capture, a saved report or a person says them, and never again.
 func TestWhatJudgesParsesNoID(t *testing.T) {
 	parses := regexp.MustCompile(`/snapshots/cluster\.Parse(NodeID|GenerationalNodeID|LogletID|Release)$`)
 	judges := regexp.MustCompile(`^(rules|analyze|golden|snapshots/(condition|worlds|references))`)
-	ofPeople := regexp.MustCompile(`analyze.(nodes|config.suppress|upgrade.releases)\.go$`)
+	ofPeople := regexp.MustCompile(`analyze.(nodes|saved|config.suppress|upgrade.releases)\.go$`)
 	found := 0
 	for _, p := range loaded(t) {
 		for identifier, used := range p.TypesInfo.Uses {
