@@ -28,12 +28,9 @@ func (s *Snapshot) Emptied() (emptied, away map[cluster.NodeID][]cluster.LogletI
 	for log := range s.Logs.All() {
 		for i := range log.Segments {
 			segment := &log.Segments[i]
-			if segment.Placement == nil {
-				continue
-			}
 			var without []cluster.NodeID
 			written := false
-			for worker := range s.Live.workers(segment.Loglet) {
+			for _, worker := range s.Live.workers(segment) {
 				if worker.restored() {
 					restored[worker.Node.ID] = append(restored[worker.Node.ID], segment.Loglet)
 				}

@@ -83,11 +83,30 @@ const compactReason = "this restatectl cannot read the encoding of Restate 1.8: 
 
 // lookup finds an element of a sorted list, given how each compares with what is wanted; nil if there is none.
 func lookup[T any](sorted []*T, compare func(*T) int) *T {
-	i, ok := slices.BinarySearchFunc(sorted, 0, func(element *T, _ int) int { return compare(element) })
-	if !ok {
-		return nil
+	if i, ok := slices.BinarySearchFunc(sorted, 0, func(element *T, _ int) int { return compare(element) }); ok {
+		return sorted[i]
 	}
-	return sorted[i]
+	return nil
+}
+
+// merge sorts rows by identity and keeps the best one of each. join may add to it what the others say.
+func merge[T any](rows []T, identity, better func(a, b T) int, join func(kept *T, other T)) []T {
+	slices.SortFunc(rows, func(a, b T) int {
+		if c := identity(a, b); c != 0 {
+			return c
+		}
+		return better(b, a)
+	})
+	kept := rows[:0]
+	for _, row := range rows {
+		last := len(kept) - 1
+		if last < 0 || identity(kept[last], row) != 0 {
+			kept = append(kept, row)
+		} else if join != nil {
+			join(&kept[last], row)
+		}
+	}
+	return kept
 }
 
 // once sorts rows and keeps the first one of each thing.

@@ -3,7 +3,6 @@ package snapshots
 import (
 	"encoding/base64"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -32,13 +31,8 @@ type dump struct {
 const mostSamples = 16
 
 // startsDump reports whether the object that comes next is a dump. Its fields may come in any order.
-func startsDump(w *text.Window) (found bool) {
-	head := w.Ahead(rowHead)
-	gjson.ParseBytes(head[:min(len(head), rowHead)]).ForEach(func(name, _ gjson.Result) bool {
-		found = slices.Contains([]string{"written_by", "idents", "dialed", "nodes_probed"}, name.Str)
-		return !found
-	})
-	return found
+func startsDump(w *text.Window) bool {
+	return hasField(w, "written_by", "idents", "dialed", "nodes_probed")
 }
 
 // readDump reads the dump that comes next. Its tables are added to the given ones. Nothing behind it can be read after an error.
@@ -72,11 +66,7 @@ func (d *dump) gap(kind Kind, reason string) {
 
 // fields reads the fields of the object that comes next, and skips those that are unknown.
 func (d *dump) fields(read map[string]func() error) error {
-	return d.w.Each('{', text.MaxElements, func(int) error {
-		name, _, err := d.w.Name()
-		if err != nil {
-			return err
-		}
+	return d.w.Fields(func(name string, _ int64) error {
 		if read[name] == nil {
 			return d.w.Skip()
 		}
@@ -109,11 +99,7 @@ func (d *dump) document(kind Kind) func() error {
 
 // results reads tables by their names: {"Ok": rows} or {"Err": text}.
 func (d *dump) results(tables *resultReader) error {
-	return d.w.Each('{', text.MaxElements, func(int) error {
-		name, _, err := d.w.Name()
-		if err != nil {
-			return err
-		}
+	return d.w.Fields(func(name string, _ int64) error {
 		return d.fields(map[string]func() error{
 			"Ok": func() error { _, err := tables.array(); return err },
 			"Err": d.value(func(v gjson.Result, at int64) {
@@ -130,12 +116,9 @@ func (d *dump) results(tables *resultReader) error {
 
 // each reads an object with something for each node.
 func (d *dump) each(use func(id cluster.NodeID, v gjson.Result, at row)) error {
-	document := &Document{Kind: nodeTables, Source: d.source, Complete: true}
-	return d.w.Each('{', text.MaxElements, func(n int) error {
-		name, _, err := d.w.Name()
-		if err != nil {
-			return err
-		}
+	document, n := &Document{Kind: nodeTables, Source: d.source, Complete: true}, -1
+	return d.w.Fields(func(name string, _ int64) error {
+		n++
 		id, unknown := cluster.ParseNodeID("N" + strings.TrimPrefix(name, "N"))
 		return d.value(func(v gjson.Result, at int64) {
 			if unknown == nil {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"strings"
 	"time"
 
 	"restate-lint/snapshots/cluster"
@@ -73,17 +74,16 @@ type PartitionConfiguration struct {
 
 // decodeEpoch makes the epoch metadata of a document. It fails if the partition is unknown: before a leader was chosen, only the key or the
 // file name tells it.
-func decodeEpoch(d *draft) (e *Epoch, ok bool) {
+func decodeEpoch(d *documents.Draft) (e *Epoch, ok bool) {
 	stored, isStored := documents.EpochKey(d.StoreKey)
 	named, isNamed := documents.EpochKey(documents.KeyOf(string(d.Source.Name)))
 	if isStored {
 		named, isNamed = stored, true
 	}
-	e = &Epoch{Document: d.Document, Partition: named}
+	e = &Epoch{Document: d.Document, Partition: named, Epoch: cluster.LeaderEpoch(d.Version)}
 	leader := d.Fields.Get("leader_metadata", "leader")
 	if leader.IsObject() {
-		id, rounded, ok := text.ParseUint(leader.Result.Get("partition_id"))
-		ok = ok && !rounded && id <= math.MaxUint16
+		id, ok := text.Exact(leader.Get("partition_id"), math.MaxUint16)
 		switch {
 		case isStored && (!ok || cluster.PartitionID(id) != stored):
 			leader.Invalid(fmt.Sprintf("a leader of partition %d, whose epoch metadata this is", stored))
@@ -98,87 +98,76 @@ func decodeEpoch(d *draft) (e *Epoch, ok bool) {
 		d.Gap("it does not say which partition it belongs to")
 		return nil, false
 	}
-	of := " of partition " + strconv.FormatUint(uint64(e.Partition), 10)
-	get := func(name, what string) text.Value { return d.Fields.Get(name, what+of) }
-	e.Epoch = cluster.LeaderEpoch(d.Version)
-	if v := get("epoch", "leader epoch"); !v.IsNull() {
-		epoch, _ := v.Uint(math.MaxUint64)
-		e.Epoch = cluster.LeaderEpoch(epoch)
-	}
-	if fields, ok := get("leader_metadata", "leader").Fields(); ok {
-		node := fields.Get("node_id", fields.What)
-		if id, ok := generationalNodeID(node); ok {
-			e.Leader = &Leader{Node: id, At: node.At()}
-		}
-	}
-	e.Current, e.Next = decodeConfiguration(get("current", "current configuration")), decodeConfiguration(get("next", "next configuration"))
-	if policy, ok := get("placement_policy", "placement policy").Fields(); ok {
-		e.PlacementFreeze = decodeFreeze(policy.Get("freeze", "placement freeze"+of))
-	}
-	if policy, ok := get("leadership_policy", "leadership policy").Fields(); ok {
-		e.LeadershipFreeze = decodeFreeze(policy.Get("freeze", "leadership freeze"+of))
-		e.Affinity = decodeAffinity(policy.Get("affinity", "leadership affinity"+of))
-	}
+	d.Fields.Of = " of partition " + strconv.FormatUint(uint64(e.Partition), 10)
+	e.decode(d.Fields)
 	return e, true
 }
 
-func decodeAffinity(v text.Value) *Affinity {
-	fields, ok := v.Fields()
-	if !ok {
-		return nil
+// decode reads the epoch metadata of a partition: its document, or its row of the table partitions.
+func (e *Epoch) decode(fields *text.Object) {
+	object := func(name, what string) *text.Object { return fields.Optional(name, what, nil).Object() }
+	if epoch := fields.Get("epoch", "leader epoch"); !epoch.IsNull() {
+		e.Epoch = leaderEpoch(epoch)
 	}
-	affinity := &Affinity{At: v.At()}
-	if node := fields.Get("Node", v.What); !node.IsNull() {
-		var id uint64
-		id, ok = node.Uint(math.MaxUint32)
-		affinity.Node = cluster.NodeID(id)
-	} else {
-		affinity.Location, ok = fields.Get("Location", v.What).Text()
+	node := object("leader_metadata", "leader").Get("node_id", "leader")
+	if id, ok := generationalNodeID(node); ok {
+		e.Leader = &Leader{Node: id, At: node.At()}
 	}
-	if !ok {
-		return nil
+	e.Current = decodeConfiguration(object("current", "current configuration"))
+	e.Next = decodeConfiguration(object("next", "next configuration"))
+	e.PlacementFreeze = decodeFreeze(object("placement_policy", "placement policy").Get("freeze", "placement freeze"))
+	leadership := object("leadership_policy", "leadership policy")
+	e.LeadershipFreeze = decodeFreeze(leadership.Get("freeze", "leadership freeze"))
+	e.Affinity = decodeAffinity(leadership.Optional("affinity", "leadership affinity", nil).Object())
+}
+
+// leaderEpoch reads a number, or a text such as "e2": tables differ.
+func leaderEpoch(v text.Value) cluster.LeaderEpoch {
+	if n, err := strconv.ParseUint(strings.TrimPrefix(v.Str, "e"), 10, 64); err == nil && v.InRow() {
+		return cluster.LeaderEpoch(n)
 	}
-	return affinity
+	return text.Uint[cluster.LeaderEpoch](v)
+}
+
+func decodeAffinity(fields *text.Object) *Affinity {
+	if node := fields.Get("Node", "leadership affinity"); !node.IsNull() {
+		if id, ok := node.UpTo(math.MaxUint32); ok {
+			return &Affinity{Node: cluster.NodeID(id), At: fields.At()}
+		}
+	} else if location := fields.Get("Location", "leadership affinity").Text(); location != "" {
+		return &Affinity{Location: location, At: fields.At()}
+	}
+	return nil
 }
 
 func decodeFreeze(v text.Value) *Freeze {
 	if v.IsNull() {
 		return nil
 	}
-	freeze := &Freeze{At: v.At()}
-	if fields, ok := v.Object(); ok {
-		if reason := fields.Get("reason", "reason of the "+v.What); !reason.IsNull() {
-			freeze.Reason, _ = reason.Text()
-		}
-	}
-	return freeze
+	return &Freeze{Reason: v.Object().Optional("reason", "", nil).Called("reason of the " + v.Name()).Text(), At: v.At()}
 }
 
-func decodeConfiguration(v text.Value) *PartitionConfiguration {
-	fields, ok := v.Fields()
-	if !ok {
+func decodeConfiguration(fields *text.Object) *PartitionConfiguration {
+	if !fields.Found {
 		return nil
 	}
-	of := " of the " + v.What
-	c := &PartitionConfiguration{At: v.At(), ReplicationAt: v.At()}
-	version, _ := fields.Get("version", "version"+of).Uint(math.MaxUint32)
-	c.Version = cluster.Version(version)
-	if v := fields.Get("modified_at", "modification time"+of); !v.IsNull() {
-		if ms, ok := v.Uint(math.MaxInt64); ok && ms > 0 {
-			c.ModifiedAt = time.UnixMilli(int64(ms)).UTC()
-		}
+	fields.Of = " of the " + fields.Name()
+	c := &PartitionConfiguration{Version: text.Uint[cluster.Version](fields.Get("version", "version")), At: fields.At(), ReplicationAt: fields.At()}
+	if ms, _ := fields.Optional("modified_at", "modification time", nil).UpTo(math.MaxInt64); ms > 0 {
+		c.ModifiedAt = time.UnixMilli(int64(ms)).UTC()
 	}
 	// The placeholder that a controller replaces (version 0) states no replication worth checking.
-	if version != 0 {
-		if v, ok := fields.Optional("replication", "replication"+of, &c.ReplicationAt); ok {
-			c.Replication = replication(v)
-		}
+	if c.Version != 0 {
+		c.Replication = replication(fields.Optional("replication", "replication", &c.ReplicationAt))
 	}
-	if v, ok := fields.Optional("replica_set", "replica set"+of, &c.At); ok {
-		for _, member := range v.Elements(text.MaxElements) {
-			if id, ok := member.Uint(math.MaxUint32); ok {
-				c.ReplicaSet = append(c.ReplicaSet, cluster.NodeID(id))
-			}
+	replicas := fields.Optional("replica_set", "replica set", &c.At)
+	if replicas.InRow() {
+		c.ReplicaSet = text.Parsed(replicas, nodeList, "")
+		return c
+	}
+	for member := range replicas.Elements(text.MaxElements) {
+		if id, ok := member.UpTo(math.MaxUint32); ok {
+			c.ReplicaSet = append(c.ReplicaSet, cluster.NodeID(id))
 		}
 	}
 	return c

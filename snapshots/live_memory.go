@@ -2,9 +2,9 @@ package snapshots
 
 import (
 	"cmp"
-	"math"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 )
 
 // addView takes over the version of a metadata document that the answering node works with.
@@ -27,67 +27,45 @@ func (l *Live) memory(c *cells, version cluster.Version) *memory {
 	return m
 }
 
-// registration is a row of the table nodes as an entry of the nodes configuration.
-func (c *cells) registration(id cluster.GenerationalNodeID) *Node {
-	n := newNode(id.ID, c.At())
-	n.Generation = id
-	n.Name = Untrusted(c.text("name"))
-	n.Address = Untrusted(c.text("address"))
-	n.Storage = cluster.StorageState(cmp.Or(c.word("storage_state"), string(cluster.StorageProvisioning)))
-	n.Worker = cluster.WorkerState(cmp.Or(c.word("worker_state"), string(cluster.WorkerProvisioning)))
-	n.Metadata = cluster.MetadataServerState(c.word("metadata_server_state"))
-	for _, role := range []struct {
-		column string
-		role   cluster.Role
-	}{
-		{"has_ingress_role", cluster.RoleHTTPIngress}, {"has_admin_role", cluster.RoleAdmin}, {"has_worker_role", cluster.RoleWorker},
-		{"has_log_server_role", cluster.RoleLogServer}, {"has_metadata_server_role", cluster.RoleMetadataServer},
-	} {
-		if c.bool(role.column) {
-			n.Roles = append(n.Roles, role.role)
+// seenBy is a column that `restate-lint capture` adds to the table nodes: which node was asked.
+const seenBy = "seen_by"
+
+func (l *Live) addNode(c *cells) bool {
+	id, ok := c.node()
+	if !ok {
+		return false
+	}
+	state := Liveness(cmp.Or(c.Cell("state").Word(), c.Cell("status").Word())) // status in node_state of Restate 1.3
+	if c.has(seenBy) {
+		by, err := cluster.ParseNodeID(c.Cell(seenBy).Str)
+		l.sights = append(l.sights, Sight{row: c.row, By: by, Of: id, State: state})
+		return err == nil
+	}
+	version := c.version("nodes_configuration_version")
+	l.addView(NodesConfig, c, version)
+	l.Nodes = append(l.Nodes, LiveNode{row: c.row, ID: id.ID, Generation: id.Generation, State: state, version: version})
+	if c.has("has_worker_role") { // node_state has nothing of the metadata
+		node := newNode(id.ID, c.At())
+		node.decode(&c.Object)
+		node.Generation = id
+		if node.Metadata == "" && !node.Has(cluster.RoleMetadataServer) {
+			node.Metadata = cluster.MetadataProvisioning
 		}
+		m := l.memory(c, version)
+		m.nodes = append(m.nodes, node)
 	}
-	if n.Metadata == "" && !c.bool("has_metadata_server_role") {
-		n.Metadata = cluster.MetadataProvisioning
-	}
-	var err error
-	if n.Location, err = cluster.ParseLocation(c.text("location")); err != nil {
-		c.wrong("location", c.cell("location"))
-	}
-	if c.has("binary_version") {
-		if n.Release, err = cluster.ParseRelease(c.text("binary_version")); err != nil {
-			c.wrong("binary_version", c.cell("binary_version"))
-		}
-	}
-	return n
+	return true
 }
 
 func (l *Live) addSegment(c *cells) bool {
-	version := c.version("logs_metadata_version", "metadata_ver")
+	version := c.version("logs_metadata_version")
 	l.addView(BifrostConfig, c, version)
 	if !c.has("base_lsn") || !c.has("kind") {
 		return true
 	}
-	s := logSegment{cluster.LogID(c.uint("log_id", math.MaxUint32)), Segment{
-		BaseLSN: c.lsn("base_lsn"), Index: cluster.SegmentIndex(c.uint("segment_index", math.MaxUint32)), Kind: parseKind(c.word("kind")),
-		offset: c.offset, row: int32(c.number),
-	}}
-	if c.has("loglet_id") {
-		id, err := cluster.ParseLogletID(c.text("loglet_id"))
-		s.Loglet = id
-		if err != nil {
-			c.wrong("loglet_id", c.cell("loglet_id"))
-		}
-	}
-	if s.Kind == Replicated {
-		s.Sequencer = c.generational("sequencer")
-		replication, err := cluster.ParseReplication(c.text("replication"))
-		if err == nil {
-			s.Placement, err = newPlacement(replication, nil, c.text("nodeset"))
-		}
-		if err != nil {
-			c.problem(err.Error())
-		}
+	s := logSegment{text.Uint[cluster.LogID](c.Cell("log_id")), Segment{BaseLSN: text.Uint[cluster.LSN](c.Cell("base_lsn")), offset: c.offset, row: int32(c.number)}}
+	if err := s.decode(&c.Object, nil); err != nil {
+		c.problem(text.Shorten(err.Error(), 200))
 	}
 	m := l.memory(c, version)
 	m.segments = append(m.segments, s)
@@ -95,33 +73,16 @@ func (l *Live) addSegment(c *cells) bool {
 }
 
 func (l *Live) addPartition(c *cells) bool {
-	version := c.version("partition_table_version", "metadata_ver")
+	version := c.version("partition_table_version")
 	l.addView(PartitionTable, c, version)
 	id, ok := c.partition()
 	if !ok || !c.has("end_key") {
 		return ok
 	}
-	log := uint64(id)
-	if c.has("log_id") { // Restate 1.5
-		log = c.uint("log_id", math.MaxUint32)
-	}
-	at, m := c.At(), l.memory(c, version)
-	m.partitions = append(m.partitions, Partition{ID: id, Start: c.uint("start_key", math.MaxUint64), End: c.uint("end_key", math.MaxUint64), Log: cluster.LogID(log), At: at})
-	epoch := &Epoch{Partition: id, Epoch: c.epoch("leader_epoch")}
-	if leader := c.generational("leader_gen_node_id"); leader.ID > 0 {
-		epoch.Leader = &Leader{Node: leader, At: at}
-	}
-	configuration := func(version, replicas string) *PartitionConfiguration {
-		if !c.has(replicas) {
-			return nil
-		}
-		set, err := nodeList(c.text(replicas))
-		if err != nil {
-			c.wrong(replicas, c.cell(replicas))
-		}
-		return &PartitionConfiguration{Version: c.version(version), ReplicaSet: set, At: at, ReplicationAt: at}
-	}
-	epoch.Current, epoch.Next = configuration("v_current", "current_replica_set"), configuration("v_next", "next_replica_set")
-	m.epochs = append(m.epochs, epoch)
+	partition, _ := decodePartition(id, &c.Object)
+	epoch := &Epoch{Partition: id}
+	epoch.decode(&c.Object)
+	m := l.memory(c, version)
+	m.partitions, m.epochs = append(m.partitions, partition), append(m.epochs, epoch)
 	return true
 }

@@ -1,6 +1,7 @@
 package snapshots
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 	"slices"
@@ -49,16 +50,20 @@ type resultReader struct {
 // rowHead is how much of a row is looked at to tell that it is one.
 const rowHead = 4 << 10
 
+// hasField reports whether the object that comes next has one of the fields in its head.
+func hasField(w *text.Window, names ...string) bool {
+	c, _ := w.Peek()
+	head := w.Ahead(rowHead)
+	head = head[:min(len(head), rowHead)]
+	return c == '{' && slices.ContainsFunc(names, func(name string) bool {
+		return bytes.Contains(head, []byte(name)) && gjson.GetBytes(head, name).Exists() // the first is much quicker
+	})
+}
+
 // startsRow reports whether the object that comes next is a row: it says which partition, log or node it is about, and is no document of a
 // repository, which does so too.
 func startsRow(w *text.Window) bool {
-	if c, _ := w.Peek(); c != '{' {
-		return false
-	}
-	head := w.Ahead(rowHead)
-	head = head[:min(len(head), rowHead)]
-	has := func(name string) bool { return gjson.GetBytes(head, name).Exists() }
-	return (has("plain_node_id") || has("partition_id") || has("log_id")) && !has("version") && !has("cluster_name")
+	return !hasField(w, "version", "cluster_name") && hasField(w, "plain_node_id", "partition_id", "log_id")
 }
 
 // array reads the array that comes next, and reports whether it has rows. Nothing behind it can be read after an error.
@@ -116,8 +121,7 @@ func (r *resultReader) row(of *result, raw []byte, at int64, number int, start i
 		}
 		return of, true
 	}
-	r.cells.read(gjson.ParseBytes(raw))
-	if !r.cells.same {
+	if same := r.cells.Read(raw, r.source, at, number); !same {
 		r.table = tableOf(&r.cells)
 	}
 	t := r.table
@@ -127,13 +131,13 @@ func (r *resultReader) row(of *result, raw []byte, at int64, number int, start i
 	if of == nil || of.table != t {
 		of = r.result(t, start)
 	}
-	r.cells.row = row{document: of.Document, offset: at, number: number}
+	r.cells.row, r.cells.Columns = row{document: of.Document, offset: at, number: number}, t.columns
 	if r.live.rows() >= maxRows {
 		r.cells.problem(fmt.Sprintf("the tables have more than %d rows", maxRows))
 	} else if !t.add(r.live, &r.cells) {
 		r.cells.problem("it does not say what it is about")
 	}
-	for _, reason := range r.cells.problems {
+	for _, reason := range slices.Compact(r.cells.Problems) {
 		of.damage(wrong(reason))
 	}
 	return of, true

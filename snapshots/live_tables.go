@@ -15,6 +15,8 @@ type table struct {
 	kind Kind
 	// keys must all be in a row, and one of the marks, but none of without.
 	keys, marks, without []string
+	// columns are not called like the fields of the document that the table repeats.
+	columns map[string]string
 	// add takes over a row. It reports whether the row says what it is about.
 	add func(*Live, *cells) bool
 }
@@ -25,6 +27,7 @@ var tables = []table{
 		keys:    []string{"plain_node_id"},
 		marks:   []string{"has_worker_role", "has_log_server_role", "has_admin_role", "nodes_configuration_version", "state", "status"},
 		without: []string{"log_id", "loglet_id", "partition_id"},
+		columns: nodeColumns,
 		add:     (*Live).addNode,
 	},
 	{
@@ -52,25 +55,24 @@ var tables = []table{
 		add:   (*Live).addSetting,
 	},
 	{
-		kind:  LiveLogs,
-		keys:  []string{"log_id"},
-		marks: []string{"logs_metadata_version", "base_lsn"},
-		add:   (*Live).addSegment,
+		kind:    LiveLogs,
+		keys:    []string{"log_id"},
+		marks:   []string{"logs_metadata_version", "base_lsn"},
+		columns: segmentColumns,
+		add:     (*Live).addSegment,
 	},
 	{
-		kind:  LivePartitions,
-		keys:  []string{"partition_id"},
-		marks: []string{"partition_table_version", "start_key"},
-		add:   (*Live).addPartition,
+		kind:    LivePartitions,
+		keys:    []string{"partition_id"},
+		marks:   []string{"partition_table_version", "start_key"},
+		columns: partitionColumns,
+		add:     (*Live).addPartition,
 	},
 }
 
-// seenBy is a column that `restate-lint capture` adds to the table nodes: which node was asked.
-const seenBy = "seen_by"
-
 // tableOf tells which table a row is of; nil when it is none that is kept.
 func tableOf(c *cells) *table {
-	has := func(name string) bool { return c.cell(name).Exists() }
+	has := func(name string) bool { return c.Cell(name).Exists() }
 	for i := range tables {
 		if t := &tables[i]; !slices.ContainsFunc(t.without, has) && slices.ContainsFunc(t.marks, has) &&
 			!slices.ContainsFunc(t.keys, func(key string) bool { return !has(key) }) {
@@ -84,30 +86,6 @@ func tableOfKind(kind Kind) *table {
 	return &tables[slices.IndexFunc(tables, func(t table) bool { return t.kind == kind })]
 }
 
-func (l *Live) addNode(c *cells) bool {
-	node, ok := c.node()
-	if !ok {
-		return false
-	}
-	state := c.word("state")
-	if state == "" {
-		state = c.word("status") // node_state of Restate 1.3
-	}
-	if c.has(seenBy) {
-		by, err := cluster.ParseNodeID(c.text(seenBy))
-		l.sights = append(l.sights, Sight{row: c.row, By: by, Of: node, State: Liveness(state)})
-		return err == nil
-	}
-	version := c.version("nodes_configuration_version", "metadata_ver")
-	l.addView(NodesConfig, c, version)
-	l.Nodes = append(l.Nodes, LiveNode{row: c.row, ID: node.ID, Generation: node.Generation, State: Liveness(state), version: version})
-	if c.has("has_worker_role") { // node_state has nothing of the metadata
-		m := l.memory(c, version)
-		m.nodes = append(m.nodes, c.registration(node))
-	}
-	return true
-}
-
 func (l *Live) addProcessor(c *cells) bool {
 	node, isNode := c.node()
 	partition, isPartition := c.partition()
@@ -118,37 +96,38 @@ func (l *Live) addProcessor(c *cells) bool {
 		row:          c.row,
 		Partition:    partition,
 		Node:         node,
-		Effective:    cluster.Mode(c.word("effective_mode")),
-		ReplayStatus: cluster.ReplayStatus(c.word("replay_status")),
-		Broken:       c.word("broken_reason"),
+		Effective:    cluster.Mode(c.Cell("effective_mode").Word()),
+		ReplayStatus: cluster.ReplayStatus(c.Cell("replay_status").Word()),
+		Broken:       c.Cell("broken_reason").Word(),
 		Features:     c.words("enabled_features"),
-		LeaderEpoch:  c.epoch("leader_epoch"),
-		Applied:      c.lsn("applied_log_lsn"),
-		Durable:      c.lsn("durable_log_lsn"),
-		Archived:     c.lsn("archived_log_lsn"),
+		LeaderEpoch:  leaderEpoch(c.Cell("leader_epoch")),
+		Applied:      text.Uint[cluster.LSN](c.Cell("applied_log_lsn")),
+		Durable:      text.Uint[cluster.LSN](c.Cell("durable_log_lsn")),
+		Archived:     text.Uint[cluster.LSN](c.Cell("archived_log_lsn")),
 		Idle:         l.idle(c.time("updated_at"), c.time("last_record_applied_at")),
-		Rules:        c.version("applied_rule_book_version"),
-		Services:     c.version("applied_schema_version"),
+		Rules:        text.Uint[cluster.Version](c.Cell("applied_rule_book_version")),
+		Services:     text.Uint[cluster.Version](c.Cell("applied_schema_version")),
 	})
 	return true
 }
 
 func (l *Live) addLogletWorker(c *cells) bool {
 	node, isNode := c.node()
-	id, err := cluster.ParseLogletID(c.cell("loglet_id").Str)
+	id, err := cluster.ParseLogletID(c.Cell("loglet_id").Str)
 	if !isNode || err != nil {
 		return false
 	}
+	sequencer, _ := generationalNodeID(c.Cell("sequencer"))
 	l.Loglets = append(l.Loglets, LogletWorker{
 		row:         c.row,
 		Loglet:      id,
 		Node:        node,
-		LocalTail:   c.offsetOf("local_tail"),
-		GlobalTail:  c.offsetOf("known_global_tail"),
-		TrimPoint:   c.offsetOf("trim_point"),
-		Sealed:      c.bool("is_sealed"),
-		Closed:      c.has("accepting_writes") && !c.bool("accepting_writes"),
-		Sequencer:   c.generational("sequencer"),
+		LocalTail:   text.Uint[LogletOffset](c.Cell("local_tail")),
+		GlobalTail:  text.Uint[LogletOffset](c.Cell("known_global_tail")),
+		TrimPoint:   text.Uint[LogletOffset](c.Cell("trim_point")),
+		Sealed:      c.Cell("is_sealed").Flag(),
+		Closed:      c.has("accepting_writes") && !c.Cell("accepting_writes").Flag(),
+		Sequencer:   sequencer,
 		LastRequest: c.time("last_request_at"),
 	})
 	return true
@@ -170,8 +149,8 @@ func (l *Live) addSetting(c *cells) bool {
 	if !ok {
 		return false
 	}
-	value := cmp.Or(c.cell("value").Str, "null")
-	written := text.Shorten(c.cell("key").Str, 1024)
+	value := cmp.Or(c.Cell("value").Str, "null")
+	written := text.Shorten(c.Cell("key").Str, 1024)
 	key, known := l.keys[written]
 	if !known {
 		key = newSettingKey(written)
@@ -180,6 +159,9 @@ func (l *Live) addSetting(c *cells) bool {
 	setting := Setting{row: c.row, Node: node.ID, Key: key.name, Hash: hashOf(value)}
 	if !key.hides(value) {
 		setting.Value = strings.Clone(text.Shorten(WithoutLogin(value), 1024))
+	}
+	if l.Settings == nil {
+		l.Settings = make([]Setting, 0, 512) // each node has some 130
 	}
 	l.Settings = append(l.Settings, setting)
 	return true

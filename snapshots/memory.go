@@ -14,7 +14,7 @@ type memory struct {
 	version    cluster.Version
 	nodes      []*Node
 	segments   []logSegment
-	partitions []Partition
+	partitions []*Partition
 	epochs     []*Epoch
 }
 
@@ -52,7 +52,7 @@ func recall(memories map[*Document]*memory) (known Memory) {
 		switch d.Kind {
 		case LiveNodes:
 			known.Nodes = &Nodes{Document: d, FingerprintAt: at, FeaturesAt: at, listed: d.Complete}
-			known.Nodes.nodes = once(m.nodes, func(a, b *Node) int { return cmp.Compare(a.ID, b.ID) })
+			known.Nodes.nodes = once(m.nodes, byID)
 			for _, node := range known.Nodes.nodes {
 				known.Nodes.NameLookup = append(known.Nodes.NameLookup, NameLookup{Name: node.Name, Node: node.ID, At: node.At})
 			}
@@ -72,7 +72,7 @@ func recall(memories map[*Document]*memory) (known Memory) {
 			d.Complete = d.Complete && (known.Logs.Len() < len(segments) || segments[0].BaseLSN == cluster.OldestLSN)
 		case LivePartitions:
 			known.Partitions = &Partitions{Document: d, Count: uint64(len(m.partitions)), ReplicationAt: at}
-			known.Partitions.partitions = once(m.partitions, func(a, b Partition) int { return cmp.Compare(a.ID, b.ID) })
+			known.Partitions.partitions = once(m.partitions, func(a, b *Partition) int { return cmp.Compare(a.ID, b.ID) })
 			known.Partitions.index()
 			known.Epochs = once(m.epochs, func(a, b *Epoch) int { return cmp.Compare(a.Partition, b.Partition) })
 			for _, epoch := range known.Epochs {
@@ -105,7 +105,7 @@ func (n *Nodes) addRemoved(all ...*Logs) {
 		}
 	}
 	n.nodes = slices.AppendSeq(n.nodes, maps.Values(missing))
-	slices.SortFunc(n.nodes, func(a, b *Node) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(n.nodes, byID)
 }
 
 // join adds the nodes that joined the cluster after the document was captured, as a newer list has them.
@@ -113,5 +113,5 @@ func (n *Nodes) join(newer *Nodes) {
 	for _, node := range newer.Registered(func(node *Node) bool { return n.Get(node.ID) == nil }) {
 		n.nodes, n.NameLookup = append(n.nodes, node), append(n.NameLookup, NameLookup{Name: node.Name, Node: node.ID, At: node.At})
 	}
-	slices.SortFunc(n.nodes, func(a, b *Node) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(n.nodes, byID)
 }

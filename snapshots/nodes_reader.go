@@ -5,16 +5,14 @@ import (
 	"math"
 	"slices"
 
-	"github.com/tidwall/gjson"
-
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
 // decodeNodes makes the nodes configuration of a document.
-func decodeNodes(d *draft) *Nodes {
-	n := &Nodes{Document: d.Document}
+func decodeNodes(d *documents.Draft) *Nodes {
+	n := &Nodes{Document: d.Document, FingerprintAt: d.Fields.At(), FeaturesAt: d.Fields.At()}
 	if !d.HasList("nodes") {
 		d.Lacks("list of nodes")
 	}
@@ -31,34 +29,17 @@ func decodeNodes(d *draft) *Nodes {
 	n.listed = d.Whole["nodes"] && failed == len(unread)
 	n.sort(d.Fields)
 
-	fields := d.Fields
-	if v := fields.Get("cluster_name", "cluster name"); !v.IsNull() || d.Complete {
-		n.ClusterName, _ = v.Text()
+	n.ClusterName = d.Needed("cluster_name", "cluster name").Text()
+	fingerprint := d.Fields.Optional("cluster_fingerprint", "cluster fingerprint", &n.FingerprintAt)
+	modified := d.Fields.Optional("modified_at", "modification time", nil)
+	n.Fingerprint, n.ModifiedAt = text.Uint[cluster.Fingerprint](fingerprint), text.Uint[cluster.HLC](modified)
+	text.ReportRounded(fingerprint, modified)
+	for feature := range d.Fields.Optional("features", "feature", &n.FeaturesAt).Elements(text.MaxElements) {
+		n.Features = append(n.Features, feature.Text().String())
 	}
-	var numbers []text.Value
-	n.FingerprintAt, n.FeaturesAt = d.At(d.Offset, ""), d.At(d.Offset, "")
-	if v, ok := fields.Optional("cluster_fingerprint", "cluster fingerprint", &n.FingerprintAt); ok {
-		fingerprint, _ := v.Uint(math.MaxUint64)
-		n.Fingerprint, numbers = cluster.Fingerprint(fingerprint), append(numbers, v)
-	}
-	if v := fields.Get("modified_at", "modification time"); !v.IsNull() {
-		modified, _ := v.Uint(math.MaxUint64)
-		n.ModifiedAt, numbers = cluster.HLC(modified), append(numbers, v)
-	}
-	text.ReportRounded(numbers)
-	if v, ok := fields.Optional("features", "feature", &n.FeaturesAt); ok {
-		for _, feature := range v.Elements(text.MaxElements) {
-			name, _ := feature.Text()
-			n.Features = append(n.Features, name.String())
-		}
-	}
-	if v := fields.Get("name_lookup", "name lookup"); !v.IsNull() {
-		names, _ := v.Object()
-		for name, entry := range names.All() {
-			entry.What = "id of node " + Untrusted(name).Quoted()
-			if id, ok := entry.Uint(math.MaxUint32); ok {
-				n.NameLookup = append(n.NameLookup, NameLookup{Name: Untrusted(name), Node: cluster.NodeID(id), At: entry.At()})
-			}
+	for name, entry := range d.Fields.Optional("name_lookup", "name lookup", nil).Object().All() {
+		if id, ok := entry.Called("id of node " + Untrusted(name).Quoted()).UpTo(math.MaxUint32); ok {
+			n.NameLookup = append(n.NameLookup, NameLookup{Name: Untrusted(name), Node: cluster.NodeID(id), At: entry.At()})
 		}
 	}
 	return n
@@ -66,24 +47,17 @@ func decodeNodes(d *draft) *Nodes {
 
 // sort orders the nodes by their ids. Of several entries with one id the first stays; Restate prints the entries in any order, so
 // their places must not decide unless nothing else does.
-func (n *Nodes) sort(fields text.Object) {
+func (n *Nodes) sort(fields *text.Object) {
 	rank := func(node *Node) int {
 		return map[cluster.Class]int{cluster.Active: 2, cluster.Removed: 1}[node.class()]
 	}
-	slices.SortStableFunc(n.nodes, func(a, b *Node) int {
-		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(b.Generation.Generation, a.Generation.Generation), cmp.Compare(rank(b), rank(a)),
+	n.nodes = merge(n.nodes, byID, func(a, b *Node) int {
+		return -cmp.Or(cmp.Compare(b.Generation.Generation, a.Generation.Generation), cmp.Compare(rank(b), rank(a)),
 			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address), cmp.Compare(a.Storage, b.Storage), cmp.Compare(a.Worker, b.Worker),
-			cmp.Compare(a.Metadata, b.Metadata), cmp.Compare(a.Location.String(), b.Location.String()))
+			cmp.Compare(a.Metadata, b.Metadata), a.Location.Compare(b.Location), cmp.Compare(a.At.Offset, b.At.Offset))
+	}, func(_ **Node, other *Node) {
+		fields.Add(text.Oddity{Kind: InvalidValue, At: other.At, What: "node id " + other.ID.String(), Value: "registered twice", Want: "one entry for each node id"})
 	})
-	kept := n.nodes[:0]
-	for i, node := range n.nodes {
-		if i > 0 && node.ID == kept[len(kept)-1].ID {
-			fields.Add(text.Oddity{Kind: InvalidValue, At: node.At, What: "node id " + node.ID.String(), Value: "registered twice", Want: "one entry for each node id"})
-			continue
-		}
-		kept = append(kept, node)
-	}
-	n.nodes = kept
 }
 
 // decodeNode reads an entry [id, "Tombstone"] or [id, {"Node": …}]. The node is nil where not even the id can be told, and
@@ -93,21 +67,17 @@ func decodeNode(entry text.Value) (node *Node, ok bool) {
 	if !ok {
 		return nil, false
 	}
-	key.What = "node id"
-	id, ok := key.Uint(math.MaxUint32)
+	id, ok := key.Called("node id").UpTo(math.MaxUint32)
 	if !ok {
 		return nil, false
 	}
 	node = newNode(cluster.NodeID(id), config.At())
-	config.What = "entry of " + node.ID.String()
-	body := config.Get("Node")
+	config = config.Called("entry of " + node.ID.String())
 	switch {
-	case config.Type == gjson.String && config.Str == "Tombstone":
+	case config.Str == "Tombstone":
 		node.Removed = true
-	case config.IsObject() && body.IsObject():
-		entry, _ := config.Object()
-		fields, _ := entry.Get("Node", config.What).Object()
-		node.decode(fields)
+	case config.IsObject() && config.Get("Node").IsObject():
+		node.decode(config.Object().Get("Node", config.Name()).Object())
 	default:
 		node.Unreadable = true
 		config.Invalid(`"Tombstone" or {"Node": …}`)
@@ -115,75 +85,66 @@ func decodeNode(entry text.Value) (node *Node, ok bool) {
 	return node, !node.Unreadable
 }
 
-func (node *Node) decode(fields text.Object) {
-	of := " of " + node.ID.String()
-	name := fields.Get("name", "name"+of)
-	node.Name, _ = name.Text()
-	node.NameAt = name.At()
-	if v, ok := fields.Optional("address", "address"+of, &node.AddressAt); ok {
-		node.Address, _ = v.Text()
-	}
-	generation := fields.Get("current_generation", "generation"+of)
+// nodeColumns are those of the table nodes.
+var nodeColumns = map[string]string{
+	"/current_generation": "gen_node_id", "roles/http-ingress": "has_ingress_role", "roles/admin": "has_admin_role", "roles/worker": "has_worker_role",
+	"roles/log-server": "has_log_server_role", "roles/metadata-server": "has_metadata_server_role",
+}
+
+// decode reads a registered node: its entry of the nodes configuration, or its row of the table nodes.
+func (node *Node) decode(fields *text.Object) {
+	fields.Of = " of " + node.ID.String()
+	name := fields.Get("name", "name")
+	node.Name, node.NameAt = name.Text(), name.At()
+	node.Address = fields.Optional("address", "address", &node.AddressAt).Text()
+	generation := fields.Get("current_generation", "generation")
 	node.GenerationAt = generation.At()
 	if run, ok := generationalNodeID(generation); ok && (run.ID != node.ID || run.Generation == 0) {
-		generation.Invalid("a run" + of + ", counted from 1")
+		generation.Invalid("a run" + fields.Of + ", counted from 1")
 	} else {
 		node.Generation = run
 	}
 
 	// Each state has an object of its own around it, and may be left out.
-	state := func(outer, inner, what string, at *Position) (text.Value, bool) {
-		config, ok := fields.Get(outer, what+of).Fields()
-		if !ok {
-			return config.Value, false
-		}
-		return config.Optional(inner, what+of, at)
+	state := func(outer, inner, what string, at *Position) text.Value {
+		return fields.Optional(outer, what, nil).Object().Optional(inner, what, at)
 	}
-	node.Storage, node.Worker = cluster.StorageProvisioning, cluster.WorkerProvisioning
-	if v, ok := state("log_server_config", "storage_state", "storage state", &node.StorageAt); ok {
-		node.Storage = text.Enum(v, cluster.StorageStates)
-	}
-	if v, ok := state("worker_config", "worker_state", "worker state", &node.WorkerAt); ok {
-		node.Worker = text.Enum(v, cluster.WorkerStates)
-	}
-	if v, ok := state("metadata_server_config", "metadata_server_state", "metadata server state", &node.MetadataAt); ok {
-		node.Metadata = text.Enum(v, cluster.MetadataServerStates)
-	}
-	if v, ok := fields.Optional("roles", "role"+of, &node.RolesAt); ok {
-		for _, role := range v.Elements(text.MaxElements) {
-			if !cluster.Role(role.Str).Known() {
-				node.Roles = append(node.Roles, text.Enum(role, cluster.Roles))
-				continue
-			}
-			node.Roles = append(node.Roles, cluster.Role(role.Str).Canonical())
-		}
-	}
-	var err error
-	if v, ok := fields.Optional("location", "location"+of, &node.LocationAt); ok {
-		if s, ok := v.Text(); ok {
-			if node.Location, err = cluster.ParseLocation(string(s)); err != nil {
-				v.Invalid("a location such as region.zone")
-			}
-		}
-	}
-	if v, ok := fields.Optional("binary_version", "binary version"+of, &node.ReleaseAt); ok {
-		node.Release = documents.Release(v)
-	}
+	node.Storage = text.Enum(state("log_server_config", "storage_state", "storage state", &node.StorageAt), cluster.StorageStates, cluster.StorageProvisioning)
+	node.Worker = text.Enum(state("worker_config", "worker_state", "worker state", &node.WorkerAt), cluster.WorkerStates, cluster.WorkerProvisioning)
+	node.Metadata = text.Enum(state("metadata_server_config", "metadata_server_state", "metadata server state", &node.MetadataAt), cluster.MetadataServerStates, "")
+	node.Roles = roles(fields.Optional("roles", "role", &node.RolesAt))
+	node.Location = text.Parsed(fields.Optional("location", "location", &node.LocationAt), cluster.ParseLocation, "a location such as region.zone")
+	node.Release = documents.Release(fields.Optional("binary_version", "binary version", &node.ReleaseAt))
 }
 
-// generationalNodeID reads the metadata's form of one, [id, generation].
-func generationalNodeID(v text.Value) (id cluster.GenerationalNodeID, ok bool) {
-	var parts []uint64
-	v.ForEach(func(_, part gjson.Result) bool {
-		n, rounded, ok := text.ParseUint(part)
-		if ok && !rounded && n <= math.MaxUint32 {
-			parts = append(parts, n)
+// roles reads a list of them. A table has a column for each.
+func roles(v text.Value) (list []cluster.Role) {
+	if v.InRow() {
+		columns := v.Object()
+		return slices.DeleteFunc(slices.Clone(cluster.Roles), func(role cluster.Role) bool { return !columns.Get(string(role), "").Flag() })
+	}
+	for element := range v.Elements(text.MaxElements) {
+		role := cluster.Role(element.Str).Canonical()
+		if !role.Known() {
+			role = text.Enum(element, cluster.Roles, "")
 		}
-		return len(parts) < 3
-	})
-	if !v.IsArray() || len(parts) != 2 || v.Get("#").Int() != 2 {
+		list = append(list, role)
+	}
+	return list
+}
+
+// generationalNodeID reads one: [id, generation] in a document, "N1:2" in a table.
+func generationalNodeID(v text.Value) (id cluster.GenerationalNodeID, ok bool) {
+	if v.InRow() {
+		id = text.Parsed(v, cluster.ParseGenerationalNodeID, "")
+		return id, id.ID > 0
+	}
+	two, isPair := v.Two()
+	node, isNode := text.Exact(two[0], math.MaxUint32)
+	generation, isGeneration := text.Exact(two[1], math.MaxUint32)
+	if !isPair || !isNode || !isGeneration {
 		v.Invalid("a pair [node id, generation]")
 		return id, false
 	}
-	return cluster.GenerationalNodeID{ID: cluster.NodeID(parts[0]), Generation: uint32(parts[1])}, true
+	return cluster.GenerationalNodeID{ID: cluster.NodeID(node), Generation: uint32(generation)}, true
 }

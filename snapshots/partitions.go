@@ -13,6 +13,7 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -26,7 +27,7 @@ type Partitions struct {
 	// ReplicationAt is the replication, or the document where it is left out.
 	ReplicationAt Position
 
-	partitions []Partition // ascending by id
+	partitions []*Partition // ascending by id
 	byLog      map[cluster.LogID]*Partition
 }
 
@@ -50,13 +51,10 @@ func (p *Partitions) Len() int {
 
 // All yields the partitions in ascending order of ids. It may be called on nil.
 func (p *Partitions) All() iter.Seq[*Partition] {
-	return func(yield func(*Partition) bool) {
-		for i := range p.Len() {
-			if !yield(&p.partitions[i]) {
-				return
-			}
-		}
+	if p == nil {
+		p = new(Partitions)
 	}
+	return slices.Values(p.partitions)
 }
 
 // OfLog returns the first partition that reads a log, or nil. It may be called on nil.
@@ -80,105 +78,86 @@ func (p *Partitions) Get(id cluster.PartitionID) *Partition {
 	if p == nil {
 		return nil
 	}
-	if found := about(p.partitions, func(p *Partition) int { return cmp.Compare(p.ID, id) }); len(found) > 0 {
-		return &found[0]
-	}
-	return nil
+	return lookup(p.partitions, func(p *Partition) int { return cmp.Compare(p.ID, id) })
 }
 
-// index makes OfLog work, once all partitions are there and in order.
+// index puts the partitions in order and makes OfLog work, once all are there.
 func (p *Partitions) index() {
+	slices.SortStableFunc(p.partitions, func(a, b *Partition) int { return cmp.Compare(a.ID, b.ID) })
 	p.byLog = make(map[cluster.LogID]*Partition, len(p.partitions))
-	for i := range p.partitions {
-		if partition := &p.partitions[i]; p.byLog[partition.Log] == nil {
-			p.byLog[partition.Log] = partition
-		}
+	for _, partition := range slices.Backward(p.partitions) {
+		p.byLog[partition.Log] = partition
 	}
 }
 
-// ids yields the ids that the cluster has by this table: the listed ones, or 0 to Count-1 for a table that lists none.
-func (p *Partitions) ids() iter.Seq[cluster.PartitionID] {
-	return func(yield func(cluster.PartitionID) bool) {
-		if len(p.partitions) == 0 {
-			for id := range min(p.Count, math.MaxUint16+1) {
-				if !yield(cluster.PartitionID(id)) {
-					return
-				}
-			}
-			return
-		}
-		for _, partition := range p.partitions {
-			if !yield(partition.ID) {
-				return
-			}
-		}
+// ids are those that the cluster has by this table: the listed ones, or 0 to Count-1 for a table that lists none.
+func (p *Partitions) ids() (ids []cluster.PartitionID) {
+	for _, partition := range p.partitions {
+		ids = append(ids, partition.ID)
 	}
+	for id := uint64(0); len(p.partitions) == 0 && id < min(p.Count, math.MaxUint16+1); id++ {
+		ids = append(ids, cluster.PartitionID(id))
+	}
+	return ids
 }
 
-// decodePartitions makes the partition table of a document. Restate 1.0 listed no partitions.
-func decodePartitions(d *draft) *Partitions {
-	p := &Partitions{Document: d.Document, ReplicationAt: d.At(d.Offset, "")}
+// decodePartitions makes the partition table of a document, whose entries are [id, {"key_range": …, "log_id": …}]. Restate 1.0 listed none.
+func decodePartitions(d *documents.Draft) *Partitions {
+	p := &Partitions{Document: d.Document, ReplicationAt: d.Fields.At()}
 	var ends []text.Value // a start may be a power of two, which says nothing about rounding
 	d.Each("partitions", func(entry text.Value) bool {
-		partition, end, ok := decodePartition(entry)
-		if ok {
+		key, config, ok := entry.Pair()
+		if !ok {
+			return false
+		}
+		key = key.Called("partition id")
+		id, ok := key.UpTo(math.MaxUint32)
+		if !ok {
+			return false
+		}
+		if id > math.MaxUint16 {
+			key.Invalid("a partition id of 0 to 65535")
+		}
+		fields := config.Called("partition " + strconv.FormatUint(id, 10)).Object()
+		if fields.Found {
+			partition, end := decodePartition(cluster.PartitionID(id), fields)
 			p.partitions, ends = append(p.partitions, partition), append(ends, end)
 		}
-		return ok
+		return fields.Found
 	})
-	slices.SortStableFunc(p.partitions, func(a, b Partition) int { return cmp.Compare(a.ID, b.ID) })
 	p.index()
-	text.ReportRounded(ends)
-	if v := d.Fields.Get("num_partitions", "number of partitions"); !v.IsNull() || d.Complete {
-		p.Count, _ = v.Uint(math.MaxUint64)
-		if p.Count > math.MaxUint16+1 {
-			v.Invalid("a number of partitions of 0 to 65536")
-		}
+	text.ReportRounded(ends...)
+	count := d.Needed("num_partitions", "number of partitions")
+	p.Count = text.Uint[uint64](count)
+	if p.Count > math.MaxUint16+1 {
+		count.Invalid("a number of partitions of 0 to 65536")
 	}
-	v, ok := d.Fields.Optional("replication", "partition replication", &p.ReplicationAt)
-	switch {
-	case !ok, v.Type == gjson.String && v.Str == "everywhere":
-	case v.IsObject():
-		limit, _ := v.Object()
-		v = limit.Get("limit", v.What)
-		p.Replication, p.ReplicationAt = replication(v), v.At()
-	default:
+	if v := d.Fields.Optional("replication", "partition replication", &p.ReplicationAt); v.IsObject() {
+		limit := v.Object().Get("limit", v.Name())
+		p.Replication, p.ReplicationAt = replication(limit), limit.At()
+	} else if v.Str != "everywhere" {
 		v.Invalid(`"everywhere" or {"limit": …}`)
 	}
 	return p
 }
 
-// decodePartition reads an entry [id, {"key_range": …, "log_id": …}]. It fails when not even the id can be told.
-func decodePartition(entry text.Value) (partition Partition, end text.Value, ok bool) {
-	key, config, ok := entry.Pair()
-	if !ok {
-		return partition, end, false
+// partitionColumns are those of the table partitions, which has a part of the epoch metadata as well.
+var partitionColumns = map[string]string{
+	"key_range/start": "start_key", "key_range/end": "end_key", "/epoch": "leader_epoch", "leader_metadata/node_id": "leader_gen_node_id",
+	"/current": "current_replica_set", "current/replica_set": "current_replica_set", "current/version": "v_current",
+	"/next": "next_replica_set", "next/replica_set": "next_replica_set", "next/version": "v_next",
+}
+
+// decodePartition reads a partition: its entry of the partition table, or its row of the table partitions. It also returns its last key.
+func decodePartition(id cluster.PartitionID, fields *text.Object) (p *Partition, end text.Value) {
+	fields.Of = " of " + fields.Name()
+	keys := fields.Get("key_range", "key range").Object()
+	end = keys.Get("end", "last key")
+	p = &Partition{ID: id, Start: text.Uint[uint64](keys.Get("start", "first key")), End: text.Uint[uint64](end), Log: cluster.LogID(id), At: fields.At()}
+	if log, ok := fields.Optional("log_id", "log", nil).UpTo(math.MaxUint32); ok {
+		p.Log = cluster.LogID(log)
 	}
-	key.What = "partition id"
-	id, ok := key.Uint(math.MaxUint32)
-	if !ok {
-		return partition, end, false
-	}
-	if id > math.MaxUint16 {
-		key.Invalid("a partition id of 0 to 65535")
-	}
-	config.What = "partition " + strconv.FormatUint(id, 10)
-	fields, ok := config.Object()
-	if !ok {
-		return partition, end, false
-	}
-	partition = Partition{ID: cluster.PartitionID(id), Log: cluster.LogID(id), At: config.At()}
-	if keyRange, ok := fields.Get("key_range", "key range of "+config.What).Object(); ok {
-		end = keyRange.Get("end", "last key of "+config.What)
-		partition.Start, _ = keyRange.Get("start", "first key of "+config.What).Uint(math.MaxUint64)
-		partition.End, _ = end.Uint(math.MaxUint64)
-	}
-	if v := fields.Get("log_id", "log of "+config.What); !v.IsNull() {
-		if log, ok := v.Uint(math.MaxUint32); ok {
-			partition.Log = cluster.LogID(log)
-		}
-	}
-	return partition, end, true
+	return p, end
 }
 
 // replication reads a replication property in any of its spellings: 3, "{node: 3}" or {"node": 3}. What is none of them is the zero
@@ -221,8 +200,8 @@ func replicationObject(result gjson.Result) (property cluster.Replication, probl
 			problem = fmt.Errorf("%s is not a scope (node, zone, region)", text.Shown(key))
 			return true
 		}
-		n, rounded, ok := text.ParseUint(factor)
-		if !ok || rounded || n < 1 || n > math.MaxUint8 {
+		n, ok := text.Exact(factor, math.MaxUint8)
+		if !ok || n < 1 {
 			problem = fmt.Errorf("factor %s of scope %s is not 1 to 255", text.Shown(factor), key.Str)
 			return true
 		}

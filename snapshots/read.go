@@ -25,12 +25,20 @@ import (
 // A Reader puts the documents of files together to one snapshot. What cannot be read is a gap of it.
 type Reader struct {
 	snapshot *Snapshot
+	live     *Live // is that of the snapshot once it has a row
 	window   text.Window
 }
 
 // NewReader begins a snapshot.
 func NewReader(name string) *Reader {
-	return &Reader{snapshot: &Snapshot{Name: Untrusted(name), epochs: make(map[cluster.PartitionID]*Epoch)}}
+	r := new(Reader)
+	r.begin(name)
+	return r
+}
+
+// begin forgets what was read before.
+func (r *Reader) begin(name string) {
+	r.snapshot, r.live = &Snapshot{Name: Untrusted(name), epochs: make(map[cluster.PartitionID]*Epoch)}, newLive()
 }
 
 // Snapshot returns what was read, complete and in order. Nothing may be read after it.
@@ -127,10 +135,7 @@ func (r *Reader) fileGap(f *file, reason string) {
 // documents reads one document after another.
 func (r *Reader) documents(f *file) {
 	w, s := &r.window, r.snapshot
-	results := &resultReader{w: w, source: f.Source, live: s.Live}
-	if s.Live == nil {
-		results.live = newLive()
-	}
+	results := &resultReader{w: w, source: f.Source, live: r.live}
 	defer func() { r.results(f, results) }()
 	foreign := int64(-1) // where something that is no JSON stands before the next document
 	for {
@@ -142,7 +147,7 @@ func (r *Reader) documents(f *file) {
 			r.fileGap(f, fmt.Sprintf("more than %d documents in one file", text.MaxElements))
 			return
 		}
-		if c == '{' && startsRow(w) {
+		if startsRow(w) {
 			if kept, ok := results.line(); ok {
 				if !kept {
 					f.others++
@@ -151,7 +156,7 @@ func (r *Reader) documents(f *file) {
 			}
 		}
 		switch {
-		case c == '{' && startsDump(w):
+		case startsDump(w):
 			if s.dumped {
 				r.fileGap(f, "a second dump, of another moment: check it by itself")
 				f.others++
@@ -283,7 +288,7 @@ func (r *Reader) HoldsDocument(source *Source) bool {
 		return false
 	}
 	defer content.Close()
-	r.snapshot = NewReader("").snapshot
+	r.begin("")
 	r.window.Reset(io.LimitReader(content, sniffSize))
 	if head := r.window.Ahead(manifestHead); isManifest(head) && bytes.Contains(head, []byte(`"asked"`)) {
 		return true
@@ -302,8 +307,7 @@ func (r *Reader) HoldsDump(source *Source) bool {
 	}
 	defer content.Close()
 	r.window.Reset(io.LimitReader(content, rowHead))
-	c, _ := r.window.Peek()
-	return c == '{' && startsDump(&r.window)
+	return startsDump(&r.window)
 }
 
 // NamesConfiguration reports whether a file may be the configuration of a server by its name.
@@ -313,7 +317,7 @@ func NamesConfiguration(name string) bool {
 
 // HoldsConfiguration reports whether a file has settings of a server. What was read before is forgotten.
 func (r *Reader) HoldsConfiguration(source *Source) bool {
-	r.snapshot = NewReader("").snapshot
+	r.begin("")
 	r.File(source, "", false)
 	return len(r.snapshot.Configs) > 0
 }

@@ -200,18 +200,13 @@ func (s *Snapshot) settle() {
 	}
 	for _, kind := range documents.Expected {
 		if kind == EpochMetadata && s.Partitions != nil && len(s.Epochs) > 0 {
-			var absent []cluster.PartitionID
-			for id := range s.Partitions.ids() {
-				if s.Epoch(id) == nil && !noted[fmt.Sprintf("pp_epoch_%d", id)] {
-					absent = append(absent, id)
-				}
-			}
+			absent := slices.DeleteFunc(s.withoutEpoch(), func(id cluster.PartitionID) bool { return noted[fmt.Sprintf("pp_epoch_%d", id)] })
 			if len(absent) > 0 { // one gap for all: a short table can promise 65,536 partitions
 				missing("pp_epoch_"+wording.Numbers(absent), kind)
 			}
 			continue
 		}
-		if !slices.ContainsFunc(s.Documents, func(d *Document) bool { return d.Kind == kind }) {
+		if s.Document(kind) == nil {
 			missing(string(kind), kind)
 		}
 	}
@@ -405,14 +400,15 @@ func (s *Snapshot) Captured(kind Kind) bool {
 	if kind == SnapshotRepository && slices.ContainsFunc(s.Gaps, func(g Gap) bool { return g.Kind == SnapshotRepository }) {
 		return false
 	}
-	if kind == EpochMetadata && s.Partitions != nil {
-		for id := range s.Partitions.ids() {
-			if s.Epoch(id) == nil {
-				return false
-			}
-		}
+	return found && (kind != EpochMetadata || len(s.withoutEpoch()) == 0)
+}
+
+// withoutEpoch are the partitions whose epoch metadata is not there.
+func (s *Snapshot) withoutEpoch() []cluster.PartitionID {
+	if s.Partitions == nil {
+		return nil
 	}
-	return found
+	return slices.DeleteFunc(s.Partitions.ids(), func(id cluster.PartitionID) bool { return s.Epoch(id) != nil })
 }
 
 // ClusterName is the name that the nodes configuration states, or the settings of all servers or partition snapshots where there is nothing else; empty

@@ -29,7 +29,7 @@ type Tree struct {
 	mu       sync.Mutex
 	known    map[string]*mount // by their names in the base
 	mounts   map[string]*mount // those that are archives, by their names in the tree
-	listed   map[string]bool   // the directories of the base whose files are known
+	listed   map[string]bool   // the directories of the base whose files are known; true if they have no link, pipe or device
 	problems []Problem
 }
 
@@ -67,14 +67,11 @@ func (t *Tree) look(name string) (*mount, error) {
 		return m, nil
 	}
 	m := &mount{name: name, budget: t.budget}
-	info, err := fs.Stat(t.base, name)
-	if err == nil && !info.Mode().IsRegular() {
-		err = errors.New("not a regular file") // opening a pipe may take for ever
+	size, err := text.RegularSize(fs.Stat(t.base, name)) // opening a pipe may take for ever
+	if m.budget == nil {
+		m.budget = newBudget(size)
 	}
-	if err == nil && m.budget == nil {
-		m.budget = newBudget(info.Size())
-	}
-	if err == nil && info.Size() > 0 {
+	if size > 0 {
 		m.format, err = formatOf(t.base, name, m.budget)
 	}
 	if err != nil {
@@ -104,7 +101,7 @@ func (t *Tree) enter(name string) (m *mount, rest string) {
 	dir, end := ".", -1
 	for step := range strings.SplitSeq(name, "/") {
 		t.mu.Lock()
-		listed := t.listed[dir]
+		_, listed := t.listed[dir]
 		t.mu.Unlock()
 		if !listed {
 			if _, err := t.list(dir); err != nil {
@@ -160,10 +157,23 @@ func (t *Tree) Open(name string) (fs.File, error) {
 	return f, nil
 }
 
-// OpenRegular opens a regular file, and asks the system once what it is; see text.OpenRegular.
+// OpenRegular opens a regular file; see text.OpenRegular. Where the listing has nothing that must not be opened, it asks the open file what it is: that
+// is much quicker than asking by name.
 func (t *Tree) OpenRegular(name string) (f fs.File, size int64, err error) {
-	f, err = in(t, "open", name, func(fsys fs.FS, name string) (f fs.File, err error) {
-		f, size, err = text.OpenRegular(fsys, name)
+	f, err = in(t, "open", name, func(fsys fs.FS, inner string) (f fs.File, err error) {
+		t.mu.Lock()
+		plain := t.listed[path.Dir(name)]
+		t.mu.Unlock()
+		if !plain {
+			f, size, err = text.OpenRegular(fsys, inner)
+			return f, err
+		}
+		if f, err = fsys.Open(inner); err != nil {
+			return nil, err
+		}
+		if size, err = text.RegularSize(f.Stat()); err != nil {
+			_ = f.Close() // nothing was read
+		}
 		return f, err
 	})
 	if err == nil && size == 0 {
@@ -239,8 +249,9 @@ func (t *Tree) list(name string) ([]fs.DirEntry, error) {
 	if err != nil && len(entries) == 0 {
 		return nil, err
 	}
-	taken := make(map[string]bool, len(entries))
+	taken, plain := make(map[string]bool, len(entries)), true
 	for _, e := range entries {
+		plain = plain && (e.IsDir() || e.Type().IsRegular())
 		taken[e.Name()] = true
 	}
 	for i, e := range entries {
@@ -264,7 +275,7 @@ func (t *Tree) list(name string) ([]fs.DirEntry, error) {
 		t.mu.Unlock()
 	}
 	t.mu.Lock()
-	t.listed[name] = true
+	t.listed[name] = plain
 	t.mu.Unlock()
 	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) })
 	return entries, err

@@ -3,7 +3,6 @@ package disks
 
 import (
 	"bytes"
-	"math"
 	"path"
 	"slices"
 	"strings"
@@ -16,8 +15,6 @@ import (
 // A Listing says what is in the data directories of some nodes, as find, ls -a, ls -la or ls -R print it.
 type Listing struct {
 	Source *text.Source
-	// Nodes is how many data directories it tells something of.
-	Nodes int
 
 	at map[string]int64
 }
@@ -34,7 +31,6 @@ func ReadListing(source *text.Source, content []byte) *Listing {
 		return nil // as for most files, and much quicker than the pattern
 	}
 	l := &Listing{Source: source, at: make(map[string]int64)}
-	places := make(map[string]bool)
 	folder, offset := "", int64(0)
 	for line := range bytes.Lines(content) {
 		start := offset
@@ -53,18 +49,11 @@ func ReadListing(source *text.Source, content []byte) *Listing {
 		} else if !strings.Contains(entry, "/") {
 			entry = path.Join(folder, entry)
 		}
-		steps := strings.Split(strings.Trim(entry, "/"), "/")
-		for i, step := range steps {
-			if slices.Contains(dataEntries, step) {
-				places[path.Join(steps[:i]...)] = true
-				if _, ok := l.at[step]; !ok {
-					l.at[step] = start
-				}
-				break
-			}
+		steps := strings.Split(entry, "/")
+		if i := slices.IndexFunc(steps, func(step string) bool { return slices.Contains(dataEntries, step) }); i >= 0 && !l.Has(steps[i]) {
+			l.at[steps[i]] = start
 		}
 	}
-	l.Nodes = len(places)
 	if len(l.at) == 0 {
 		return nil
 	}
@@ -91,35 +80,23 @@ type Marker struct {
 	MultiDB bool
 
 	// These are the fields, or the document where they are left out.
-	ClusterNameAt, FingerprintAt, MaxAt, CurrentAt, MinForwardAt, MultiDBAt text.Position
+	ClusterNameAt, FingerprintAt, MultiDBAt text.Position
 }
 
 // DecodeMarker makes the marker of a document.
 func DecodeMarker(d *documents.Draft) *Marker {
-	at := d.At(d.Offset, "")
-	m := &Marker{Document: d.Document, ClusterNameAt: at, FingerprintAt: at, MaxAt: at, CurrentAt: at, MinForwardAt: at, MultiDBAt: at}
-	if v, ok := d.Fields.Optional("cluster_name", "cluster name", &m.ClusterNameAt); ok {
-		m.ClusterName, _ = v.Text()
+	at := d.Fields.At()
+	m := &Marker{Document: d.Document, ClusterNameAt: at, FingerprintAt: at, MultiDBAt: at}
+	m.ClusterName = d.Fields.Optional("cluster_name", "cluster name", &m.ClusterNameAt).Text()
+	if n := text.Uint[uint64](d.Fields.Optional("cluster_fingerprint", "cluster fingerprint", &m.FingerprintAt)); !text.LooksRounded(n) {
+		m.Fingerprint = cluster.Fingerprint(n)
 	}
-	if v, ok := d.Fields.Optional("cluster_fingerprint", "cluster fingerprint", &m.FingerprintAt); ok {
-		if n, _ := v.Uint(math.MaxUint64); !text.LooksRounded(n) {
-			m.Fingerprint = cluster.Fingerprint(n)
-		}
+	release := func(name string) cluster.Release {
+		return documents.Release(d.Fields.Optional(name, "release "+name, nil))
 	}
-	for _, field := range []struct {
-		name    string
-		release *cluster.Release
-		at      *text.Position
-	}{{"max_version", &m.Max, &m.MaxAt}, {"current_version", &m.Current, &m.CurrentAt}, {"min_forward_compatible_version", &m.MinForward, &m.MinForwardAt}} {
-		if v, ok := d.Fields.Optional(field.name, "release "+field.name, field.at); ok {
-			*field.release = documents.Release(v)
-		}
-	}
-	if v, ok := d.Fields.Optional("use_multi_db_layout", "layout of the data", &m.MultiDBAt); ok {
-		m.MultiDB = v.Bool()
-		if !v.IsBool() {
-			v.Invalid("true or false")
-		}
-	}
+	m.Max = release("max_version")
+	m.Current = release("current_version")
+	m.MinForward = release("min_forward_compatible_version")
+	m.MultiDB = d.Fields.Optional("use_multi_db_layout", "layout of the data", &m.MultiDBAt).Flag()
 	return m
 }

@@ -2,6 +2,7 @@ package documents
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"restate-lint/snapshots/cluster"
@@ -19,7 +20,7 @@ type Draft struct {
 	StoreKey string
 	// Fields has every field that is read as a whole. The elements of lists that hold one thing each are in Lists, so that a
 	// damaged one does not hide the others; Whole tells which lists have all of theirs.
-	Fields text.Object
+	Fields *text.Object
 	Lists  map[string][]text.Value
 	Whole  map[string]bool
 	Seen   map[string]bool
@@ -40,7 +41,7 @@ func (d *Draft) Read(w *text.Window, source *text.Source, readList ListReader) {
 		Lists:    make(map[string][]text.Value), Whole: make(map[string]bool), Seen: make(map[string]bool),
 	}
 	d.Fields = text.NewObject(source, d.Offset, "", "document", &d.Oddities)
-	d.Broken = d.ReadObject(w, &d.Fields, d.Seen, readList)
+	d.Broken = d.ReadObject(w, d.Fields, d.Seen, readList)
 	if d.Broken != nil {
 		d.Gap(d.Broken.Error())
 	}
@@ -64,12 +65,8 @@ func (d *Draft) ReadList(w *text.Window, name, what string) error {
 // ReadObject reads the object that comes next, each field by itself: a damaged one hides no other. Of the arrays it keeps those that readList does
 // not read.
 func (d *Draft) ReadObject(w *text.Window, o *text.Object, seen map[string]bool, readList ListReader) error {
-	return w.Each('{', text.MaxElements, func(int) error {
-		name, at, err := w.Name()
-		if err != nil {
-			return err
-		}
-		pointer := o.Pointer + "/" + text.EscapePointer(name)
+	return w.Fields(func(name string, at int64) error {
+		pointer := o.Pointer() + "/" + text.EscapePointer(name)
 		if seen[name] {
 			o.Add(text.Oddity{Kind: text.DuplicateKey, At: d.At(at, pointer), Value: strconv.Quote(name)})
 			return w.Skip()
@@ -84,7 +81,7 @@ func (d *Draft) ReadObject(w *text.Window, o *text.Object, seen map[string]bool,
 		}
 		v, ok, err := d.ReadValue(w, pointer, name, text.Shorten(name, 80))
 		if ok {
-			o.Set(name, v)
+			o.Set(name, v.Result)
 		}
 		return err
 	})
@@ -108,7 +105,7 @@ func (d *Draft) Each(name string, decode func(text.Value) bool) (failed int) {
 	for _, v := range d.Lists[name] {
 		if !decode(v) {
 			failed++
-			d.Gap(fmt.Sprintf("entry %s of %s (byte %d): not to be understood", v.Pointer[len(name)+2:], name, v.At().Offset))
+			d.Gap(fmt.Sprintf("entry %s of %s (byte %d): not to be understood", v.Pointer()[len(name)+2:], name, v.At().Offset))
 		}
 	}
 	return failed
@@ -137,23 +134,18 @@ func (d *Draft) HasList(name string) bool {
 
 // Has reports whether the document has one of the fields.
 func (d *Draft) Has(names ...string) bool {
-	for _, name := range names {
-		if d.Seen[name] {
-			return true
-		}
+	return slices.ContainsFunc(names, func(name string) bool { return d.Seen[name] })
+}
+
+// Needed returns a field that only a damaged document may lack.
+func (d *Draft) Needed(name, what string) text.Value {
+	if d.Complete {
+		return d.Fields.Get(name, what)
 	}
-	return false
+	return d.Fields.Optional(name, what, nil)
 }
 
 // Release reads a version of Restate.
 func Release(v text.Value) cluster.Release {
-	s, ok := v.Text()
-	if !ok {
-		return cluster.Release{}
-	}
-	release, err := cluster.ParseRelease(string(s))
-	if err != nil {
-		v.Invalid("a version such as 1.7.12")
-	}
-	return release
+	return text.Parsed(v, cluster.ParseRelease, "a version such as 1.7.12")
 }

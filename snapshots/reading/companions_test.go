@@ -37,8 +37,8 @@ func TestMarkersAreReadExactlyAndNoneIsARival(t *testing.T) {
 		m.Max != (cluster.Release{Major: 1, Minor: 7, Patch: 12}) || m.Current != (cluster.Release{Major: 1, Minor: 7, Patch: 11}) || m.MinForward != (cluster.Release{Major: 1, Minor: 6}) {
 		t.Errorf("%+v", m)
 	}
-	if m.CurrentAt.Pointer != "/current_version" {
-		t.Errorf("current version at %q", m.CurrentAt.Pointer)
+	if m.ClusterNameAt.Pointer != "/cluster_name" {
+		t.Errorf("cluster name at %q", m.ClusterNameAt.Pointer)
 	}
 }
 
@@ -140,7 +140,7 @@ func TestListingsAreToldFromTheirContent(t *testing.T) {
 			}
 			continue
 		}
-		if len(s.Listings) != 1 || s.Listings[0].Nodes != c.nodes || s.Listings[0].Has("local-metadata-store") != c.local {
+		if len(s.Listings) != 1 || s.Listings[0].Has("local-metadata-store") != c.local {
 			t.Errorf("%s: %+v", name, s.Listings)
 		}
 	}

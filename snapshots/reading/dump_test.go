@@ -182,7 +182,7 @@ func (d *dumper) log(log *snapshots.Log) {
 			}
 		case snapshots.SealMarker:
 			if log.Seal != nil {
-				text += fmt.Sprintf(", permanent %t, context %v", log.Seal.Permanent, log.Seal.Context)
+				text += fmt.Sprintf(", permanent %t", log.Seal.Permanent)
 			}
 		}
 		if log.Open(i) {

@@ -74,7 +74,7 @@ const mostLines = 1 << 23
 func ReadListing(w *text.Window, source *text.Source, repository func() *Repository) (d *documents.Document, ok bool) {
 	head := w.Ahead(listingHead)
 	head = head[:min(len(head), listingHead)]
-	if bytes.IndexByte(head, 0) >= 0 {
+	if !mayList(head) || bytes.IndexByte(head, 0) >= 0 {
 		return nil, false
 	}
 	named, others := 0, 0
@@ -104,10 +104,15 @@ func ReadListing(w *text.Window, source *text.Source, repository func() *Reposit
 	}
 }
 
+// mayList is much quicker than looking for paths.
+func mayList(lines []byte) bool {
+	return bytes.Contains(lines, []byte("lsn_")) || bytes.Contains(lines, []byte("latest.json"))
+}
+
 // listedFile finds the path of a file of a repository in a line of a listing, and its size in bytes: where ls -l has it, or else the last number before the
 // path, as aws and gsutil print it. It is nil where there is none.
 func listedFile(line []byte) (file repositoryFile, size *uint64, ok bool) {
-	if !bytes.Contains(line, []byte("lsn_")) && !bytes.Contains(line, []byte("latest.json")) {
+	if !mayList(line) {
 		return file, nil, false
 	}
 	column := 0 // of ls -l: the mode of the file is the first one, its size the fifth
@@ -166,42 +171,28 @@ func (r *Repository) Add(d *documents.Draft) {
 	r.partitions[origin.Partition] = true
 	about := decodeSnapshot(d.Fields, d.Fields.Get("min_applied_lsn", "LSN of the snapshot").At())
 	if d.Has("path", "retained_snapshots") {
-		latest := &LatestSnapshot{Origin: origin, PartitionSnapshot: about}
 		format := d.Fields.Get("version", "format of latest.json")
-		version, _ := format.Text()
-		latest.Format = version.String()
-		latest.FormatAt = format.At()
-		if v := d.Fields.Get("retained_snapshots", "retained snapshots"); !v.IsNull() {
-			for _, entry := range v.Elements(text.MaxElements) {
-				if fields, ok := entry.Object(); ok {
-					latest.Retained = append(latest.Retained, decodeSnapshot(fields, entry.At()))
-				}
+		latest := &LatestSnapshot{Origin: origin, PartitionSnapshot: about, Format: format.Text().String(), FormatAt: format.At()}
+		for entry := range d.Fields.Optional("retained_snapshots", "retained snapshots", nil).Elements(text.MaxElements) {
+			if fields := entry.Object(); fields.Found {
+				latest.Retained = append(latest.Retained, decodeSnapshot(fields, entry.At()))
 			}
 		}
 		r.Latest = append(r.Latest, latest)
 		return
 	}
-	stored := &StoredSnapshot{Origin: origin, PartitionSnapshot: about}
-	v := d.Fields.Get("key_range", "key range of the snapshot")
-	stored.RangeAt = v.At()
-	if !v.IsNull() {
-		fields, _ := v.Object()
-		start, end := fields.Get("start", "first key of the snapshot"), fields.Get("end", "last key of the snapshot")
-		_, roundedStart, okStart := text.ParseUint(start.Result)
-		_, roundedEnd, okEnd := text.ParseUint(end.Result)
-		stored.Start, _ = start.Uint(math.MaxUint64)
-		stored.End, _ = end.Uint(math.MaxUint64)
-		stored.HasRange = okStart && okEnd && !roundedStart && !roundedEnd
-	}
-	files := d.Fields.Get("files", "files of the snapshot")
-	// Restate 1.8.2 can keep files elsewhere. Then file_keys says where.
-	stored.FilesAt = files.At()
-	if !files.IsNull() && d.Fields.Get("file_keys", "places of the files").IsNull() {
-		for _, entry := range files.Elements(mostFiles) {
-			if fields, ok := entry.Object(); ok {
-				name, _ := fields.Get("name", "name of a file").Text()
-				size, _ := fields.Get("size", "size of a file").Uint(math.MaxUint64)
-				stored.Files = append(stored.Files, SnapshotFile{strings.TrimPrefix(string(name), "/"), size})
+	keys, files := d.Fields.Optional("key_range", "key range of the snapshot", nil).Object(), d.Fields.Optional("files", "files of the snapshot", nil)
+	stored := &StoredSnapshot{Origin: origin, PartitionSnapshot: about, RangeAt: keys.At(), FilesAt: files.At()}
+	start, end := keys.Get("start", "first key of the snapshot"), keys.Get("end", "last key of the snapshot")
+	stored.Start, stored.End = text.Uint[uint64](start), text.Uint[uint64](end)
+	_, exactStart := text.Exact(start.Result, math.MaxUint64)
+	_, exactEnd := text.Exact(end.Result, math.MaxUint64)
+	stored.HasRange = exactStart && exactEnd
+	if d.Fields.Get("file_keys", "places of the files").IsNull() { // Restate 1.8.2 can keep them elsewhere
+		for entry := range files.Elements(mostFiles) {
+			if fields := entry.Object(); fields.Found {
+				name := strings.TrimPrefix(string(fields.Get("name", "name of a file").Text()), "/")
+				stored.Files = append(stored.Files, SnapshotFile{name, text.Uint[uint64](fields.Get("size", "size of a file"))})
 			}
 		}
 	}
@@ -219,41 +210,28 @@ func decodeOrigin(d *documents.Draft) (o Origin, ok bool) {
 		o.Under = true
 		o.root = file.root
 	}
-	partition := d.Fields.Get("partition_id", "partition of the snapshot")
-	if partition.IsNull() {
+	id, ok := d.Fields.Optional("partition_id", "partition of the snapshot", nil).UpTo(math.MaxUint16)
+	if !ok {
 		return o, false
 	}
-	id, ok := partition.Uint(math.MaxUint16)
 	o.Partition = cluster.PartitionID(id)
 	name := d.Fields.Get("cluster_name", "cluster name of the snapshot")
-	o.ClusterName, _ = name.Text()
-	fingerprint, log := d.Fields.Get("cluster_fingerprint", "cluster fingerprint of the snapshot"), d.Fields.Get("log_id", "log of the snapshot")
-	o.ClusterAt = name.At()
-	o.FingerprintAt = fingerprint.At()
-	o.LogAt = log.At()
-	if n, rounded, ok := text.ParseUint(fingerprint.Result); ok && !rounded && !text.LooksRounded(n) {
+	o.ClusterName, o.ClusterAt = name.Text(), name.At()
+	fingerprint, log := d.Fields.Get("cluster_fingerprint", "cluster fingerprint of the snapshot"), d.Fields.Optional("log_id", "log of the snapshot", nil)
+	o.FingerprintAt, o.LogAt = fingerprint.At(), log.At()
+	if n, ok := text.Exact(fingerprint.Result, math.MaxUint64); ok && !text.LooksRounded(n) {
 		o.Fingerprint = cluster.Fingerprint(n)
 	}
-	if !log.IsNull() {
-		id, has := log.Uint(math.MaxUint32)
-		o.Log, o.HasLog = cluster.LogID(id), has
-	}
-	return o, ok
+	id, o.HasLog = log.UpTo(math.MaxUint32)
+	o.Log = cluster.LogID(id)
+	return o, true
 }
 
 // decodeSnapshot reads what every mention of a snapshot has.
-func decodeSnapshot(fields text.Object, at text.Position) PartitionSnapshot {
-	get := func(name string) string {
-		v := fields.Get(name, name)
-		if v.IsNull() {
-			return ""
-		}
-		s, _ := v.Text()
-		return string(s)
-	}
+func decodeSnapshot(fields *text.Object, at text.Position) PartitionSnapshot {
+	get := func(name string) string { return string(fields.Optional(name, name, nil).Text()) }
 	s := PartitionSnapshot{ID: get("snapshot_id"), Path: strings.Trim(get("path"), "/"), At: at}
-	lsn, _ := fields.Get("min_applied_lsn", "LSN of the snapshot").Uint(math.MaxUint64)
-	s.MinAppliedLSN = cluster.LSN(lsn)
+	s.MinAppliedLSN = text.Uint[cluster.LSN](fields.Get("min_applied_lsn", "LSN of the snapshot"))
 	s.CreatedAt, _ = time.Parse(time.RFC3339Nano, get("created_at"))
 	return s
 }

@@ -142,9 +142,6 @@ func (r *Registry) Serving() map[text.Untrusted][]*ServiceRevision {
 	return serving
 }
 
-// kept is a text that outlives its document, shortened.
-func kept(s string) text.Untrusted { return text.Untrusted(strings.Clone(text.Shorten(s, 1024))) }
-
 // Decode makes the schema registry of a document. What is odd about its values is not noted with them: they may be secrets.
 func Decode(d *documents.Draft) *Registry {
 	d.Source.Secret = true
@@ -153,12 +150,12 @@ func Decode(d *documents.Draft) *Registry {
 	d.Each("deployments_v2", func(v text.Value) bool { return r.addDeployment("", v) })
 	d.Each("deployments", func(v text.Value) bool {
 		id, body, ok := v.Pair()
-		return ok && r.addDeployment(id.Kept(), body)
+		return ok && r.addDeployment(text.Kept(id.Str), body)
 	})
 	d.Each("subscriptions", r.addSubscription)
 	d.Each("kafka_clusters", r.addKafkaCluster)
 	d.Fields.Get("services", "services").ForEach(func(name, service gjson.Result) bool {
-		r.latest[kept(name.Str)] = kept(service.Get("location.latest_deployment").String())
+		r.latest[text.Kept(name.Str)] = text.Kept(service.Get("location.latest_deployment").String())
 		return len(r.latest) < text.MaxElements
 	})
 	slices.SortStableFunc(r.Deployments, func(a, b Deployment) int { return cmp.Compare(a.ID, b.ID) })
@@ -194,7 +191,7 @@ func (r *Registry) addDeployment(id text.Untrusted, v text.Value) bool {
 	if metadata := v.Find("metadata"); metadata.Get("supported_protocol_versions").Exists() {
 		about = metadata
 	}
-	d := Deployment{ID: cmp.Or(id, v.Find("id").Kept()), At: v.At(), EndpointAt: v.At(), ProtocolAt: v.At(), SDK: about.Find("sdk_version").Kept()}
+	d := Deployment{ID: cmp.Or(id, text.Kept(v.Get("id").Str)), At: v.At(), EndpointAt: v.At(), ProtocolAt: v.At(), SDK: text.Kept(about.Get("sdk_version").Str)}
 	if !v.IsObject() || d.ID == "" {
 		return false
 	}
@@ -202,9 +199,7 @@ func (r *Registry) addDeployment(id text.Untrusted, v text.Value) bool {
 	if protocols := about.Find("supported_protocol_versions"); !protocols.IsNull() {
 		d.ProtocolAt = protocols.At()
 		protocol := func(end, what string) uint64 {
-			v := protocols.Find(end)
-			v.What = what + " protocol of deployment " + d.ID.String()
-			n, _ := v.Uint(math.MaxInt32)
+			n, _ := protocols.Find(end).Called(what + " protocol of deployment " + d.ID.String()).UpTo(math.MaxInt32)
 			return n
 		}
 		d.ProtocolStart, d.ProtocolEnd = protocol("start", "lowest"), protocol("end", "highest")
@@ -227,13 +222,13 @@ func (r *Registry) addDeployment(id text.Untrusted, v text.Value) bool {
 }
 
 func serviceRevision(name string, v gjson.Result) ServiceRevision {
-	s := ServiceRevision{Name: kept(cmp.Or(v.Get("name").Str, name)), Public: v.Get("public").Type != gjson.False}
+	s := ServiceRevision{Name: text.Kept(cmp.Or(v.Get("name").Str, name)), Public: v.Get("public").Type != gjson.False}
 	s.Revision, _, _ = text.ParseUint(v.Get("revision"))
 	s.Lazy = v.Get("enable_lazy_state").Bool()
 	v.Get("handlers").ForEach(func(key, handler gjson.Result) bool {
 		s.Lazy = s.Lazy || handler.Get("enable_lazy_state").Bool() || handler.Get("1.enable_lazy_state").Bool()
 		if name := cmp.Or(handler.Get("name").Str, handler.Get("1.name").Str, key.Str); name != "" {
-			s.Handlers = append(s.Handlers, kept(name))
+			s.Handlers = append(s.Handlers, text.Kept(name))
 		}
 		return len(s.Handlers) < text.MaxElements
 	})
@@ -247,7 +242,7 @@ func (d *Deployment) address(v text.Value) {
 	if err != nil || parsed.Host == "" {
 		return
 	}
-	d.Endpoint = kept(parsed.Scheme + "://" + parsed.Host)
+	d.Endpoint = text.Kept(parsed.Scheme + "://" + parsed.Host)
 	if _, has := parsed.User.Password(); has {
 		d.Secrets = append(d.Secrets, Secret{What: "password in the address", At: v.At()})
 	}
@@ -262,9 +257,9 @@ func (d *Deployment) address(v text.Value) {
 func named(v text.Value, field string) (name text.Untrusted, body text.Value) {
 	if v.IsArray() {
 		id, body, _ := v.Pair()
-		return id.Kept(), body
+		return text.Kept(id.Str), body
 	}
-	return v.Find(field).Kept(), v
+	return text.Kept(v.Get(field).Str), v
 }
 
 func (r *Registry) addSubscription(v text.Value) bool {
@@ -272,7 +267,7 @@ func (r *Registry) addSubscription(v text.Value) bool {
 	if !body.IsObject() {
 		return false
 	}
-	s := Subscription{ID: cmp.Or(id, body.Find("id").Kept()), At: body.At()}
+	s := Subscription{ID: cmp.Or(id, text.Kept(body.Get("id").Str)), At: body.At()}
 	s.Service, s.Handler = sink(body.Get("sink"), 0)
 	r.Secrets = append(r.Secrets, secretsIn(body.Find("metadata"), "property", "subscription "+s.ID.String())...)
 	r.Subscriptions = append(r.Subscriptions, s)
@@ -286,14 +281,14 @@ func sink(v gjson.Result, depth int) (service, handler text.Untrusted) {
 	case v.Type == gjson.String:
 		if rest, ok := strings.CutPrefix(v.Str, "service://"); ok {
 			name, method, _ := strings.Cut(rest, "/")
-			return kept(name), kept(method)
+			return text.Kept(name), text.Kept(method)
 		}
 		return "", ""
 	case !v.IsObject() || depth > 6:
 		return "", ""
 	}
-	service = kept(cmp.Or(v.Get("name").Str, v.Get("service").Str, v.Get("service_name").Str))
-	handler = kept(cmp.Or(v.Get("handler").Str, v.Get("handler_name").Str))
+	service = text.Kept(cmp.Or(v.Get("name").Str, v.Get("service").Str, v.Get("service_name").Str))
+	handler = text.Kept(cmp.Or(v.Get("handler").Str, v.Get("handler_name").Str))
 	if service != "" && handler != "" {
 		return service, handler
 	}
@@ -307,7 +302,7 @@ func sink(v gjson.Result, depth int) (service, handler text.Untrusted) {
 
 func (r *Registry) addKafkaCluster(v text.Value) bool {
 	name, body := named(v, "name")
-	name = cmp.Or(name, body.Find("name").Kept())
+	name = cmp.Or(name, text.Kept(body.Get("name").Str))
 	if name == "" {
 		return false
 	}

@@ -91,17 +91,21 @@ func OpenRegular(fsys fs.FS, name string) (f fs.File, size int64, err error) {
 	}); ok {
 		return careful.OpenRegular(name)
 	}
-	info, err := fs.Stat(fsys, name)
+	if size, err = RegularSize(fs.Stat(fsys, name)); err == nil {
+		f, err = fsys.Open(name)
+	}
+	return f, size, err
+}
+
+// RegularSize is the size of a file, given what Stat says of it. It is an error if that is no regular file.
+func RegularSize(info fs.FileInfo, err error) (int64, error) {
 	if err == nil && !info.Mode().IsRegular() {
 		err = errors.New("not a regular file")
 	}
-	if err == nil {
-		f, err = fsys.Open(name)
-	}
 	if err != nil {
-		return nil, 0, err
+		return 0, err
 	}
-	return f, info.Size(), nil
+	return info.Size(), nil
 }
 
 // Hold reads the source into memory if it has at most so many bytes: a small file is then opened but once. It returns how many it holds.

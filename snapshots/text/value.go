@@ -2,6 +2,7 @@ package text
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -52,22 +53,21 @@ const MaxOddities = 10_000
 // ErrNotJSON is what is wrong with a value that cannot be parsed.
 var ErrNotJSON = errors.New("not valid JSON")
 
-// A Value is one JSON value of a source, with its place and its name. What is odd about it is added to a list.
+// A Value is one JSON value of a source, with its place and its name. What is odd about it is added to a list. Its Index counts from the start of the source.
 type Value struct {
 	gjson.Result
-	// Pointer is the JSON pointer of the value, relative to its document.
-	Pointer string
-	// What is its name in Restate's words.
-	What string
 
-	source   *Source
-	offset   int64 // where the parsed text starts in the source
-	oddities *[]Oddity
+	what, of     string // its name in Restate's words: "name" and " of N1"
+	parent, step string // its JSON pointer, relative to its document
+	optional     bool   // nothing is odd if it is missing or null
+	source       *Source
+	oddities     *[]Oddity
+	row          *Row // that it is in; nil in a document
 }
 
 // Parse validates the text of a value at an offset. Raw control characters in strings are tolerated, as an oddity.
 func Parse(raw []byte, source *Source, offset int64, pointer, what string, oddities *[]Oddity) (Value, error) {
-	v := Value{Pointer: pointer, What: what, source: source, offset: offset, oddities: oddities}
+	v := Value{parent: pointer, what: what, source: source, oddities: oddities}
 	if !utf8.Valid(raw) {
 		at := 0
 		for r, size := utf8.DecodeRune(raw); r != utf8.RuneError || size > 1; r, size = utf8.DecodeRune(raw[at:]) {
@@ -84,6 +84,7 @@ func Parse(raw []byte, source *Source, offset int64, pointer, what string, oddit
 		v.Add(Oddity{Kind: ControlCharacter, At: source.At(offset+int64(at), pointer), Want: "an escape such as \\u001b"})
 	}
 	v.Result = gjson.ParseBytes(raw)
+	v.Index += int(offset)
 	return v, nil
 }
 
@@ -111,14 +112,41 @@ func blankControls(raw []byte) (clean []byte, first int) {
 	return clean, first
 }
 
-// At is the position of the value.
-func (v Value) At() Position { return v.source.At(v.offset+int64(v.Index), v.Pointer) }
+// Pointer is the JSON pointer of the value, relative to its document.
+func (v Value) Pointer() string { return v.parent + EscapePointer(v.step) }
+
+// At is the position of the value, or of the row that it is in.
+func (v Value) At() Position {
+	if v.InRow() {
+		return v.source.At(int64(v.row.Index), "/"+strconv.Itoa(v.row.number))
+	}
+	return v.source.At(int64(v.Index), v.Pointer())
+}
+
+// Name is what the value is in Restate's words, such as "storage state of N3".
+func (v Value) Name() string { return v.what + v.of }
+
+// Called is the value under another name.
+func (v Value) Called(what string) Value {
+	v.what, v.of = what, ""
+	return v
+}
+
+// InRow reports whether the value is from a table. Tables print ids, lists and properties as texts.
+func (v Value) InRow() bool { return v.row != nil }
 
 // IsNull reports whether the value is missing or null.
-func (v Value) IsNull() bool { return !v.Exists() || v.Type == gjson.Null }
+func (v Value) IsNull() bool { return v.Type == gjson.Null }
+
+// LeftOut reports whether the value is missing or null, and may be. Whatever is read of it is then the zero value.
+func (v Value) LeftOut() bool { return v.optional && v.IsNull() }
 
 // Add notes an oddity: at the value and with its name where it states neither.
 func (v Value) Add(oddity Oddity) {
+	if v.InRow() {
+		v.row.Problems = append(v.row.Problems, v.what+" is "+oddity.Value)
+		return
+	}
 	if len(*v.oddities) == MaxOddities {
 		return
 	}
@@ -126,14 +154,16 @@ func (v Value) Add(oddity Oddity) {
 		oddity.At = v.At()
 	}
 	if oddity.What == "" {
-		oddity.What = v.What
+		oddity.What = v.Name()
 	}
 	*v.oddities = append(*v.oddities, oddity)
 }
 
-// Invalid notes that something else belongs here.
+// Invalid notes that something else belongs here, unless the value was left out.
 func (v Value) Invalid(want string) {
-	v.Add(Oddity{Kind: InvalidValue, Value: Shown(v.Result), Want: want})
+	if !v.LeftOut() {
+		v.Add(Oddity{Kind: InvalidValue, Value: Shown(v.Result), Want: want})
+	}
 }
 
 // Shown is a value as it stands in the text, shortened. No line is broken within it.
@@ -149,11 +179,10 @@ func Shown(result gjson.Result) string {
 	return hold.Replace(Shorten(raw, most))
 }
 
-// child is a value within v.
-func (v Value) child(result gjson.Result, step, what string) Value {
-	v.Result = result
-	v.Pointer = v.Pointer + "/" + EscapePointer(step)
-	v.What = what
+// child is a value within v, whose pointer begins with parent.
+func (v Value) child(result gjson.Result, parent, step string) Value {
+	v.Result, v.optional = result, false
+	v.parent, v.step = parent, step
 	return v
 }
 
@@ -164,21 +193,21 @@ func EscapePointer(step string) string { return pointerEscapes.Replace(step) }
 
 // Find returns what is at a path of names, such as "metadata.id". Nothing odd about the way there is noted.
 func (v Value) Find(path string) Value {
-	v.Result, v.Pointer = v.Get(path), v.Pointer+"/"+strings.ReplaceAll(path, ".", "/")
-	return v
+	return v.child(v.Get(path), v.Pointer()+"/"+strings.ReplaceAll(path, ".", "/"), "")
 }
 
-// Kept is a string that is kept, shortened; empty where the value is none.
-func (v Value) Kept() Untrusted {
-	if v.Type != gjson.String {
-		return ""
-	}
-	return Untrusted(strings.Clone(Shorten(v.Str, longest)))
-}
+// Kept is a string that outlives its document, shortened.
+func Kept(s string) Untrusted { return Untrusted(strings.Clone(Shorten(s, longest))) }
 
 // An Object is the fields of a JSON object, the first one of each name.
 type Object struct {
 	Value
+	// Found is false where the value is no object. All its fields are left out then.
+	Found bool
+	// Of ends the names of its fields: " of N1".
+	Of string
+
+	inside string // begins their pointers
 	fields []field
 }
 
@@ -187,13 +216,17 @@ type field struct {
 	value gjson.Result
 }
 
-// Object returns the fields of v; ok is false, with an oddity, when v is not an object.
-func (v Value) Object() (o Object, ok bool) {
-	o.Value = v
-	if !v.IsObject() {
-		v.Invalid("an object")
-		return o, false
+// Object returns the fields of v. There are none, with an oddity, when v is not an object. A row is flat: its columns are the fields of every object in it.
+func (v Value) Object() *Object {
+	if v.InRow() {
+		return &Object{Value: v, Found: !v.IsNull()}
 	}
+	o := &Object{Value: v, Found: v.IsObject(), Of: v.of, inside: v.Pointer() + "/"}
+	if !o.Found {
+		v.Invalid("an object")
+		return o
+	}
+	o.fields = make([]field, 0, 4)
 	seen := make(map[string]bool)
 	v.ForEach(func(key, result gjson.Result) bool {
 		switch name := key.Str; {
@@ -201,143 +234,186 @@ func (v Value) Object() (o Object, ok bool) {
 			v.Invalid(fmt.Sprintf("an object of at most %d fields", MaxElements))
 			return false
 		case seen[name]:
-			at := v.source.At(v.offset+int64(key.Index), v.Pointer+"/"+EscapePointer(name))
-			v.Add(Oddity{Kind: DuplicateKey, At: at, Value: strconv.Quote(name)})
+			v.child(key, o.inside, name).Add(Oddity{Kind: DuplicateKey, Value: strconv.Quote(name)})
 		default:
 			seen[name] = true
-			o.fields = append(o.fields, field{name, result})
+			o.Set(name, result)
 		}
 		return true
 	})
-	return o, true
-}
-
-// Fields returns those of an object that may be left out: ok is false, without an oddity, where it is missing or null.
-func (v Value) Fields() (o Object, ok bool) {
-	if v.IsNull() {
-		return o, false
-	}
-	return v.Object()
+	return o
 }
 
 // NewObject returns an object whose fields are added one by one.
-func NewObject(source *Source, offset int64, pointer, what string, oddities *[]Oddity) Object {
-	return Object{Value: Value{Pointer: pointer, What: what, source: source, offset: offset, oddities: oddities}}
+func NewObject(source *Source, offset int64, pointer, what string, oddities *[]Oddity) *Object {
+	v := Value{Result: gjson.Result{Index: int(offset)}, parent: pointer, what: what, source: source, oddities: oddities}
+	return &Object{Value: v, Found: true, inside: pointer + "/"}
 }
 
-// Set adds a field. Its value was parsed by itself.
-func (o *Object) Set(name string, v Value) {
-	v.Index = int(v.offset - o.offset)
-	o.fields = append(o.fields, field{name, v.Result})
+// Set adds a field.
+func (o *Object) Set(name string, value gjson.Result) {
+	o.fields = append(o.fields, field{name, value})
 }
 
 // All yields the fields by their names.
-func (o Object) All() iter.Seq2[string, Value] {
+func (o *Object) All() iter.Seq2[string, Value] {
 	return func(yield func(string, Value) bool) {
 		for _, f := range o.fields {
-			if !yield(f.name, o.child(f.value, f.name, o.What)) {
+			if !yield(f.name, o.child(f.value, o.inside, f.name)) {
 				return
 			}
 		}
 	}
 }
 
-// Get returns the named field under a name in Restate's words; a field that is missing is a null at the place of the object.
-func (o Object) Get(name, what string) Value {
-	for _, f := range o.fields {
-		if f.name == name {
-			return o.child(f.value, name, what)
+// find returns a field. One that is missing is a null at the place of the object.
+func (o *Object) find(name string) gjson.Result {
+	for i := range o.fields {
+		if o.fields[i].name == name {
+			return o.fields[i].value
 		}
 	}
-	return o.child(gjson.Result{Index: o.Index}, name, what)
+	return gjson.Result{Index: o.Index}
 }
 
-// Optional returns a field that may be left out, and sets where it is. ok is false where it is missing or null.
-func (o Object) Optional(name, what string, at *Position) (v Value, ok bool) {
-	v = o.Get(name, what)
-	if v.IsNull() {
-		return v, false
+// Get returns the named field under a name in Restate's words. Of a row, it is the column that stands for the field.
+func (o *Object) Get(name, what string) Value {
+	if o.InRow() {
+		v := o.row.Cell(cmp.Or(o.row.Columns[o.step+"/"+name], name))
+		v.step = name
+		return v
 	}
-	*at = v.At()
-	return v, true
+	v := o.child(o.find(name), o.inside, name)
+	v.what, v.of = what, o.Of
+	v.optional = !o.Found
+	return v
+}
+
+// Optional returns a field that may be left out. If it is there, it sets where, unless at is nil.
+func (o *Object) Optional(name, what string, at *Position) Value {
+	v := o.Get(name, what)
+	v.optional = true
+	if at != nil && !v.IsNull() {
+		*at = v.At()
+	}
+	return v
+}
+
+// A Row of a table is read like the entry of a document that it repeats. Every column may be left out, and a wrong value is no oddity but a problem.
+type Row struct {
+	Object
+	// Columns are those that are not called like their fields, by the object and the field: "key_range/start", or "/epoch" at the top.
+	Columns  map[string]string
+	Problems []string
+
+	number int
+}
+
+// Read takes over a valid JSON object, which is the row of this number. It reports whether the row before had the same columns, as most have.
+func (r *Row) Read(raw []byte, source *Source, offset int64, number int) (same bool) {
+	before := r.fields
+	r.Object = Object{Value: Value{Result: gjson.ParseBytes(raw), optional: true, source: source, row: r}, Found: true, fields: before[:0]}
+	r.Index, r.number = int(offset), number
+	r.Problems, same = nil, true
+	r.ForEach(func(name, value gjson.Result) bool {
+		same = same && len(r.fields) < len(before) && before[len(r.fields)].name == name.Str
+		r.Set(name.Str, value)
+		return len(r.fields) < 1000
+	})
+	return same && len(r.fields) == len(before)
+}
+
+// Cell returns the value of a column.
+func (r *Row) Cell(column string) Value {
+	return Value{Result: r.find(column), what: column, optional: true, source: r.source, row: r}
 }
 
 // Elements yields the elements of v; none, with an oddity, when v is not an array.
-func (v Value) Elements(most int) iter.Seq2[int, Value] {
-	return func(yield func(int, Value) bool) {
+func (v Value) Elements(most int) iter.Seq[Value] {
+	return func(yield func(Value) bool) {
 		if !v.IsArray() {
 			v.Invalid("an array")
 			return
 		}
-		i := 0
+		inside, i := v.Pointer()+"/", 0
 		v.ForEach(func(_, result gjson.Result) bool {
 			if i == most {
 				v.Invalid(fmt.Sprintf("an array of at most %d elements", most))
 				return false
 			}
-			more := yield(i, v.child(result, strconv.Itoa(i), v.What))
 			i++
-			return more
+			return yield(v.child(result, inside, strconv.Itoa(i-1)))
 		})
 	}
+}
+
+// Two returns the elements of an array that has exactly two.
+func (v Value) Two() (two [2]gjson.Result, ok bool) {
+	n := 0
+	v.ForEach(func(_, result gjson.Result) bool {
+		two[n%2] = result
+		n++
+		return n < 3
+	})
+	return two, n == 2 && v.IsArray()
 }
 
 // Pair returns the two elements of v, which is how Restate prints an entry of a map.
 func (v Value) Pair() (first, second Value, ok bool) {
-	n := 0
-	if v.IsArray() {
-		v.ForEach(func(_, result gjson.Result) bool {
-			n++
-			switch n {
-			case 1:
-				first = v.child(result, "0", v.What)
-			case 2:
-				second = v.child(result, "1", v.What)
-			}
-			return n < 3
-		})
-	}
-	if n != 2 {
+	two, ok := v.Two()
+	if !ok {
 		v.Invalid("a pair [key, value]")
 		return v, v, false
 	}
-	return first, second, true
+	inside := v.Pointer() + "/"
+	return v.child(two[0], inside, "0"), v.child(two[1], inside, "1"), true
 }
 
 // Quoted returns the fields of the JSON object that v holds as a string. What is odd about them is noted at its place in the string.
-func (v Value) Quoted() (o Object, err error) {
+func (v Value) Quoted() (*Object, error) {
 	if strings.Count(v.Str, "[")+strings.Count(v.Str, "{") > maxDepth { // gjson validates recursively
-		return o, ErrTooDeep
+		return nil, ErrTooDeep
 	}
 	var oddities []Oddity
-	inner, err := Parse([]byte(v.Str), v.source, 0, v.Pointer, v.What, &oddities)
+	inner, err := Parse([]byte(v.Str), v.source, 0, v.Pointer(), v.Name(), &oddities)
 	if err != nil {
-		return o, fmt.Errorf("%q is not JSON", Shorten(v.Str, 80))
+		return nil, fmt.Errorf("%q is not JSON", Shorten(v.Str, 80))
 	}
 	if !inner.IsObject() {
-		return o, fmt.Errorf("%s is not an object", Shown(inner.Result))
+		return nil, fmt.Errorf("%s is not an object", Shown(inner.Result))
 	}
-	o, _ = inner.Object()
+	o := inner.Object()
 	for _, oddity := range oddities {
-		place := EscapedOffset(v.Raw, int(oddity.At.Offset))
-		oddity.At = v.At()
-		oddity.At.Offset += int64(place)
+		oddity.At = v.source.At(int64(v.Index+EscapedOffset(v.Raw, int(oddity.At.Offset))), v.Pointer())
 		v.Add(oddity)
 	}
 	return o, nil
 }
 
-// Uint returns an integer of 0 to most; ok is false, with an oddity, when v is none.
-func (v Value) Uint(most uint64) (n uint64, ok bool) {
+// UpTo returns an integer of 0 to most; ok is false, with an oddity, when v is none.
+func (v Value) UpTo(most uint64) (n uint64, ok bool) {
 	n, rounded, ok := ParseUint(v.Result)
 	switch {
-	case !ok || n > most:
+	case v.LeftOut():
+	case !ok || n > most || rounded && v.InRow():
 		v.Invalid("an integer of 0 to " + strconv.FormatUint(most, 10))
 		return 0, false
 	case rounded:
 		v.Add(Oddity{Kind: RoundedNumber, Value: Shown(v.Result)})
 	}
-	return n, true
+	return n, ok
+}
+
+// Uint returns an integer that fits its type; 0, with an oddity, when v is none.
+func Uint[T ~uint16 | ~uint32 | ~uint64](v Value) T {
+	n, _ := v.UpTo(uint64(^T(0)))
+	return T(n)
+}
+
+// Exact reads an integer of 0 to most that nobody has rounded.
+func Exact(result gjson.Result, most uint64) (n uint64, ok bool) {
+	n, rounded, ok := ParseUint(result)
+	return n, ok && !rounded && n <= most
 }
 
 // ParseUint reads an exact integer. A number that only a float could have become, such as 1.8446744073709552e19, is taken at its
@@ -368,7 +444,7 @@ func LooksRounded(n uint64) bool {
 }
 
 // ReportRounded marks the large integers of a document as rounded when every one of them looks so.
-func ReportRounded(numbers []Value) {
+func ReportRounded(numbers ...Value) {
 	var large []Value
 	for _, v := range numbers {
 		n, rounded, ok := ParseUint(v.Result)
@@ -385,28 +461,62 @@ func ReportRounded(numbers []Value) {
 	}
 }
 
-// Text returns a string, shortened; ok is false, with an oddity, when v is none.
-func (v Value) Text() (s Untrusted, ok bool) {
-	if v.Type != gjson.String {
-		v.Invalid("a string")
-		return "", false
+// Flag returns true or false; with an oddity when v is neither.
+func (v Value) Flag() bool {
+	if !v.IsBool() {
+		v.Invalid("true or false")
 	}
-	return v.Kept(), true
+	return v.Bool()
 }
 
-// Enum returns a string, with an oddity when it is not one of the known ones.
-func Enum[T ~string](v Value, known []T) T {
-	s, ok := v.Text()
-	if !ok {
+// isString reports whether v is one, with an oddity if not.
+func (v Value) isString() bool {
+	if v.Type != gjson.String {
+		v.Invalid("a string")
+	}
+	return v.Type == gjson.String
+}
+
+// Text returns a string, shortened; empty, with an oddity, when v is none.
+func (v Value) Text() Untrusted {
+	if !v.isString() {
+		return ""
+	}
+	return Kept(v.Str)
+}
+
+// Word returns a short text in lower case, such as a state, as it may be printed.
+func (v Value) Word() string {
+	return Untrusted(strings.ToLower(Shorten(string(v.Text()), 64))).String()
+}
+
+// Parsed returns what a string stands for; the zero value, with an oddity, when it is not what is wanted.
+func Parsed[T any](v Value, parse func(string) (T, error), want string) (parsed T) {
+	if !v.isString() {
+		return parsed
+	}
+	parsed, err := parse(Shorten(v.Str, longest))
+	if err != nil {
+		v.Invalid(want)
+	}
+	return parsed
+}
+
+// Enum returns a string, with an oddity when it is not one of the known ones. Tables spell them in any case, and say what the node knows.
+func Enum[T ~string](v Value, known []T, leftOut T) T {
+	switch {
+	case v.InRow() || v.LeftOut():
+		return cmp.Or(T(v.Word()), leftOut)
+	case !v.isString():
 		return ""
 	}
 	list := make([]string, len(known))
 	for i, word := range known {
-		if T(s) == word {
+		if T(v.Str) == word {
 			return word
 		}
 		list[i] = string(word)
 	}
-	v.Add(Oddity{Kind: UnknownValue, Value: s.Quoted(), Want: "one of " + strings.Join(list, ", ")})
-	return T(s.String())
+	v.Add(Oddity{Kind: UnknownValue, Value: v.Text().Quoted(), Want: "one of " + strings.Join(list, ", ")})
+	return T(v.Text().String())
 }

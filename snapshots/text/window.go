@@ -156,26 +156,28 @@ func (w *Window) Peek() (c byte, ok bool) {
 	}
 }
 
-// Name consumes the name of a field and its colon, and moves to the first byte of the field's value.
-func (w *Window) Name() (name string, at int64, err error) {
-	raw, at, err := w.Value()
-	if err != nil {
-		return "", at, err
-	}
-	if raw[0] != '"' || !gjson.ValidBytes(raw) {
-		return "", at, &SyntaxError{at, "not a field name"}
-	}
-	name = gjson.ParseBytes(raw).Str
-	if c, ok := w.Peek(); !ok {
-		return "", at, w.failure()
-	} else if c != ':' {
-		return "", at, &SyntaxError{w.Offset(), fmt.Sprintf("%q where ':' belongs", c)}
-	}
-	w.pos++
-	if _, ok := w.Peek(); !ok {
-		return "", at, w.failure()
-	}
-	return name, at, nil
+// Fields calls read for each field of the object that comes next, with its name and where that stands. Read must consume the value.
+func (w *Window) Fields(read func(name string, at int64) error) error {
+	return w.Each('{', MaxElements, func(int) error {
+		raw, at, err := w.Value()
+		if err != nil {
+			return err
+		}
+		if raw[0] != '"' || !gjson.ValidBytes(raw) {
+			return &SyntaxError{at, "not a field name"}
+		}
+		name := gjson.ParseBytes(raw).Str
+		if c, ok := w.Peek(); !ok {
+			return w.failure()
+		} else if c != ':' {
+			return &SyntaxError{w.Offset(), fmt.Sprintf("%q where ':' belongs", c)}
+		}
+		w.pos++
+		if _, ok := w.Peek(); !ok {
+			return w.failure()
+		}
+		return read(name, at)
+	})
 }
 
 // Each calls read for each element of the array that comes next, or for each field of the object: what opens it says which. Read must consume the
@@ -210,29 +212,17 @@ func (w *Window) Each(opener byte, most int, read func(n int) error) error {
 
 // Value cuts the next value and returns its bytes, valid until the window moves, and its offset.
 func (w *Window) Value() (raw []byte, at int64, err error) {
-	if _, ok := w.Peek(); !ok {
-		return nil, 0, w.failure()
-	}
 	length, err := w.span(true)
-	if err != nil {
-		return nil, w.Offset(), err
-	}
 	raw, at = w.buf[w.pos:w.pos+length], w.Offset()
 	w.pos += length
-	return raw, at, nil
+	return raw, at, err
 }
 
 // Skip passes over the next value without holding it.
 func (w *Window) Skip() error {
-	if _, ok := w.Peek(); !ok {
-		return w.failure()
-	}
 	length, err := w.span(false)
-	if err != nil {
-		return err
-	}
 	w.pos += length
-	return nil
+	return err
 }
 
 // classes say what a byte means to span.
@@ -265,9 +255,10 @@ func restOfString(text []byte, escaped bool) (length int, escapes, closed bool) 
 	return len(text), escaped, false
 }
 
-// span measures the value that starts at pos. With keep the whole value is in buf afterwards and the length is its size;
+// span measures the next value, and moves to its start. With keep the whole value is in buf afterwards and the length is its size;
 // without, pos has moved and the length is what is left of it.
 func (w *Window) span(keep bool) (length int, err error) {
+	w.Peek()
 	var closers [maxDepth]byte
 	depth, i := 0, w.pos
 	more := func() bool {
