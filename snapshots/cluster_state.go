@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/stores/protobuf"
+	"restate-lint/snapshots/stores/wire"
 )
 
 // runModes and replayStates are named as in the tables.
@@ -16,17 +16,17 @@ var (
 // clusterState reads what the cluster controller knows of nodes and their processors, which is a part of what the tables say: a ClusterState, in
 // protobuf.
 func (r *resultReader) clusterState(encoded []byte, at int64) {
-	state := protobuf.Parse(encoded)
+	state := wire.Protobuf(encoded)
 	for _, entry := range state.Messages(4) {
 		of, known := r.result(tableOfKind(LiveNodes), at), entry.Message(2)
-		alive, node := known.Message(1), LiveNode{row: row{document: of.Document, offset: at}, ID: cluster.NodeID(entry.Varint(1))}
+		alive, node := known.Message(1), LiveNode{row: row{document: of.Document, offset: at}, ID: cluster.NodeID(entry.Number(1))}
 		if r.live.rows() >= maxRows {
 			of.damage("the cluster state has too many nodes")
 			break
 		}
 		switch {
 		case known.Content(1) != nil:
-			node.State, node.Generation = Alive, uint32(alive.Message(1).Varint(2))
+			node.State, node.Generation = Alive, uint32(alive.Message(1).Number(2))
 		case known.Content(2) != nil:
 			node.State = Dead
 		}
@@ -39,13 +39,13 @@ func (r *resultReader) clusterState(encoded []byte, at int64) {
 			}
 			r.live.Processors = append(r.live.Processors, Processor{
 				row:          row{document: of.Document, offset: at},
-				Partition:    cluster.PartitionID(entry.Varint(1)),
+				Partition:    cluster.PartitionID(entry.Number(1)),
 				Node:         cluster.GenerationalNodeID{ID: node.ID, Generation: node.Generation},
-				Effective:    runModes[said.Varint(3)],
-				ReplayStatus: replayStates[said.Varint(9)],
-				LeaderEpoch:  cluster.LeaderEpoch(said.Message(4).Varint(1)),
-				Applied:      cluster.LSN(said.Message(6).Varint(1)),
-				Archived:     cluster.LSN(said.Message(12).Varint(1)),
+				Effective:    runModes[said.Number(3)],
+				ReplayStatus: replayStates[said.Number(9)],
+				LeaderEpoch:  cluster.LeaderEpoch(said.Message(4).Number(1)),
+				Applied:      cluster.LSN(said.Message(6).Number(1)),
+				Archived:     cluster.LSN(said.Message(12).Number(1)),
 				Idle:         r.live.idle(timestamp(said.Message(1)), timestamp(said.Message(7))),
 			})
 		}
@@ -56,9 +56,9 @@ func (r *resultReader) clusterState(encoded []byte, at int64) {
 }
 
 // timestamp reads a google.protobuf.Timestamp; the zero time where there is none.
-func timestamp(m protobuf.Message) time.Time {
-	if m.Varint(1) == 0 {
+func timestamp(m wire.Message) time.Time {
+	if m.Number(1) == 0 {
 		return time.Time{}
 	}
-	return time.Unix(int64(m.Varint(1)), int64(m.Varint(2))).UTC()
+	return time.Unix(int64(m.Number(1)), int64(m.Number(2))).UTC()
 }

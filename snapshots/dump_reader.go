@@ -10,7 +10,7 @@ import (
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/stores/protobuf"
+	"restate-lint/snapshots/stores/wire"
 	"restate-lint/snapshots/text"
 )
 
@@ -136,12 +136,12 @@ func decoded(v gjson.Result) []byte {
 
 // ident takes over the own report of a node: an IdentResponse, in protobuf.
 func (d *dump) ident(id cluster.NodeID, v gjson.Result, at row) {
-	said := protobuf.Parse(decoded(v))
-	sight := Sight{row: at, Of: cluster.GenerationalNodeID{ID: id, Generation: uint32(said.Message(2).Varint(2))}, State: Alive, Asked: true, Outside: true}
-	if said.Varint(1) == 3 {
+	said := wire.Protobuf(decoded(v))
+	sight := Sight{row: at, Of: cluster.GenerationalNodeID{ID: id, Generation: uint32(said.Message(2).Number(2))}, State: Alive, Asked: true, Outside: true}
+	if said.Number(1) == 3 {
 		sight.State = FailingOver
 	}
-	sight.Uptime = time.Duration(min(said.Varint(5), 1<<32)) * time.Second
+	sight.Uptime = time.Duration(min(said.Number(5), 1<<32)) * time.Second
 	d.sights = append(d.sights, sight)
 }
 

@@ -17,7 +17,7 @@ func read(files map[string]string) (*Snapshot, error) {
 	}
 	s := r.Snapshot()
 	if len(s.Documents) == 0 {
-		return s, s.Nothing(len(files) == 1)
+		return s, s.Nothing(len(files) == 1, "")
 	}
 	return s, nil
 }

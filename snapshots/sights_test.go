@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/reading"
 )
 
@@ -99,9 +100,9 @@ func TestPastedTablesNameNodesThatAreDown(t *testing.T) {
 		strings.ReplaceAll(status, "offline", "now"):                                                                                        "restatectl says that N1 and N3 answered",
 		"Alive partition processors (nodes config v30)\n ID  NODE  MODE\n 0   N1:2  Leader\n\n☠️ Dead nodes\n NODE  LAST-SEEN\n N3    33 seconds ago\n": down,
 	} {
-		_, err := reading.Read("c", fstest.MapFS{"status.txt": {Data: []byte(pasted)}}, "status.txt")
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v, not %q, for\n%s", err, want, pasted)
+		s, err := reading.Read("c", fstest.MapFS{"status.txt": {Data: []byte(pasted)}}, "status.txt")
+		if said := s.Nothing(true, condition.Glimpse(s.Sights)); err == nil || !strings.Contains(said.Error(), want) {
+			t.Errorf("%v, not %q, for\n%s", said, want, pasted)
 		}
 	}
 }

@@ -454,7 +454,8 @@ func (s *Snapshot) ReadsSchema(release cluster.Release) bool {
 }
 
 // Nothing says why a snapshot has no document, with every reason once. It repeats neither the name of the snapshot nor that of its only file.
-func (s *Snapshot) Nothing(oneFile bool) error {
+// Glimpse is what somebody concluded from its sights, if anything.
+func (s *Snapshot) Nothing(oneFile bool, glimpse string) error {
 	var reasons []string
 	said := make(map[string]bool)
 	for _, gap := range s.Gaps {
@@ -469,7 +470,7 @@ func (s *Snapshot) Nothing(oneFile bool) error {
 		said[key] = true
 	}
 	if len(s.Sights) > 0 {
-		reasons = append(reasons, s.Sights.summary()+captureInstead)
+		reasons = append(reasons, cmp.Or(glimpse, partOfPrinted)+captureInstead)
 	}
 	if len(reasons) == 0 && len(s.ServerLogs) > 0 {
 		return errors.New("holds server logs and no capture: try restate-lint timeline")

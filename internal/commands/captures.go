@@ -18,6 +18,7 @@ import (
 	"restate-lint/analyze/upgrade"
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/reading"
 )
 
@@ -136,6 +137,7 @@ func readOne[T any](capture reading.Capture, do func(reading.Capture, *snapshots
 	}()
 	s, err := capture.Read()
 	if err != nil {
+		err = s.Nothing(len(capture.Files) == 1, condition.Glimpse(s.Sights))
 		return outcome[T]{failure: &analyze.Failure{Capture: snapshots.Untrusted(capture.Name), Reason: err.Error()}}
 	}
 	o.made, o.err = do(capture, s)

@@ -15,17 +15,6 @@ type Member struct {
 	Location Location
 }
 
-// effective reports whether the member counts for quorums, and returns it as Restate's checker sees it.
-func (member Member) effective() (Member, bool) {
-	switch {
-	case member.Class == Removed:
-		return Member{}, false
-	case member.Class == Unknown:
-		return Member{Node: member.Node, Class: Unknown, State: StorageProvisioning}, true
-	}
-	return member, !member.State.Empty()
-}
-
 // FMajority says whether a set of nodes that answered is enough to rule out a write quorum among the others: whether they
 // can seal a loglet, find its tail or read past a gap. The constants are in the order of their strength.
 type FMajority uint8
@@ -68,10 +57,13 @@ type Checker struct {
 // Unknown members count as provisioning nodes without a location, whatever their other fields say; Undetermined ones
 // by the fields they have. The first of several members with the same node counts.
 func NewChecker(members []Member, replication Replication) *Checker {
-	checker := &Checker{replication: replication, effective: make([]Member, 0, len(members)), domains: make(map[Scope][][]Member)}
-	for _, member := range Distinct(members) {
-		if member, ok := member.effective(); ok {
-			checker.effective = append(checker.effective, member)
+	checker := &Checker{replication: replication, effective: Distinct(members), domains: make(map[Scope][][]Member)}
+	checker.effective = slices.DeleteFunc(checker.effective, func(member Member) bool {
+		return member.Class == Removed || member.Class != Unknown && member.State.Empty()
+	})
+	for i, member := range checker.effective {
+		if member.Class == Unknown {
+			checker.effective[i] = Member{Node: member.Node, Class: Unknown, State: StorageProvisioning}
 		}
 	}
 	for _, scope := range scopes {
@@ -105,7 +97,7 @@ func IDs(members []Member) []NodeID {
 // DomainsAt returns the members of each domain. Those without a label at the scope belong to none.
 func DomainsAt(scope Scope, members []Member) (domains [][]Member) {
 	if scope == NodeScope {
-		return slices.Collect(slices.Chunk(members, 1))
+		return slices.AppendSeq(make([][]Member, 0, len(members)), slices.Chunk(members, 1))
 	}
 	places := make(map[Location]int)
 	for _, member := range members {
@@ -116,7 +108,7 @@ func DomainsAt(scope Scope, members []Member) (domains [][]Member) {
 			domains[place] = append(domains[place], member)
 		case labelled:
 			places[domain] = len(domains)
-			domains = append(domains, []Member{member})
+			domains = append(domains, append(make([]Member, 0, 4), member))
 		}
 	}
 	return domains

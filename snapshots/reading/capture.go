@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tidwall/gjson"
-
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/cluster"
@@ -33,9 +31,8 @@ type Capture struct {
 	// what has no place of its own, as standard input. It is no part of any report.
 	Path string
 
-	beside fs.FS                  // where a file that was named by itself lies; nil where FS has its neighbours
-	alone  bool                   // it is a file that was named by itself
-	gaps   func() []snapshots.Gap // what could not be read of archives, once the rest was read; nil if it lies in none
+	alone bool                   // it is a file that was named by itself
+	gaps  func() []snapshots.Gap // what could not be read of archives, once the rest was read; nil if it lies in none
 }
 
 // IsFile reports whether the snapshot is a file that was named by itself.
@@ -61,8 +58,11 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 			r.File(source, "", alone)
 		}
 	}
+	beside := c.FS
+	if file, ok := c.FS.(oneFile); ok && file.beside != nil {
+		beside = file.beside
+	}
 	for _, name := range r.Mounted() {
-		beside := cmp.Or(c.beside, c.FS)
 		if info, err := fs.Stat(beside, name); err == nil && info.Mode().IsRegular() {
 			r.File(text.NewSource(beside, name), "", false)
 		}
@@ -80,7 +80,7 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 	s := r.Snapshot()
 	// A restate.toml can be checked before there is a cluster, and of one that does not answer there is only why.
 	if len(s.Documents) == 0 && !s.OnlySettings() && s.Unanswered() == "" {
-		return s, s.Nothing(alone)
+		return s, s.Nothing(alone, "")
 	}
 	return s, nil
 }
@@ -165,9 +165,9 @@ func Print(w io.Writer, d *snapshots.Document) error {
 	if err != nil {
 		return err
 	}
-	if !gjson.ValidBytes(raw) {
-		return text.ErrNotJSON
+	printed, err := restatectl.FromJSON(raw)
+	if err == nil {
+		_, err = w.Write(printed.Text)
 	}
-	_, err = w.Write(append(restatectl.AppendJSON(nil, gjson.ParseBytes(raw), 0), '\n'))
 	return err
 }

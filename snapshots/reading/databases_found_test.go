@@ -36,7 +36,7 @@ func TestDisksAreWitnessesOfTheirOwn(t *testing.T) {
 	files := layDown(t, fstest.MapFS{}, killedLogServer, "n1/log-store")
 	s := readLaid(t, files)
 	for _, w := range s.Live.Loglets {
-		if !w.OnDisk() || w.Witness() != "the disk of N1" {
+		if !strings.HasPrefix(w.Witness(), "the disk of ") || w.Witness() != "the disk of N1" {
 			t.Errorf("%v: says %s", w.Loglet, w.Witness())
 		}
 	}
@@ -45,7 +45,7 @@ func TestDisksAreWitnessesOfTheirOwn(t *testing.T) {
 	}
 	files["sql.json"] = &fstest.MapFile{Data: []byte(`[{"plain_node_id":"N1","gen_node_id":"N1:2","loglet_id":"7_0","local_tail":4,"is_sealed":false,"trim_point":2,"known_global_tail":4}]`)}
 	s = readLaid(t, files)
-	if len(s.Live.Loglets) != 1 || s.Live.Loglets[0].OnDisk() || s.Live.Loglets[0].Witness() != "N1" || len(s.Stores) != 1 || s.Document(snapshots.LogStore) != nil {
+	if len(s.Live.Loglets) != 1 || strings.HasPrefix(s.Live.Loglets[0].Witness(), "the disk of ") || s.Live.Loglets[0].Witness() != "N1" || len(s.Stores) != 1 || s.Document(snapshots.LogStore) != nil {
 		t.Errorf("%+v", s.Live.Loglets)
 	}
 }

@@ -26,11 +26,7 @@ func newDisk(path string) disk { return disk{os.DirFS(path).(dirFS), path} }
 
 // Open opens a file. It says that nobody waits for the content, so that Go does not spend four system calls to find out.
 func (d disk) Open(name string) (fs.File, error) {
-	f, err := os.OpenFile(filepath.Join(d.path, filepath.FromSlash(name)), os.O_RDONLY|syscall.O_NONBLOCK, 0)
-	if err != nil {
-		return nil, err
-	}
-	return f, nil
+	return os.OpenFile(filepath.Join(d.path, filepath.FromSlash(name)), os.O_RDONLY|syscall.O_NONBLOCK, 0)
 }
 
 // standardInput is how standard input is asked for, and stdinName what a snapshot from there is called.
@@ -80,12 +76,7 @@ type inside string
 
 // Open opens a file.
 func (dir inside) Open(name string) (fs.File, error) {
-	root, err := os.OpenRoot(string(dir))
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = root.Close() }()
-	return root.Open(filepath.FromSlash(name))
+	return os.OpenInRoot(string(dir), filepath.FromSlash(name))
 }
 
 // Stat tells about a file without opening it, which may be a pipe.
@@ -111,12 +102,7 @@ func (o oneFile) ReadDir(name string) ([]fs.DirEntry, error) {
 	if name != "." {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
-	f, err := o.open()
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	info, err := f.Stat()
+	info, err := fs.Stat(o, o.name)
 	if err != nil {
 		return nil, err
 	}

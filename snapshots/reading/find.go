@@ -81,33 +81,45 @@ var errNoDocument = errors.New("holds no document of Restate's metadata")
 // find adds what one path names.
 func (f *finder) find(given string) error {
 	dir, everyBelow := cutEllipsis(given)
-	if rest, ok := strings.CutPrefix(filepath.ToSlash(dir)+"/", standardInput+"/"); ok && f.stdin != nil {
-		in, err := readStdin(f.stdin)
-		if err != nil {
-			return err
-		}
-		f.stdin = nil
-		return f.findFile(in, folder{absolute: stdinName, label: stdinName, dir: ".", shown: standardInput}, cmp.Or(path.Clean(rest), "."), everyBelow)
-	}
-	dir, rest, info, err := splitArchive(dir)
-	if err != nil {
-		return err
-	}
-	absolute, err := filepath.Abs(dir)
-	if err != nil {
-		return err
-	}
-	at := folder{dir: ".", absolute: filepath.ToSlash(absolute), label: filepath.ToSlash(absolute), shown: dir}
+	at, isFolder, err := f.locate(dir)
 	switch {
-	case info.Mode().IsRegular():
-		return f.findFile(fileOf(absolute), at, rest, everyBelow)
-	case info.IsDir():
-		at.fsys = archives.NewTree(newDisk(dir), f.memory)
+	case err != nil:
+		return err
+	case isFolder:
 		return f.search(at, everyBelow)
 	case everyBelow:
 		return errNoFolder
 	}
-	return errors.New("not a regular file")
+	f.add(at, fileCapture(at), 1)
+	return nil
+}
+
+// locate returns the folder or the file that a path leads to. An archive is a folder.
+func (f *finder) locate(given string) (at folder, isFolder bool, err error) {
+	if rest, ok := strings.CutPrefix(filepath.ToSlash(given)+"/", standardInput+"/"); ok && f.stdin != nil {
+		in, err := readStdin(f.stdin)
+		if err != nil {
+			return at, false, err
+		}
+		f.stdin = nil
+		return f.enter(in, folder{absolute: stdinName, label: stdinName, dir: ".", shown: standardInput}, path.Clean(rest))
+	}
+	given, rest, info, err := splitArchive(given)
+	if err != nil {
+		return at, false, err
+	}
+	absolute, err := filepath.Abs(given)
+	at = folder{dir: ".", absolute: filepath.ToSlash(absolute), label: filepath.ToSlash(absolute), shown: given}
+	switch {
+	case err != nil:
+		return at, false, err
+	case info.Mode().IsRegular():
+		return f.enter(fileOf(absolute), at, rest)
+	case !info.IsDir():
+		return at, false, errors.New("not a regular file")
+	}
+	at.fsys = archives.NewTree(newDisk(given), f.memory)
+	return at, true, nil
 }
 
 // search adds the snapshot that a directory or an archive is, or every one that is in it.
@@ -359,19 +371,11 @@ func (f *finder) list(at folder) (files, folders []string) {
 		}
 	}
 	slices.Sort(files)
-	return f.shared(files), folders
-}
-
-// shared returns the same names, of which each takes memory once: the captures of a fleet have the same files.
-func (f *finder) shared(files []string) []string {
-	shared := make([]string, len(files))
-	for i, file := range files {
-		if _, known := f.names[file]; !known {
-			f.names[file] = file
-		}
-		shared[i] = f.names[file]
+	for i, file := range files { // each name takes memory once: the captures of a fleet have the same files
+		files[i] = cmp.Or(f.names[file], file)
+		f.names[files[i]] = files[i]
 	}
-	return shared
+	return slices.Clone(files), folders
 }
 
 // holdsDocument reports whether a file is a document, or was meant to be one.
@@ -423,17 +427,17 @@ func splitArchive(given string) (file, rest string, info fs.FileInfo, err error)
 	return file, rest, info, nil
 }
 
-// findFile adds what a file is: a snapshot of its own, an archive of one, or what a path in an archive leads to.
-func (f *finder) findFile(file oneFile, at folder, rest string, everyBelow bool) error {
+// enter returns a file itself, the one that it holds if it is compressed, or what a path in an archive leads to.
+func (f *finder) enter(file oneFile, at folder, rest string) (_ folder, isFolder bool, err error) {
 	inside, single, err := archives.NewTree(file, f.memory).Enter(file.name)
 	switch {
-	case errors.Is(err, archives.ErrNotArchive) && (everyBelow || rest != "."):
-		return errNoFolder
+	case errors.Is(err, archives.ErrNotArchive) && rest != ".":
+		return at, false, errNoFolder
 	case errors.Is(err, archives.ErrNotArchive):
-		f.add(at, Capture{FS: file, Files: []string{file.name}, beside: file.beside, alone: true}, 1)
-		return nil
+		at.fsys, at.dir = file, file.name
+		return at, false, nil
 	case err != nil:
-		return err
+		return at, false, err
 	}
 	at.fsys, at.file = inside, at.absolute
 	if rest != "." {
@@ -442,18 +446,14 @@ func (f *finder) findFile(file oneFile, at folder, rest string, everyBelow bool)
 		at.dir = entries[0].Name()
 	}
 	info, err := fs.Stat(inside, at.dir)
-	switch {
-	case err != nil:
-		return err
-	case info.IsDir():
-		return f.search(at, everyBelow)
-	case everyBelow:
-		return errNoFolder
-	}
-	capture := captureOf(folder{fsys: inside, dir: path.Dir(at.dir), file: at.file}, []string{path.Base(at.dir)})
-	capture.alone = true
-	f.add(at, capture, 1)
-	return nil
+	return at, err == nil && info.IsDir(), err
+}
+
+// fileCapture is the capture of a file that was named by itself.
+func fileCapture(at folder) Capture {
+	capture := captureOf(folder{fsys: at.fsys, dir: path.Dir(at.dir), file: at.file}, []string{path.Base(at.dir)})
+	capture.Name, capture.alone = path.Base(at.dir), true
+	return capture
 }
 
 var errNoFolder = errors.New("neither a directory nor an archive")

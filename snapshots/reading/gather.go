@@ -14,7 +14,6 @@ import (
 	"strings"
 
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/archives"
 	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/text"
 )
@@ -60,61 +59,31 @@ func (g *gatherer) gather(given string) error {
 			g.logs = append(g.logs, logs...)
 			return err
 		}
-		held, err := readStdin(in)
-		if err != nil {
-			return err
-		}
-		return g.file(held, folder{label: stdinName, shown: standardInput}, ".")
+		g.stdin = in
 	}
-	file, rest, info, err := splitArchive(dir)
+	at, isFolder, err := g.locate(dir)
 	if err != nil {
 		return err
 	}
-	absolute, err := filepath.Abs(file)
-	at := folder{absolute: filepath.ToSlash(absolute), label: filepath.ToSlash(absolute), shown: dir}
-	switch {
-	case err != nil:
-		return err
-	case info.IsDir():
-		g.from = at.absolute
-		at.fsys, at.dir = archives.NewTree(newDisk(absolute), g.memory), "."
+	g.from = at.absolute
+	if at.file != "" || !isFolder {
+		g.from = path.Dir(cmp.Or(at.file, at.absolute))
+	}
+	if isFolder {
 		return g.below(at)
-	case info.Mode().IsRegular():
-		g.from = path.Dir(at.absolute)
-		return g.file(fileOf(absolute), at, rest)
 	}
-	return errors.New("not a regular file")
-}
-
-// file reads a file, or what a path in an archive leads to.
-func (g *gatherer) file(file oneFile, at folder, rest string) error {
-	inside, _, err := archives.NewTree(file, g.memory).Enter(file.name)
-	if errors.Is(err, archives.ErrNotArchive) && rest == "." {
-		return g.one(file, file.name)
-	} else if err != nil {
-		return err
-	}
-	info, err := fs.Stat(inside, rest)
-	if err == nil && !info.IsDir() {
-		return g.one(inside, rest)
-	} else if err != nil {
-		return err
-	}
-	at.fsys = inside
-	at.dir = rest
-	at.file = at.absolute
-	return g.below(at)
+	return g.one(at)
 }
 
 // one reads a file that is a log, a document or a store.
-func (g *gatherer) one(fsys fs.FS, name string) error {
-	source := text.NewSource(fsys, name)
+func (g *gatherer) one(at folder) error {
+	source := text.NewSource(at.fsys, at.dir)
 	if serverlog.HasLog(source) {
 		logs, err := serverlog.Read(source)
 		g.add(logs)
 		return err
 	}
-	s, err := Capture{Name: path.Base(name), FS: fsys, Files: []string{name}}.Read()
+	s, err := fileCapture(at).Read()
 	if isUTF16(source) {
 		return errUTF16
 	} else if err != nil {

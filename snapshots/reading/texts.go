@@ -58,9 +58,11 @@ func (c Capture) Texts() (texts []Text, stores int, err error) {
 	}
 	for _, name := range c.Files {
 		source := unpacked(text.NewSource(c.FS, name), c.FS)
-		if _, err := source.OpenRegular(); err != nil {
+		content, err := source.OpenRegular()
+		if err != nil {
 			return nil, 0, err
 		}
+		_ = content.Close() // only its size was wanted
 		if stored.IsStore(name, source.Head(stored.HeadSize), source.Size) {
 			continue
 		}

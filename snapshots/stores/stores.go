@@ -7,10 +7,11 @@ package stores
 
 import (
 	"cmp"
+	"fmt"
 	"path"
 	"slices"
-	"strconv"
-	"strings"
+
+	"restate-lint/snapshots/documents"
 )
 
 // A Value is one version of one metadata key, as a store holds it.
@@ -101,16 +102,8 @@ const (
 
 // Known reports whether Restate keeps metadata under a key.
 func Known(key string) bool {
-	switch key {
-	case "nodes_config", "bifrost_config", "partition_table", "schema_registry", "rule_book", "scheduling_plan":
-		return true
-	}
-	id, ok := strings.CutPrefix(key, "pp_epoch_")
-	if !ok {
-		return false
-	}
-	n, err := strconv.ParseUint(id, 10, 16)
-	return err == nil && strconv.FormatUint(n, 10) == id
+	id, isEpoch := documents.EpochKey(key)
+	return documents.KindOf(key) != "" && (!isEpoch || key == fmt.Sprint("pp_epoch_", id))
 }
 
 // A Problem is a part of a store that is missing, damaged or of an unknown form.

@@ -13,9 +13,8 @@ import (
 	"strings"
 
 	"restate-lint/snapshots/stores"
-	"restate-lint/snapshots/stores/bilrost"
-	"restate-lint/snapshots/stores/protobuf"
 	"restate-lint/snapshots/stores/rocksdb"
+	"restate-lint/snapshots/stores/wire"
 )
 
 // A Record is one of a log. Written is when it was, in nanoseconds since the epoch; 0 if that is not known.
@@ -145,36 +144,13 @@ func partitionsOf(db *rocksdb.DB) map[uint16]Partition {
 			partitions[uint16(id)] = Partition{}
 			continue
 		}
-		p := Partition{Applied: protobuf.Parse(applied[1:]).Varint(1), Services: values[string(variable(serviceRegistry))], Rules: values[string(variable(ruleBook))]}
+		p := Partition{Applied: wire.Protobuf(applied[1:]).Number(1), Services: values[string(variable(serviceRegistry))], Rules: values[string(variable(ruleBook))]}
 		if epoch := values[string(variable(leaderEpoch))]; epoch != nil {
-			p.readEpoch(epoch[1:])
+			leader := wire.Bilrost(epoch[1:]) // what cannot be read stays 0
+			p.Version, p.Epoch = leader.Number(1), leader.Number(3)
+			p.Replicas = leader.Message(4).Message(1).Number(1)
 		}
 		partitions[uint16(id)] = p
 	}
 	return partitions
-}
-
-// readEpoch reads the numbers of the newest leader. What cannot be read stays 0.
-func (p *Partition) readEpoch(message []byte) {
-	_ = bilrost.Each(message, func(f bilrost.Field) error {
-		switch f.Tag {
-		case 1:
-			p.Version = f.Number
-		case 3:
-			p.Epoch = f.Number
-		case 4:
-			return bilrost.Each(f.Bytes, func(f bilrost.Field) error {
-				if f.Tag != 1 {
-					return nil
-				}
-				return bilrost.Each(f.Bytes, func(f bilrost.Field) error {
-					if f.Tag == 1 {
-						p.Replicas = f.Number
-					}
-					return nil
-				})
-			})
-		}
-		return nil
-	})
 }

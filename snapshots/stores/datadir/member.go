@@ -12,8 +12,8 @@ import (
 
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/flexbuffers"
-	"restate-lint/snapshots/stores/protobuf"
 	"restate-lint/snapshots/stores/restatectl"
+	"restate-lint/snapshots/stores/wire"
 )
 
 // The keys in the column family metadata of a metadata server.
@@ -104,10 +104,10 @@ func (m *replica) fact(key string, value []byte) {
 	case raftSnapshotKey:
 		err = m.readSnapshot(value)
 	case raftHardStateKey:
-		state := protobuf.Parse(value)
-		m.Commit, err = state.Varint(3), state.Err()
+		state := wire.Protobuf(value)
+		m.Commit, err = state.Number(3), state.Err()
 	case raftConfStateKey:
-		state := protobuf.Parse(value)
+		state := wire.Protobuf(value)
 		m.Voters, err = state.Numbers(1), state.Err()
 	case raftServerStateKey:
 		m.NodeID, m.Standby, err = serverState(value)
@@ -123,12 +123,12 @@ func (m *replica) fact(key string, value []byte) {
 
 // readSnapshot takes over a raft snapshot: all values up to an index.
 func (m *replica) readSnapshot(b []byte) error {
-	snapshot := protobuf.Parse(b)
+	snapshot := wire.Protobuf(b)
 	data, metadata := snapshot.Message(1), snapshot.Message(2)
 	if m.Voters == nil { // unless conf-state, which is newer, has come before
 		m.Voters = metadata.Message(1).Numbers(1)
 	}
-	m.Snapshot = stores.Position{Index: metadata.Varint(2), Term: metadata.Varint(3)}
+	m.Snapshot = stores.Position{Index: metadata.Number(2), Term: metadata.Number(3)}
 	for _, entry := range data.Messages(2) {
 		v := versioned(entry.Message(2))
 		v.Key, v.Revision = string(entry.Content(1)), m.Snapshot.Index
@@ -138,8 +138,8 @@ func (m *replica) readSnapshot(b []byte) error {
 }
 
 // versioned reads a value with its version.
-func versioned(m protobuf.Message) stores.Value {
-	return stores.Value{Version: uint32(m.Message(1).Varint(1)), Payload: append([]byte{}, m.Content(2)...)}
+func versioned(m wire.Message) stores.Value {
+	return stores.Value{Version: uint32(m.Message(1).Number(1)), Payload: append([]byte{}, m.Content(2)...)}
 }
 
 // The types of raft entries.
@@ -151,10 +151,10 @@ const (
 
 // apply takes over the next entry of the log, and reports whether it could be read.
 func (m *replica) apply(index uint64, b []byte) bool {
-	entry := protobuf.Parse(b)
-	kind := entry.Varint(1)
-	term := entry.Varint(2)
-	stated := entry.Varint(3)
+	entry := wire.Protobuf(b)
+	kind := entry.Number(1)
+	term := entry.Number(2)
+	stated := entry.Number(3)
 	err := entry.Err()
 	switch {
 	case err != nil:
@@ -192,14 +192,14 @@ const (
 // write takes over a write that the metadata servers agreed on. It may still have had no effect: each of them decides when
 // it comes to the entry, and all decide alike.
 func (m *replica) write(index uint64, b []byte) {
-	write := protobuf.Parse(b)
-	kind, precondition := write.Varint(2), write.Message(4)
+	write := wire.Protobuf(b)
+	kind, precondition := write.Number(2), write.Message(4)
 	v := stores.Value{}
 	if write.Content(7) != nil {
 		v = versioned(write.Message(7))
 	}
 	v.Key, v.Revision = string(write.Content(3)), index
-	expected, version := precondition.Varint(1), precondition.Message(2).Varint(1)
+	expected, version := precondition.Number(1), precondition.Message(2).Number(1)
 	if err := write.Err(); err != nil {
 		m.problem(v.Key, fmt.Sprintf("the write in entry %d of the raft log: %v", index, err))
 		return

@@ -16,7 +16,7 @@ import (
 	"strings"
 
 	"restate-lint/snapshots/stores"
-	"restate-lint/snapshots/stores/protobuf"
+	"restate-lint/snapshots/stores/wire"
 )
 
 // SniffSize is how much of a file's head tells whether it is a database of etcd's.
@@ -184,11 +184,11 @@ func (h *history) add(revision uint64, name, payload []byte, count int64) {
 
 // keyValue reads an mvccpb.KeyValue: field 1 is the key, 4 the count of its writes, 5 the value.
 func keyValue(b []byte) (key, value []byte, count int64, err error) {
-	m := protobuf.Parse(b)
+	m := wire.Protobuf(b)
 	if key, err = m.Content(1), m.Err(); err == nil && key == nil {
 		err = errors.New("it has no key")
 	}
-	return key, append([]byte{}, m.Content(5)...), int64(m.Varint(4)), err
+	return key, append([]byte{}, m.Content(5)...), int64(m.Number(4)), err
 }
 
 // settle makes the last state of every key a value of the store.

@@ -17,8 +17,10 @@ import (
 	"path"
 	"strings"
 
+	"github.com/fxamacker/cbor/v2"
+
 	"restate-lint/snapshots/stores"
-	"restate-lint/snapshots/stores/bilrost"
+	"restate-lint/snapshots/stores/wire"
 )
 
 // SniffSize is how much of a file's head tells what it is.
@@ -86,23 +88,23 @@ func FormOf(file string, head []byte, size int64) Form {
 	return NoForm
 }
 
+// isCBOR reports whether an envelope starts like a small map {"version": "V1", …} or {"value": …}.
+func isCBOR(b []byte) bool {
+	return len(b) > 0 && b[0] > 0xa0 && b[0] <= 0xb0 && (bytes.HasPrefix(b[1:], []byte("\x67version")) || bytes.HasPrefix(b[1:], []byte("\x65value")))
+}
+
 // isBilrost reports whether an envelope starts like {1 salt, 2 {1 version, 2 value}}.
 func isBilrost(b []byte) bool {
 	step := func(key byte) bool {
 		if len(b) == 0 || b[0] != key {
 			return false
 		}
-		r := bilrost.NewReader(b[1:])
-		_, err := r.Varint()
-		b = r.Rest()
+		_, rest, err := wire.Varint(b[1:])
+		b = rest
 		return err == nil
 	}
-	const (
-		number  = 1 << 2
-		message = 1<<2 | 1
-		next    = 1<<2 | 1
-	)
-	return step(number) && step(next) && step(number) && step(message) && len(b) > 0 && b[0] >= 1 && b[0] <= lastCodec
+	const number, message = 1 << 2, 1<<2 | 1 // the keys of a next field
+	return step(number) && step(message) && step(number) && step(message) && len(b) > 0 && b[0] >= 1 && b[0] <= lastCodec
 }
 
 // Read reads a file of the given form. The key is left to the caller; the version is 0 where only the value itself has one.
@@ -133,21 +135,31 @@ func Read(form Form, r io.Reader) (stores.Value, error) {
 
 // readBilrost reads {1 salt, 2 {1 version, 2 value}}.
 func readBilrost(b []byte) (version uint32, payload []byte, err error) {
-	err = bilrost.Each(b, func(f bilrost.Field) error {
-		if f.Tag != 2 {
-			return nil
-		}
-		return bilrost.Each(f.Bytes, func(f bilrost.Field) error {
-			if f.Tag == 1 && f.Number <= math.MaxUint32 {
-				version = uint32(f.Number)
-			} else if f.Tag == 2 {
-				payload = f.Bytes
-			}
-			return nil
-		})
-	})
-	if err == nil && payload == nil {
-		err = errors.New("the object has no value")
+	value := wire.Bilrost(b).Message(2)
+	if value.Err() == nil && value.Content(2) == nil {
+		return 0, nil, errors.New("the object has no value")
 	}
-	return version, payload, err
+	return uint32(min(value.Number(1), math.MaxUint32)), value.Content(2), value.Err()
+}
+
+// readCBOR reads {"version": "V1", "value": [{"version": number, "value": bytes}, salt]}.
+func readCBOR(b []byte) (version uint32, payload []byte, err error) {
+	var envelope struct {
+		Version string
+		Value   [1]struct {
+			Version uint32
+			Value   []byte
+		}
+	}
+	_, err = cbor.UnmarshalFirst(b, &envelope)
+	switch value := envelope.Value[0]; {
+	case envelope.Version != "V1" && envelope.Version != "":
+		return 0, nil, fmt.Errorf("the object's envelope is of version %.20q, where this program knows \"V1\"", envelope.Version)
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+		return 0, nil, errors.New("the object ends in the middle of its envelope")
+	case err != nil || value.Value == nil:
+		return 0, nil, errors.New("the envelope is not as Restate writes it")
+	default:
+		return value.Version, value.Value, nil
+	}
 }

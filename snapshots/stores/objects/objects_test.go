@@ -32,6 +32,15 @@ func bucket(t testing.TB) map[string][]byte {
 
 func head(body []byte) []byte { return body[:min(len(body), SniffSize)] }
 
+// The major types of CBOR that an envelope consists of.
+const (
+	cborUint  = 0
+	cborBytes = 2
+	cborText  = 3
+	cborArray = 4
+	cborMap   = 5
+)
+
 // item writes the head of an item of CBOR.
 func item(out []byte, major byte, n uint64) []byte {
 	switch {

@@ -2,18 +2,15 @@ package restatectl
 
 import (
 	"bytes"
-	"cmp"
+	"encoding/binary"
 	"fmt"
 	"math"
 	"math/big"
-	"slices"
-	"strings"
 	"sync"
 
 	"github.com/klauspost/compress/zstd"
-	"github.com/tidwall/gjson"
 
-	"restate-lint/snapshots/stores/bilrost"
+	"restate-lint/snapshots/stores/wire"
 )
 
 // CodecSchema is the codec of a schema registry in the compact encoding, which Restate 1.8 introduced: Bilrost in one frame of Zstandard.
@@ -44,85 +41,61 @@ func newSchema(packed []byte) (*Value, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the compressed value is damaged: %w", err)
 	}
-	p := &schemaPrinter{most: budget(len(text))}
-	root := p.read(text)
-	version := uint32(min(root[1].Number, math.MaxUint32))
-	p.printf(`{"version":%d`, version)
-	p.each("deployments_v2", root[2], func(_ []byte, deployment message) {
-		p.printf(`"id":"dp_1%s","sdk_version":%s`, p.id(deployment[1]), quoted(deployment[6]))
-		if http := deployment[2]; len(http.Bytes) > 0 { // others are functions of AWS Lambda
-			p.printf(`,"ty":{"Http":{"address":%s}}`, quoted(p.read(http.Bytes)[1]))
+	p, root := &schemaPrinter{most: budget(len(text))}, wire.Bilrost(text)
+	p.printf(`{"version":%d`, min(root.Number(1), math.MaxUint32))
+	p.each("deployments_v2", root, 2, func(_ []byte, deployment wire.Message) {
+		p.printf(`"id":"dp_1%s","sdk_version":%s`, id(deployment), quoted(deployment, 6))
+		if len(deployment.Content(2)) > 0 { // others are functions of AWS Lambda
+			p.printf(`,"ty":{"Http":{"address":%s}}`, quoted(deployment.Message(2), 1))
 		}
-		protocols := p.read(deployment[5].Bytes) // signed numbers, twice their value
-		p.printf(`,"supported_protocol_versions":{"start":%d,"end":%d},"delivery_options":{`, protocols[0].Number/2, protocols[1].Number/2)
-		p.names("additional_headers", p.read(deployment[4].Bytes)[1])
+		protocols := deployment.Message(5) // signed numbers, twice their value
+		p.printf(`,"supported_protocol_versions":{"start":%d,"end":%d},"delivery_options":{`, protocols.Number(0)/2, protocols.Number(1)/2)
+		p.names("additional_headers", deployment.Message(4), 1)
 		p.printf("}")
-		p.each("services", deployment[9], func(_ []byte, service message) {
+		p.each("services", deployment, 9, func(_ []byte, service wire.Message) {
 			p.printf(`"name":%s,"revision":%d,"public":%t,"enable_lazy_state":%t`,
-				quoted(service[1]), service[6].Number, service[7].Number != 0, service[13].Number != 0)
-			p.each("handlers", service[2], func(name []byte, handler message) {
-				p.printf(`"name":%s,"enable_lazy_state":%t`, AppendString(nil, name), handler[12].Number != 0)
+				quoted(service, 1), service.Number(6), service.Number(7) != 0, service.Number(13) != 0)
+			p.each("handlers", service, 2, func(name []byte, handler wire.Message) {
+				p.printf(`"name":%s,"enable_lazy_state":%t`, appendString(nil, name), handler.Number(12) != 0)
 			})
 		})
 	})
-	p.each("subscriptions", root[3], func(_ []byte, subscription message) {
-		source := p.read(subscription[2].Bytes)
-		p.printf(`"id":"sub_1%s","source":{"Kafka":{"cluster":%s,"topic":%s}},`, p.id(subscription[1]), quoted(source[1]), quoted(source[2]))
-		targets := p.read(p.read(subscription[3].Bytes)[1].Bytes)
-		for _, kind := range []uint32{1, 2, 3} { // service, virtual object, workflow: one of them is there
-			if target, ok := targets[kind]; ok {
-				sink := p.read(target.Bytes)
-				p.printf(`"sink":{"name":%s,"handler":%s},`, quoted(sink[1]), quoted(sink[2]))
+	p.each("subscriptions", root, 3, func(_ []byte, subscription wire.Message) {
+		source, targets := subscription.Message(2), subscription.Message(3).Message(1)
+		p.printf(`"id":"sub_1%s","source":{"Kafka":{"cluster":%s,"topic":%s}},`, id(subscription), quoted(source, 1), quoted(source, 2))
+		for _, kind := range []uint64{1, 2, 3} { // service, virtual object, workflow: one of them is there
+			if sink := targets.Message(kind); targets.Content(kind) != nil {
+				p.printf(`"sink":{"name":%s,"handler":%s},`, quoted(sink, 1), quoted(sink, 2))
 			}
 		}
-		p.names("metadata", subscription[4])
+		p.names("metadata", subscription, 4)
 	})
-	p.each("kafka_clusters", root[4], func(name []byte, cluster message) {
-		p.printf(`"name":%s,`, AppendString(nil, name))
-		p.names("properties", cluster[2])
+	p.each("kafka_clusters", root, 4, func(name []byte, cluster wire.Message) {
+		p.printf(`"name":%s,`, appendString(nil, name))
+		p.names("properties", cluster, 2)
 	})
 	p.printf("}")
-	if p.err != nil {
-		return nil, p.err
+	switch {
+	case root.Err() != nil:
+		return nil, root.Err()
+	case len(p.out) > p.most:
+		return nil, errBudget
 	}
-	return &Value{Version: version, Text: append(AppendJSON(nil, gjson.ParseBytes(p.out), 0), '\n')}, nil
+	return FromJSON(p.out)
 }
 
-// A message has the fields of a Bilrost message by their tags. What is not there has its zero value.
-type message map[uint32]bilrost.Field
-
-// A schemaPrinter writes JSON until something is wrong.
-type schemaPrinter struct {
-	out  []byte
-	most int
-	err  error
-}
+// A schemaPrinter writes JSON, up to some bytes.
+type schemaPrinter printer
 
 func (p *schemaPrinter) printf(format string, args ...any) {
 	p.out = fmt.Appendf(p.out, format, args...)
 }
 
-func (p *schemaPrinter) read(text []byte) message {
-	fields := make(message)
-	err := bilrost.Each(text, func(f bilrost.Field) error {
-		fields[f.Tag] = f
-		if len(fields) > 1000 {
-			return errBudget
-		}
-		return nil
-	})
-	p.err = cmp.Or(p.err, err)
-	return fields
-}
-
-// entries goes through a map, which has its keys and values in turn.
-func (p *schemaPrinter) entries(pairs bilrost.Field, write func(key, value []byte)) {
-	for r := bilrost.NewReader(pairs.Bytes); r.More() && p.err == nil; {
-		key, keyErr := r.Delimited()
-		value, err := r.Delimited()
-		p.err = cmp.Or(keyErr, err)
+// entries goes through a map.
+func (p *schemaPrinter) entries(m wire.Message, tag uint64, write func(key, value []byte)) {
+	for key, value := range m.Pairs(tag) {
 		if len(p.out) > p.most {
-			p.err = errBudget
+			return
 		}
 		write(key, value)
 		p.out = append(p.out, ',')
@@ -130,35 +103,28 @@ func (p *schemaPrinter) entries(pairs bilrost.Field, write func(key, value []byt
 	p.out = bytes.TrimSuffix(p.out, []byte(","))
 }
 
-func (p *schemaPrinter) each(name string, pairs bilrost.Field, write func(key []byte, value message)) {
+func (p *schemaPrinter) each(name string, m wire.Message, tag uint64, write func(key []byte, value wire.Message)) {
 	p.printf(`,%q:[`, name)
-	p.entries(pairs, func(key, value []byte) {
+	p.entries(m, tag, func(key, value []byte) {
 		p.printf("{")
-		write(key, p.read(value))
+		write(key, m.Parse(value))
 		p.printf("}")
 	})
 	p.printf("]")
 }
 
 // names prints the keys of a map without their values.
-func (p *schemaPrinter) names(name string, pairs bilrost.Field) {
+func (p *schemaPrinter) names(name string, m wire.Message, tag uint64) {
 	p.printf(`%q:{`, name)
-	p.entries(pairs, func(key, _ []byte) { p.printf(`%s:"***"`, AppendString(nil, key)) })
+	p.entries(m, tag, func(key, _ []byte) { p.printf(`%s:"***"`, appendString(nil, key)) })
 	p.printf("}")
 }
 
-// id is the text of an id, which is two numbers: all bytes in reverse order, as 22 digits in base 62.
-func (p *schemaPrinter) id(f bilrost.Field) string {
-	var text []byte
-	halves := p.read(p.read(f.Bytes)[0].Bytes)
-	for tag := range uint32(2) {
-		for shift := 56; shift >= 0; shift -= 8 {
-			text = append(text, byte(halves[tag].Number>>shift))
-		}
-	}
-	slices.Reverse(text)
-	digits := new(big.Int).SetBytes(text).Text(62)
-	return strings.Repeat("0", max(22-len(digits), 0)) + digits
+// id is the text of the id in the first field, which is two numbers: all bytes in reverse order, as 22 digits in base 62.
+func id(m wire.Message) string {
+	halves := m.Message(1).Message(0)
+	reversed := binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(nil, halves.Number(1)), halves.Number(0))
+	return fmt.Sprintf("%022s", new(big.Int).SetBytes(reversed).Text(62))
 }
 
-func quoted(f bilrost.Field) []byte { return AppendString(nil, f.Bytes) }
+func quoted(m wire.Message, tag uint64) []byte { return appendString(nil, m.Content(tag)) }

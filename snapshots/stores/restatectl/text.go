@@ -2,6 +2,7 @@ package restatectl
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -10,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/tidwall/gjson"
+
+	"restate-lint/snapshots/text"
 )
 
 // A Value is one value of the metadata store, printed.
@@ -36,13 +39,42 @@ var (
 // versionKey is the field that is printed first.
 const versionKey = "version"
 
-// appendLine starts a line at the given depth.
-func appendLine(out []byte, depth int) []byte {
-	out = append(out, '\n')
-	for range depth {
-		out = append(out, "  "...)
+// A printer prints a value, up to some bytes.
+type printer struct {
+	out  []byte
+	most int
+}
+
+// list prints an object or an array of n elements, each on a line of its own.
+func (p *printer) list(brackets string, n, depth int, element func(i int) error) error {
+	if depth == maxDepth {
+		return errTooDeep
 	}
-	return out
+	p.out = append(p.out, brackets[0])
+	for i := range n {
+		if i > 0 {
+			p.out = append(p.out, ',')
+		}
+		p.line(depth + 1)
+		if len(p.out) > p.most {
+			return errBudget
+		}
+		if err := element(i); err != nil {
+			return err
+		}
+	}
+	if n > 0 {
+		p.line(depth)
+	}
+	p.out = append(p.out, brackets[1])
+	return nil
+}
+
+func (p *printer) line(depth int) {
+	p.out = append(p.out, '\n')
+	for range depth {
+		p.out = append(p.out, "  "...)
+	}
 }
 
 // appendFloat prints a number as Rust's serde_json does: in the shortest form that reads back the same, always with a
@@ -63,8 +95,8 @@ func appendFloat(out []byte, f float64) []byte {
 	return append(out, text...)
 }
 
-// AppendString prints a string with its quotes.
-func AppendString[T string | []byte](out []byte, text T) []byte {
+// appendString prints a string with its quotes.
+func appendString[T string | []byte](out []byte, text T) []byte {
 	out = append(out, '"')
 	for i := range len(text) {
 		switch c := text[i]; {
@@ -81,57 +113,50 @@ func AppendString[T string | []byte](out []byte, text T) []byte {
 	return append(out, '"')
 }
 
-// AppendJSON prints a JSON value as it would be printed at the given depth, without a line's end behind it. The value must
-// be valid and not deeply nested: whoever has it checked that. Of a key that stands twice the first value is printed.
-func AppendJSON(out []byte, value gjson.Result, depth int) []byte {
-	switch value.Type {
-	case gjson.String:
-		return AppendString(out, value.Str)
-	case gjson.Number:
-		return appendNumber(out, value.Raw)
-	case gjson.JSON:
-	default:
-		return append(out, value.Raw...)
+// FromJSON prints a document, however it is laid out. Of a key that stands twice the first value is printed.
+func FromJSON(document []byte) (*Value, error) {
+	if !json.Valid(document) { // which gjson would find out recursively
+		return nil, text.ErrNotJSON
 	}
-	type field struct {
-		name  string
-		value gjson.Result
+	root, p := gjson.ParseBytes(document), printer{most: budget(len(document))}
+	if !root.IsObject() {
+		return nil, errors.New("the value is no JSON object")
 	}
-	fields := make([]field, 0, 8)
-	value.ForEach(func(key, element gjson.Result) bool {
-		fields = append(fields, field{key.Str, element})
-		return true
-	})
-	brackets := "[]"
-	if value.IsObject() {
-		brackets = "{}"
-		slices.SortStableFunc(fields, func(a, b field) int {
-			first := func(f field) bool { return depth == 0 && f.name == versionKey }
-			switch {
-			case first(a) == first(b):
-				return cmp.Compare(a.name, b.name)
-			case first(a):
-				return -1
-			}
-			return 1
+	if err := p.json(root, 0); err != nil {
+		return nil, err
+	}
+	return &Value{Version: uint32(min(root.Get(versionKey).Uint(), math.MaxUint32)), Text: append(p.out, '\n')}, nil
+}
+
+func (p *printer) json(value gjson.Result, depth int) error {
+	switch {
+	case value.IsObject():
+		fields := make([][2]gjson.Result, 0, 8)
+		for name, field := range value.ForEach {
+			fields = append(fields, [2]gjson.Result{name, field})
+		}
+		slices.SortStableFunc(fields, func(a, b [2]gjson.Result) int { return cmp.Compare(a[0].Str, b[0].Str) })
+		fields = slices.CompactFunc(fields, func(a, b [2]gjson.Result) bool { return a[0].Str == b[0].Str })
+		if i := slices.IndexFunc(fields, func(f [2]gjson.Result) bool { return f[0].Str == versionKey }); i > 0 && depth == 0 {
+			version := fields[i]
+			copy(fields[1:], fields[:i])
+			fields[0] = version
+		}
+		return p.list("{}", len(fields), depth, func(i int) error {
+			p.out = append(appendString(p.out, fields[i][0].Str), ": "...)
+			return p.json(fields[i][1], depth+1)
 		})
-		fields = slices.CompactFunc(fields, func(a, b field) bool { return a.name == b.name })
+	case value.IsArray():
+		elements := value.Array()
+		return p.list("[]", len(elements), depth, func(i int) error { return p.json(elements[i], depth+1) })
+	case value.Type == gjson.String:
+		p.out = appendString(p.out, value.Str)
+	case value.Type == gjson.Number:
+		p.out = appendNumber(p.out, value.Raw)
+	default:
+		p.out = append(p.out, value.Raw...)
 	}
-	out = append(out, brackets[0])
-	for i, f := range fields {
-		if i > 0 {
-			out = append(out, ',')
-		}
-		out = appendLine(out, depth+1)
-		if value.IsObject() {
-			out = append(AppendString(out, f.name), ": "...)
-		}
-		out = AppendJSON(out, f.value, depth+1)
-	}
-	if len(fields) > 0 {
-		out = appendLine(out, depth)
-	}
-	return append(out, brackets[1])
+	return nil
 }
 
 // appendNumber prints a number as one that was read into 64 bits: an integer exactly, everything else as a float.
@@ -146,34 +171,4 @@ func appendNumber(out []byte, raw string) []byte {
 		return append(out, raw...) // beyond all numbers: there is no other way to write it
 	}
 	return appendFloat(out, f)
-}
-
-// bounded checks how deep a JSON text is nested, and how large it gets when it is printed.
-func bounded(text []byte, most int) error {
-	depth := 0
-	size := 0
-	quoted := false
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case quoted && c == '\\':
-			i++
-		case c == '"':
-			quoted = !quoted
-		case quoted:
-		case c == '{', c == '[':
-			depth++
-			size += 2 * depth
-		case c == '}', c == ']':
-			depth--
-		case c == ',':
-			size += 2 * depth
-		}
-		if depth > maxDepth {
-			return errTooDeep
-		}
-		if size > most {
-			return errBudget
-		}
-	}
-	return nil
 }

@@ -10,8 +10,6 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/tidwall/gjson"
-
 	"restate-lint/snapshots/stores/flexbuffers"
 )
 
@@ -32,19 +30,12 @@ func New(key string, payload []byte) (*Value, error) {
 	if len(payload) == 0 {
 		return nil, errors.New("the value is empty")
 	}
-	body, most := payload[1:], budget(len(payload))
+	body := payload[1:]
 	switch codec := payload[0]; {
 	case codec == codecFlexBuffers:
-		return newFlex(body, most)
+		return newFlex(body)
 	case codec == codecJSON:
-		if err := bounded(body, most); err != nil {
-			return nil, err
-		}
-		value := gjson.ParseBytes(body)
-		if !gjson.ValidBytes(body) || !value.IsObject() {
-			return nil, errors.New("the value is no JSON object")
-		}
-		return &Value{Version: uint32(min(value.Get(versionKey).Uint(), math.MaxUint32)), Text: append(AppendJSON(nil, value, 0), '\n')}, nil
+		return FromJSON(body)
 	case codec == CodecSchema:
 		return newSchema(body)
 	case codec == codecBilrost && key == RuleBookKey:
@@ -57,7 +48,7 @@ func New(key string, payload []byte) (*Value, error) {
 }
 
 // newFlex prints the map behind the length of a FlexBuffers payload.
-func newFlex(body []byte, most int) (*Value, error) {
+func newFlex(body []byte) (*Value, error) {
 	if len(body) < 4 {
 		return nil, errors.New("the value ends within its length")
 	}
@@ -75,21 +66,9 @@ func newFlex(body []byte, most int) (*Value, error) {
 	if root.Kind() != flexbuffers.Map {
 		return nil, errors.New("the value is no map of fields")
 	}
-	v := &Value{}
-	if version := root.Field(versionKey).Uint(); version <= math.MaxUint32 {
-		v.Version = uint32(version)
-	}
-	p := printer{most: most}
-	v.Err = p.value(root, 0)
-	p.out = append(p.out, '\n')
-	v.Text = p.out
-	return v, nil
-}
-
-// A printer prints FlexBuffers.
-type printer struct {
-	out  []byte
-	most int
+	p := printer{most: budget(len(body))}
+	err = p.value(root, 0)
+	return &Value{Version: uint32(min(root.Field(versionKey).Uint(), math.MaxUint32)), Text: append(p.out, '\n'), Err: err}, nil
 }
 
 func (p *printer) value(v flexbuffers.Value, depth int) error {
@@ -107,7 +86,7 @@ func (p *printer) value(v flexbuffers.Value, depth int) error {
 	case flexbuffers.String:
 		return p.text(v.Bytes())
 	case flexbuffers.Map, flexbuffers.Vector:
-		return p.list(v, depth)
+		return p.elements(v, depth)
 	default:
 		return errors.New("the value holds bare bytes, which have no form in JSON")
 	}
@@ -121,36 +100,24 @@ func (p *printer) text(text []byte) error {
 	if len(p.out)+len(text) > p.most {
 		return errBudget
 	}
-	p.out = AppendString(p.out, text)
+	p.out = appendString(p.out, text)
 	return nil
 }
 
-// list prints a map or a vector. Whoever wrote a map has sorted it; the version comes first in the outermost one.
-func (p *printer) list(v flexbuffers.Value, depth int) error {
-	if depth == maxDepth {
-		return errTooDeep
-	}
+// elements prints a map or a vector. Whoever wrote a map has sorted it; the version comes first in the outermost one.
+func (p *printer) elements(v flexbuffers.Value, depth int) error {
 	brackets, first := "[]", -1
 	if v.Kind() == flexbuffers.Map {
 		brackets = "{}"
-		if depth == 0 {
-			first = v.Find(versionKey)
-		}
 	}
-	p.out = append(p.out, brackets[0])
-	for n := range v.Len() {
-		i := n
-		if n == 0 && first > 0 {
-			i = first
-		} else if n <= first {
+	if depth == 0 {
+		first = v.Find(versionKey)
+	}
+	return p.list(brackets, v.Len(), depth, func(i int) error {
+		if i == 0 {
+			i = max(first, 0)
+		} else if i <= first {
 			i--
-		}
-		if n > 0 {
-			p.out = append(p.out, ',')
-		}
-		p.out = appendLine(p.out, depth+1)
-		if len(p.out) > p.most {
-			return errBudget
 		}
 		if v.Kind() == flexbuffers.Map {
 			key, err := v.Key(i)
@@ -163,16 +130,9 @@ func (p *printer) list(v flexbuffers.Value, depth int) error {
 			p.out = append(p.out, ": "...)
 		}
 		element, err := v.Element(i)
-		if err == nil {
-			err = p.value(element, depth+1)
-		}
 		if err != nil {
 			return err
 		}
-	}
-	if v.Len() > 0 {
-		p.out = appendLine(p.out, depth)
-	}
-	p.out = append(p.out, brackets[1])
-	return nil
+		return p.value(element, depth+1)
+	})
 }

@@ -131,7 +131,7 @@ func TestFloatsArePrintedAsRustDoes(t *testing.T) {
 }
 
 func TestStringsAreEscapedAsRustDoes(t *testing.T) {
-	if got, want := string(AppendString(nil, "\x00\x1f\b\t\n\f\r\"\\/\x7f<é\u2028")), `"\u0000\u001f\b\t\n\f\r\"\\/`+"\x7f<é\u2028\""; got != want {
+	if got, want := string(appendString(nil, "\x00\x1f\b\t\n\f\r\"\\/\x7f<é\u2028")), `"\u0000\u001f\b\t\n\f\r\"\\/`+"\x7f<é\u2028\""; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }

@@ -64,11 +64,8 @@ var errExpands = errors.New("expands more than 255 times")
 
 // zstdDecoder is one decoder for everybody, with all that it allocates.
 var zstdDecoder = sync.OnceValue(func() *zstd.Decoder {
-	decoder, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
-		zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxMemory(1<<30))
-	if err != nil {
-		panic(err) // the options do not fit together
-	}
+	decoder, _ := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
+		zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxMemory(1<<30)) // no option can be wrong
 	return decoder
 })
 

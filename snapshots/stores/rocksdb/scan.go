@@ -23,11 +23,7 @@ type Entry struct {
 // database does not have it yields nothing.
 func (db *DB) Scan(name string) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
-		f := db.find(name)
-		if f == nil {
-			return
-		}
-		versions, deletions := db.versions(f)
+		versions, deletions := db.versions(name)
 		for len(versions) > 0 {
 			key, n := versions[0].key, 1
 			for n < len(versions) && bytes.Equal(versions[n].key, key) {
@@ -61,10 +57,24 @@ func (db *DB) room() func(bytes int) bool {
 	}
 }
 
+// each calls tell for what write-ahead logs and tables hold of a family, until it returns false. Of the tables it reads the blocks that table.versions does.
+func (db *DB) each(name string, prefix int, wanted func(after, last []byte) bool, tell func(version) bool) {
+	f, more := db.find(name), true
+	if f == nil {
+		return
+	}
+	visit := func(v version) { more = more && tell(v) }
+	db.eachWrite(f, func(v version) bool { visit(v); return more })
+	db.eachTable(f, func(t *table) {
+		t.rangeDeletions(visit)
+		t.versions(prefix, func(after, last []byte) bool { return more && (wanted == nil || wanted(after, last)) }, visit)
+	})
+}
+
 // versions returns all that tables and write-ahead logs hold of a family, in order.
-func (db *DB) versions(f *family) (versions []version, deletions cover) {
+func (db *DB) versions(name string) (versions []version, deletions cover) {
 	room := db.room()
-	take := func(v version) bool {
+	db.each(name, 0, nil, func(v version) bool {
 		if !room(len(v.key) + len(v.value)) {
 			return false
 		}
@@ -75,11 +85,6 @@ func (db *DB) versions(f *family) (versions []version, deletions cover) {
 			versions = append(versions, v)
 		}
 		return true
-	}
-	db.eachWrite(f, take)
-	db.eachTable(f, func(t *table) {
-		t.rangeDeletions(func(v version) { take(v) })
-		t.versions(0, nil, func(v version) { take(v) })
 	})
 	slices.SortFunc(versions, compareVersions)
 	slices.SortFunc(deletions.ahead, compareVersions)
@@ -126,53 +131,29 @@ func (c *cover) at(key []byte) (sequence uint64) {
 // Highest yields the highest key of each prefix of the given length, in bytes, among the keys of a column family, in
 // ascending order. Keys that were deleted count, and shorter ones do not. It reads little more than the indexes of tables.
 func (db *DB) Highest(name string, prefix int) iter.Seq[[]byte] {
-	return func(yield func([]byte) bool) {
-		f := db.find(name)
-		if f == nil {
-			return
-		}
-		room := db.room()
-		highest := make(map[string][]byte)
-		tell := func(v version) bool {
-			if len(v.key) < prefix || v.op == opDeleteRange {
-				return true
-			}
-			before, ok := highest[string(v.key[:prefix])]
-			if !ok && !room(len(v.key)+prefix) {
-				return false
-			}
-			if bytes.Compare(v.key, before) > 0 {
-				highest[string(v.key[:prefix])] = append(before[:0], v.key...)
-			}
+	room, highest := db.room(), make(map[string][]byte)
+	db.each(name, prefix, nil, func(v version) bool {
+		if len(v.key) < prefix || v.op == opDeleteRange {
 			return true
 		}
-		db.eachWrite(f, tell)
-		db.eachTable(f, func(t *table) { t.versions(prefix, nil, func(v version) { tell(v) }) })
-		for _, key := range slices.Sorted(maps.Keys(highest)) {
-			if !yield(highest[key]) {
-				return
-			}
+		before, ok := highest[string(v.key[:prefix])]
+		if !ok && !room(len(v.key)+prefix) {
+			return false
 		}
-	}
+		if bytes.Compare(v.key, before) > 0 {
+			highest[string(v.key[:prefix])] = append(before[:0], v.key...)
+		}
+		return true
+	})
+	return slices.Values(slices.SortedFunc(maps.Values(highest), bytes.Compare))
 }
 
 // Writes yields what tables and write-ahead logs hold of a column family, in no order: each write for itself, and those that were replaced or deleted since as
 // well. Of the tables it reads only the blocks that are wanted: they have keys behind the first of the two, up to the last. An entry is valid until the next one.
 func (db *DB) Writes(name string, wanted func(after, last []byte) bool) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
-		f, more := db.find(name), true
-		if f == nil {
-			return
-		}
-		tell := func(v version) bool {
-			if v.op == opPut {
-				more = more && yield(Entry{Key: v.key, Value: v.value, Sequence: v.sequence})
-			}
-			return more
-		}
-		db.eachWrite(f, tell)
-		db.eachTable(f, func(t *table) {
-			t.versions(0, func(after, last []byte) bool { return more && wanted(after, last) }, func(v version) { tell(v) })
+		db.each(name, 0, wanted, func(v version) bool {
+			return v.op != opPut || yield(Entry{Key: v.key, Value: v.value, Sequence: v.sequence})
 		})
 	}
 }

@@ -225,7 +225,7 @@ func (e *entry) version() version {
 }
 
 // versions calls visit for what the table holds, in the order of keys. Blocks that cannot be read are problems, and passed
-// over. With a prefix of some bytes, so are those in whose midst no prefix of a key ends; and so are those that are not wanted, unless that is nil.
+// over. With a prefix of some bytes, so are those in whose midst no prefix of a key ends; and so are those that are not wanted.
 func (t *table) versions(prefix int, wanted func(after, last []byte) bool, visit func(version)) {
 	type place struct {
 		prefix string // of a key that none in the block is higher than
@@ -243,7 +243,7 @@ func (t *table) versions(prefix int, wanted func(after, last []byte) bool, visit
 		err = eachEntry(index, trailer, true, func(e *entry) {
 			if e.at.offset >= next && e.at.end() <= t.size { // so that there are no more blocks than the file has room for
 				last := e.key[:len(e.key)-trailer]
-				if wanted == nil || wanted(after, last) {
+				if wanted(after, last) {
 					blocks = append(blocks, place{string(last[:min(prefix, len(last))]), e.at})
 				}
 				after = append(after[:0], last...)

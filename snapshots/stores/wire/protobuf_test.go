@@ -1,4 +1,4 @@
-package protobuf
+package wire
 
 import (
 	"errors"
@@ -21,17 +21,17 @@ func message() []byte {
 }
 
 func TestFieldsAreFound(t *testing.T) {
-	m := Parse(message())
-	if m.Varint(1) != math.MaxUint64 || string(m.Content(2)) != "text" || m.Varint(3) != 0 || m.Content(15) == nil || m.Content(9) != nil {
+	m := Protobuf(message())
+	if m.Number(1) != math.MaxUint64 || string(m.Content(2)) != "text" || m.Number(3) != 0 || m.Content(15) == nil || m.Content(9) != nil {
 		t.Errorf("%+v", m)
 	}
 	if got := m.Numbers(16); !slices.Equal(got, []uint64{5, 1, 128}) {
 		t.Error(got)
 	}
-	if m.Message(17).Varint(1) != 7 || len(m.Messages(17)) != 1 || m.Message(9).Varint(1) != 0 || m.Err() != nil {
+	if m.Message(17).Number(1) != 7 || len(m.Messages(17)) != 1 || m.Message(9).Number(1) != 0 || m.Err() != nil {
 		t.Errorf("%+v", m)
 	}
-	if m.Message(2); !errors.Is(m.Err(), ErrMessage) {
+	if m.Message(2); !errors.Is(m.Err(), errProtobuf) {
 		t.Error("a text passes for a message")
 	}
 }
@@ -51,31 +51,31 @@ func TestMessagesThatAreNone(t *testing.T) {
 		"the end of a group":    "\x0c",
 		"wire type 7":           "\x0f",
 	} {
-		if m := Parse([]byte("\x10\x01" + text)); m.Err() == nil || m.Varint(2) != 1 || len(m.fields) != 1 {
+		if m := Protobuf([]byte("\x10\x01" + text)); m.Err() == nil || m.Number(2) != 1 || len(m.fields) != 1 {
 			t.Errorf("%s: %+v", name, m)
 		}
 	}
 }
 
 // What was read is in the message, and reads the same when it is written again.
-func FuzzParse(f *testing.F) {
+func FuzzProtobuf(f *testing.F) {
 	whole := message()
 	for i := range len(whole) + 1 {
 		f.Add(whole[:i])
 	}
 	f.Fuzz(func(t *testing.T, message []byte) {
 		var again []byte
-		for _, field := range Parse(message).fields {
+		for _, field := range Protobuf(message).fields {
 			if field.content == nil {
-				again = protowire.AppendVarint(protowire.AppendTag(again, field.number, protowire.VarintType), field.varint)
+				again = protowire.AppendVarint(protowire.AppendTag(again, protowire.Number(field.tag), protowire.VarintType), field.number)
 			} else {
-				again = protowire.AppendBytes(protowire.AppendTag(again, field.number, protowire.BytesType), field.content)
+				again = protowire.AppendBytes(protowire.AppendTag(again, protowire.Number(field.tag), protowire.BytesType), field.content)
 			}
-			m := Parse(message)
-			m.Numbers(field.number)
-			m.Messages(field.number)
+			m := Protobuf(message)
+			m.Numbers(field.tag)
+			m.Messages(field.tag)
 		}
-		if m := Parse(again); len(again) > len(message) || m.Err() != nil || len(m.fields) != len(Parse(message).fields) {
+		if m := Protobuf(again); len(again) > len(message) || m.Err() != nil || len(m.fields) != len(Protobuf(message).fields) {
 			t.Errorf("%x became %x", message, again)
 		}
 	})
