@@ -114,8 +114,8 @@ func cleaned[T any](value *T) *T {
 }
 
 func cleanIn(v reflect.Value) {
-	switch v.Interface().(type) {
-	case *snapshots.Source, *snapshots.Snapshot, snapshots.Untrusted: // nothing of them is printed as it is
+	switch v.Type() {
+	case reflect.TypeFor[*snapshots.Source](), reflect.TypeFor[*snapshots.Snapshot](), reflect.TypeFor[snapshots.Untrusted](): // nothing of them is printed as it is
 		return
 	}
 	switch v.Kind() {

@@ -149,7 +149,7 @@ func readAll[T any](c *call, do func(reading.Capture, *snapshots.Snapshot) (T, e
 	return func(yield func(reading.Capture, outcome[T]) bool) {
 		// Go collects garbage each time the heap has doubled, and one capture keeps little: a fleet would spend a third of its time on that.
 		// This counts as heap, and takes no memory because nobody touches it.
-		ballast := make([]byte, min(len(c.inputs), 16)<<20)
+		ballast := make([]byte, min(len(c.inputs), 10)<<20)
 		defer runtime.KeepAlive(ballast)
 		work := make(chan func())
 		defer close(work)

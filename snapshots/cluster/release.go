@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -21,15 +20,18 @@ type Release struct {
 func ParseRelease(input string) (release Release, err error) {
 	version, _, _ := strings.Cut("v"+input, "+")
 	numbers, pre, _ := strings.Cut(version, "-")
-	if !semver.IsValid("v"+input) || semver.Canonical(version) != version { // which fills in numbers that are left out
-		err = errors.New("no semantic version")
-	} else {
-		_, err = fmt.Sscanf(numbers, "v%d.%d.%d", &release.Major, &release.Minor, &release.Patch)
+	major, rest, _ := strings.Cut(numbers[1:], ".")
+	minor, patch, _ := strings.Cut(rest, ".")
+	valid := semver.IsValid("v" + input)
+	number := func(digits string) int {
+		n, ok := decimal(digits, math.MaxInt32)
+		valid = valid && ok
+		return int(n)
 	}
-	if err != nil || max(release.Major, release.Minor, release.Patch) > math.MaxInt32 {
+	release = Release{Major: number(major), Minor: number(minor), Patch: number(patch), Pre: pre}
+	if !valid {
 		return Release{}, fmt.Errorf("invalid release %q: want a semantic version such as 1.7.12 or 1.7.0-rc.1", input)
 	}
-	release.Pre = pre
 	return release, nil
 }
 

@@ -51,7 +51,7 @@ func (d *Draft) Read(w *text.Window, source *text.Source, readList ListReader) {
 func (d *Draft) ReadList(w *text.Window, name, what string) error {
 	whole := true
 	err := w.Each('[', text.MaxElements, func(n int) error {
-		v, ok, err := d.ReadValue(w, "/"+name+"/"+strconv.Itoa(n), what, fmt.Sprintf("entry %d of %s", n, name))
+		v, ok, err := d.ReadValue(w, "/"+name+"/"+strconv.Itoa(n), what, "entry "+strconv.Itoa(n)+" of "+name)
 		whole = whole && ok
 		if ok {
 			d.Lists[name] = append(d.Lists[name], v)

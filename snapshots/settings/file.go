@@ -29,13 +29,13 @@ func ReadFile(source *text.Source, content []byte) *Server {
 	if err != nil || !ofServer(table) && path.Base(string(source.Name)) != usualName {
 		return nil
 	}
-	return readFile(source, content)
+	return readFile(source, content, table)
 }
 
-// readFile reads a file that is known to be the configuration of a server.
-func readFile(source *text.Source, content []byte) *Server {
+// readFile reads a file that is known to be the configuration of a server. The table is nil unless it was decoded before.
+func readFile(source *text.Source, content []byte, table map[string]any) *Server {
 	s := newServer(source, 0)
-	s.read(bytes.Clone(content), func(offset int64) text.Position { return source.At(offset, "") })
+	s.read(bytes.Clone(content), table, func(offset int64) text.Position { return source.At(offset, "") })
 	s.name()
 	return s
 }
@@ -88,8 +88,11 @@ func Problem(content []byte) string {
 }
 
 // read adds the settings of a file. The place of an offset in its text is looked for when somebody asks for it.
-func (s *Server) read(content []byte, at func(offset int64) text.Position) {
-	table, err := decode(content)
+func (s *Server) read(content []byte, table map[string]any, at func(offset int64) text.Position) {
+	var err error
+	if table == nil {
+		table, err = decode(content)
+	}
 	s.hasFile, s.unread = true, s.unread || err != nil
 	if problem, ok := errors.AsType[*toml.DecodeError](err); ok && !Placeholder.Match(content) { // a template need not be TOML yet
 		line, _ := problem.Position()

@@ -95,7 +95,7 @@ var imageInText = text.Pattern(`restatedev/restate:v?\d[\w.-]*`)
 // is one. A file that a container of Restate uses counts whatever it holds.
 func ReadVariables(source *text.Source, content []byte, mounted bool) []*Server {
 	if mounted && path.Ext(string(source.Name)) == ".toml" {
-		return []*Server{readFile(source, content)}
+		return []*Server{readFile(source, content, nil)}
 	}
 	w := workload{Container: Container{Nodes: 1, Open: true}}
 	content = content[:min(len(content), mostBytes)]

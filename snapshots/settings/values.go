@@ -148,13 +148,16 @@ func (s *Setting) Refuses(value any) bool {
 // limits are those of a whole number.
 func (s *Setting) limits() (least, most int64, ok bool) {
 	from, to, ok := strings.Cut(s.Type, "..")
+	if !ok {
+		return 0, 0, false
+	}
 	least, err := strconv.ParseInt(from, 10, 64)
 	to, _, _ = strings.Cut(to, " ")
 	most = math.MaxInt64
 	if to != "" && err == nil {
 		most, err = strconv.ParseInt(to, 10, 64)
 	}
-	return least, most, ok && err == nil
+	return least, most, err == nil
 }
 
 // choices are the words that a setting takes, if it has them.

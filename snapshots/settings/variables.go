@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"bytes"
 	"strings"
 )
 
@@ -38,7 +39,8 @@ func variableOf(setting string) string {
 
 // ReadNames reads the settings that variables set, given nothing but the names of these. It returns nil for any other text.
 func ReadNames(names []byte) (settings []string) {
-	for name := range strings.FieldsSeq(string(names)) {
+	for field := range bytes.FieldsSeq(names) {
+		name := string(field)
 		if !strings.HasPrefix(name, prefix) || strings.Contains(name, "=") {
 			return nil
 		}

@@ -162,7 +162,7 @@ func (w *workload) readFiles(s *Server, configured string) {
 		files = configurations(w.files)
 	}
 	for _, file := range files {
-		s.read([]byte(file.str()), func(offset int64) text.Position {
+		s.read([]byte(file.str()), nil, func(offset int64) text.Position {
 			return s.Source.At(file.line(strings.Count(file.str()[:offset], "\n")), "")
 		})
 	}

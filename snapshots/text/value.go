@@ -218,30 +218,34 @@ type field struct {
 
 // Object returns the fields of v. There are none, with an oddity, when v is not an object. A row is flat: its columns are the fields of every object in it.
 func (v Value) Object() *Object {
-	if v.InRow() {
-		return &Object{Value: v, Found: !v.IsNull()}
-	}
-	o := &Object{Value: v, Found: v.IsObject(), Of: v.of, inside: v.Pointer() + "/"}
-	if !o.Found {
-		v.Invalid("an object")
-		return o
-	}
-	o.fields = make([]field, 0, 4)
-	seen := make(map[string]bool)
-	v.ForEach(func(key, result gjson.Result) bool {
-		switch name := key.Str; {
-		case len(o.fields) == MaxElements:
-			v.Invalid(fmt.Sprintf("an object of at most %d fields", MaxElements))
-			return false
-		case seen[name]:
-			v.child(key, o.inside, name).Add(Oddity{Kind: DuplicateKey, Value: strconv.Quote(name)})
-		default:
-			seen[name] = true
-			o.Set(name, result)
-		}
-		return true
-	})
+	o := &Object{Value: v} // small enough to be inlined, so that most objects need no memory of their own
+	o.read()
 	return o
+}
+
+func (o *Object) read() {
+	o.Found, o.Of = o.IsObject() || o.InRow() && !o.IsNull(), o.of
+	if o.InRow() || o.LeftOut() {
+		return
+	}
+	o.inside = o.Pointer() + "/"
+	if !o.Found {
+		o.Invalid("an object")
+		return
+	}
+	fields, seen := make([]field, 0, 16), make(map[string]bool)
+	for key, result := range o.ForEach {
+		if len(fields) == MaxElements {
+			o.Invalid(fmt.Sprintf("an object of at most %d fields", MaxElements))
+			break
+		}
+		if seen[key.Str] {
+			o.child(key, o.inside, key.Str).Add(Oddity{Kind: DuplicateKey, Value: strconv.Quote(key.Str)})
+		} else {
+			seen[key.Str], fields = true, append(fields, field{key.Str, result})
+		}
+	}
+	o.fields = append([]field(nil), fields...)
 }
 
 // NewObject returns an object whose fields are added one by one.

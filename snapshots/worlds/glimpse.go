@@ -34,5 +34,5 @@ func NewGlimpse(sights snapshots.Sights) (g Glimpse) {
 
 // Needed is how many of the lost metadata servers have to be back for a majority.
 func (g Glimpse) Needed() int {
-	return min(max(len(g.Members)/2+1-(len(g.Members)-len(g.Lost)), 0), len(g.Lost))
+	return min(max(cluster.Majority(len(g.Members))-(len(g.Members)-len(g.Lost)), 0), len(g.Lost))
 }

@@ -24,12 +24,10 @@ const SniffSize = 16<<10 + pageHeader + metaSize
 
 // IsDatabase reports whether a file with this head is a bbolt database, be it a damaged one.
 func IsDatabase(head []byte) bool {
-	for _, at := range append([]int64{0}, pageSizes...) {
-		if int64(len(head)) >= at+pageHeader+metaSize && readMeta(head[at+pageHeader:]).recognised && binary.LittleEndian.Uint16(head[at+8:]) == metaPage {
-			return true
-		}
+	isMeta := func(at int64) bool {
+		return int64(len(head)) >= at+pageHeader+metaSize && readMeta(head[at+pageHeader:]).recognised && binary.LittleEndian.Uint16(head[at+8:]) == metaPage
 	}
-	return false
+	return isMeta(0) || slices.ContainsFunc(pageSizes, isMeta)
 }
 
 // maxProblems bounds what is said about one file.
