@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
 )
 
@@ -49,123 +49,112 @@ type FindingChange struct {
 
 // Compare says what changed from one picture to another. A fact that one of them lacks did not change.
 func Compare(before, after *Picture) *Difference {
-	d := &Difference{Events: []Event{}, Findings: []FindingChange{}, Unseen: []string{}}
 	totals, unseen := make(map[string]int), make(map[string]bool)
-	changes := make(map[factKey][]FactChange)
-	names := slices.Collect(maps.Keys(before.Facts))
-	for name := range after.Facts {
-		if before.Facts[name] == nil {
-			names = append(names, name)
-		}
+	changes := make(map[[2]string][]FactChange) // by kind and fact
+	changed := func(e Entity, fact string, was, is Value) {
+		changes[[2]string{e.Kind, fact}] = append(changes[[2]string{e.Kind, fact}], FactChange{e.Name, e.ID, was, is})
 	}
-	slices.SortFunc(names, inOrder)
-	nodes := sameRelease(before, after)
-	for _, name := range names {
-		kind, id, _ := strings.Cut(name, " ")
-		totals[kind]++
-		was, is := before.Facts[name], after.Facts[name]
-		if kind == "setting" {
-			key := factKey{kind, ofAll}
-			from, to := settingChange(was, is, nodes)
-			if from == "" || to == "" {
-				key.name = ""
-			}
-			if from+to != "" {
-				changes[key] = append(changes[key], FactChange{id, from, to})
+	entities := slices.AppendSeq(slices.Collect(maps.Keys(before.Facts)), maps.Keys(after.Facts))
+	slices.SortFunc(entities, func(a, b Entity) int { // as people count: N2 before N10
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), len(a.Name)-len(b.Name), cmp.Compare(a.Name, b.Name))
+	})
+	nodes, there := sameRelease(before, after), Value{Text: "there"}
+	for _, e := range slices.Compact(entities) {
+		totals[e.Kind]++
+		was, is := before.Facts[e], after.Facts[e]
+		switch {
+		case e.Kind == "setting":
+			if from, to := settingChange(was, is, nodes); from.Text != "" && to.Text != "" {
+				changed(e, ofAll, from, to)
+			} else if from.Text != to.Text {
+				changed(e, "", from, to)
 			}
 			continue
-		}
-		switch {
-		case was == nil && before.Lacks(name):
-			changes[factKey{kind, ""}] = append(changes[factKey{kind, ""}], FactChange{id, "", "there"})
-		case is == nil && after.Lacks(name):
-			changes[factKey{kind, ""}] = append(changes[factKey{kind, ""}], FactChange{id, "there", ""})
+		case was == nil && before.Lacks(e):
+			changed(e, "", Value{}, there)
+		case is == nil && after.Lacks(e):
+			changed(e, "", there, Value{})
 		case is == nil:
-			unseen[kind] = true
+			unseen[e.Kind] = true
 		}
-		for _, fact := range slices.SortedFunc(maps.Keys(was), inOrder) {
-			key, value := keyOf(kind, fact), was[fact]
-			if now, known := is[fact]; known && now != value {
-				changes[key] = append(changes[key], FactChange{id, value, now})
-			} else if !known && is != nil && lasts(kind, fact) && fact != byConfiguration && !after.onTheirWay(fact) {
-				unseen[kind+" "+fact] = true
+		for fact, value := range was {
+			if now, known := is[fact]; known && !now.same(value) {
+				changed(e, fact, value, now)
+			} else if !known && is != nil && lasts(e.Kind, fact) && fact != byConfiguration && !after.onTheirWay(fact) {
+				unseen[e.Kind+" "+fact] = true
 			}
 		}
 	}
+	for _, id := range slices.Sorted(maps.Keys(before.Nodesets)) {
+		if now, known := after.Nodesets[id]; known && !now.same(before.Nodesets[id]) {
+			changed(numberedEntity("log", id.Log()), "nodes of segment", before.Nodesets[id], now)
+		}
+	}
+	d := &Difference{Events: []Event{}, Findings: []FindingChange{}, Unseen: orEmpty(slices.Sorted(maps.Keys(unseen)))}
 	for _, fact := range facts {
 		if before.onTheirWay(fact.name) || after.onTheirWay(fact.name) {
 			fact.weight = Usual
 		}
-		d.Events = append(d.Events, fact.events(changes[factKey{fact.kind, fact.name}], totals[fact.kind])...)
+		d.Events = append(d.Events, fact.events(changes[[2]string{fact.kind, fact.name}], totals[fact.kind])...)
 	}
 	slices.SortStableFunc(d.Events, func(a, b Event) int { return slices.Index(weights, a.Weight) - slices.Index(weights, b.Weight) })
-	d.Unseen = slices.AppendSeq(d.Unseen, maps.Keys(unseen))
-	slices.Sort(d.Unseen)
 	d.addFindings(before, after)
-	d.Headline = anotherCluster(before.Facts["cluster"], after.Facts["cluster"])
+	d.Headline = anotherCluster(before.Facts[WholeCluster], after.Facts[WholeCluster])
 	return d
 }
 
 // anotherCluster says so if the fingerprint changed, or the name where nothing has the fingerprint: no cluster gets another one. A server that finds an
 // empty volume makes a new cluster.
 func anotherCluster(before, after Facts) string {
-	was, is := before["fingerprint"], after["fingerprint"]
-	name, newName := before["name"], after["name"]
+	was, is := before["fingerprint"].Text, after["fingerprint"].Text
+	name, newName := before["name"].Text, after["name"].Text
 	switch {
 	case (was == "" || is == "") && name != "" && newName != "" && name != newName:
 		return "This is another cluster: its name differs."
 	case was == "" || is == "" || was == is:
 		return ""
-	case after["services"] == "0" && before["services"] != "0":
+	case after["services"].Text == "0" && before["services"].Text != "0":
 		return "This is a new, empty cluster. The old data is on the old volume: do not delete it."
 	}
 	return "This is another cluster: its fingerprint differs."
 }
 
 // sameRelease are the nodes that said their settings both times, and ran the same release: another one has other defaults.
-func sameRelease(before, after *Picture) (nodes []string) {
-	now := strings.Fields(after.Facts["cluster"]["settings"])
-	for _, id := range strings.Fields(before.Facts["cluster"]["settings"]) {
-		if slices.Contains(now, id) && before.Facts["node "+id]["release"] == after.Facts["node "+id]["release"] {
-			nodes = append(nodes, id)
-		}
-	}
-	return nodes
+func sameRelease(before, after *Picture) []cluster.NodeID {
+	return slices.DeleteFunc(slices.Clone(before.Facts[WholeCluster]["settings"].Nodes), func(id cluster.NodeID) bool {
+		node := numberedEntity("node", id)
+		return !slices.Contains(after.Facts[WholeCluster]["settings"].Nodes, id) || !before.Facts[node]["release"].same(after.Facts[node]["release"])
+	})
 }
 
 // settingChange says how a setting differs on some nodes: "200" and "50", or "200 on N1" and "50 on N1". Both are empty if it does not.
-func settingChange(before, after Facts, nodes []string) (was, is string) {
-	on := func(f Facts, node string) string { return cmp.Or(f[node], f[ofAll]) }
-	changed := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return on(before, node) == on(after, node) })
-	said := func(f Facts) (value string) {
+func settingChange(before, after Facts, nodes []cluster.NodeID) (was, is Value) {
+	on := func(f Facts, node cluster.NodeID) Value {
+		if own := f[node.String()]; own.Text != "" {
+			return own
+		}
+		return f[ofAll]
+	}
+	changed := slices.DeleteFunc(slices.Clone(nodes), func(node cluster.NodeID) bool { return on(before, node).same(on(after, node)) })
+	said := func(f Facts) (value Value) {
 		for i, node := range changed {
-			if this := snapshots.Untrusted(shown(on(f, node))).String(); i == 0 {
-				value = this
-			} else if this != value {
-				value = "different"
+			if this := snapshots.Untrusted(on(f, node).Text).String(); i == 0 {
+				value.Text = this
+			} else if this != value.Text {
+				value.Text = "different"
 			}
 		}
-		if value != "" && len(changed) < len(nodes) {
-			value += " on " + strings.Join(changed, ", ")
+		if value.Text != "" && len(changed) < len(nodes) {
+			value.On = changed
 		}
 		return value
 	}
 	return said(before), said(after)
 }
 
-// shown is a value as people may see it.
-func shown(value string) string {
-	text, _, secret := strings.Cut(value, hidden)
-	if secret && text == "" {
-		return "(secret)"
-	}
-	return text
-}
-
 // Lacks reports whether the picture shows that an entity does not exist.
-func (p *Picture) Lacks(name string) bool {
-	kind, _, _ := strings.Cut(name, " ")
-	return p.Facts[name] == nil && p.Facts["cluster"][kind+"s"] != ""
+func (p *Picture) Lacks(e Entity) bool {
+	return p.Facts[e] == nil && p.Facts[WholeCluster][e.Kind+"s"].Text != ""
 }
 
 // Any reports whether anything is known to be different that a healthy cluster does not do by itself.
@@ -185,8 +174,18 @@ func (d *Difference) Of(kind ChangeKind) (findings []rules.Finding) {
 
 // leavesOpen reports whether the rule of a finding could not decide, about something that still exists.
 func (p *Picture) leavesOpen(f *rules.Finding) bool {
-	path := f.Subject.Path()
-	return p.outcomes[f.Rule].State == Undecided && (len(path) == 0 || !p.Lacks(path[0].Kind+" "+path[0].Name))
+	about := WholeCluster
+	switch s := &f.Subject; {
+	case s.Log != nil:
+		about = numberedEntity("log", *s.Log)
+	case s.Partition != nil:
+		about = numberedEntity("partition", *s.Partition)
+	case s.Deployment != "":
+		about = namedEntity("deployment", s.Deployment)
+	case s.Node != nil && s.Document == "":
+		about = numberedEntity("node", *s.Node)
+	}
+	return p.outcomes[f.Rule].State == Undecided && !p.Lacks(about)
 }
 
 func (d *Difference) addFindings(before, after *Picture) {
@@ -227,12 +226,9 @@ func (d *Difference) addFindings(before, after *Picture) {
 	})
 }
 
-// inOrder has numbered names as people count: "node N2" before "node N10".
-func inOrder(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) }
-
 // With is the picture with other facts and findings, by the same rules.
-func (p *Picture) With(facts map[string]Facts, findings []rules.Finding) *Picture {
-	return &Picture{facts, findings, p.outcomes, p.restarting}
+func (p *Picture) With(facts map[Entity]Facts, findings []rules.Finding) *Picture {
+	return &Picture{Facts: facts, Findings: findings, outcomes: p.outcomes, restarting: p.restarting}
 }
 
 // onTheirWay reports whether a fact is about the copies of partitions while a node restarts: they are back in a minute.
@@ -240,17 +236,17 @@ func (p *Picture) onTheirWay(fact string) bool { return p.restarting && fact == 
 
 // Lasting is the picture without what changes by itself.
 func (p *Picture) Lasting() *Picture {
-	lasting := p.With(make(map[string]Facts), p.Findings)
-	for name, facts := range p.Facts {
-		kind, _, _ := strings.Cut(name, " ")
+	lasting := p.With(make(map[Entity]Facts), p.Findings)
+	for e, facts := range p.Facts {
 		kept := make(Facts)
 		for fact, value := range facts {
-			if lasts(kind, fact) && !p.onTheirWay(fact) {
-				kept[fact] = shown(value) // not even the hash of a secret is committed
+			if lasts(e.Kind, fact) && !p.onTheirWay(fact) {
+				value.secret = 0 // not even the hash of a secret is committed
+				kept[fact] = value
 			}
 		}
-		if len(kept) > 0 || lasts("cluster", kind+"s") { // where they are counted, each is there
-			lasting.Facts[name] = kept
+		if len(kept) > 0 || lasts("cluster", e.Kind+"s") { // where they are counted, each is there
+			lasting.Facts[e] = kept
 		}
 	}
 	return lasting

@@ -2,6 +2,7 @@ package analyze_test
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"path"
@@ -16,6 +17,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/rules"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/reading"
 )
 
@@ -109,7 +111,7 @@ type change struct{ kind, fact, entity, before, after string }
 func changesOf(d *analyze.Difference) (changes []change) {
 	for _, event := range d.Events {
 		for _, changed := range event.Entities {
-			changes = append(changes, change{event.Kind, event.Fact, changed.Entity, changed.Before, changed.After})
+			changes = append(changes, change{event.Kind, event.Fact, changed.Entity, changed.Before.String(), changed.After.String()})
 		}
 	}
 	slices.SortFunc(changes, func(a, b change) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
@@ -151,7 +153,7 @@ func TestDifferencesMirrorEachOther(t *testing.T) {
 
 // pictures draws one of a small cluster, of which everything was captured.
 func pictures(t *rapid.T, label string) *analyze.Picture {
-	p := &analyze.Picture{Facts: map[string]analyze.Facts{"cluster": {"log replication": rapid.SampledFrom([]string{"{node: 1}", "{node: 2}"}).Draw(t, label)}}}
+	all := map[string]texts{"cluster": {"log replication": rapid.SampledFrom([]string{"{node: 1}", "{node: 2}"}).Draw(t, label)}}
 	for kind, values := range map[string]map[string][]string{
 		"node":      {"storage": {"read-write", "gone"}, "run": {"1", "2", "10"}, "liveness": {"alive", "dead"}},
 		"partition": {"replicas": {"N1 N2", "N2 N3", "N1 N2 N3"}, "leader": {"N1", "N2"}},
@@ -162,15 +164,15 @@ func pictures(t *rapid.T, label string) *analyze.Picture {
 				continue
 			}
 			count++
-			facts := make(analyze.Facts)
+			facts := make(texts)
 			for fact, of := range values {
 				facts[fact] = rapid.SampledFrom(of).Draw(t, label)
 			}
-			p.Facts[fmt.Sprint(kind, " ", id)] = facts
+			all[fmt.Sprint(kind, " ", id)] = facts
 		}
-		p.Facts["cluster"][kind+"s"] = fmt.Sprint(count)
+		all["cluster"][kind+"s"] = fmt.Sprint(count)
 	}
-	return p
+	return written(all)
 }
 
 // What happened from A to B, and then from B to C, is what happened from A to C.
@@ -219,16 +221,16 @@ func TestManyChangesAreSummedUp(t *testing.T) {
 		{"N1 N%d", "N1 N2", "moved from other nodes to N2"},
 		{"N%d N1", "N1%d N1", "moved to other nodes"},
 	} {
-		before, after := &analyze.Picture{Facts: make(map[string]analyze.Facts)}, &analyze.Picture{Facts: make(map[string]analyze.Facts)}
+		before, after := make(map[string]texts), make(map[string]texts)
 		for id := range 512 {
 			name, another := fmt.Sprint("partition ", id), fmt.Sprint(3+id%20)
-			before.Facts[name] = analyze.Facts{"replicas": strings.ReplaceAll(test.before, "%d", another)}
-			after.Facts[name] = before.Facts[name]
+			before[name] = texts{"replicas": strings.ReplaceAll(test.before, "%d", another)}
+			after[name] = before[name]
 			if id < 312 {
-				after.Facts[name] = analyze.Facts{"replicas": strings.ReplaceAll(test.after, "%d", another)}
+				after[name] = texts{"replicas": strings.ReplaceAll(test.after, "%d", another)}
 			}
 		}
-		events := analyze.Compare(before, after).Events
+		events := analyze.Compare(written(before), written(after)).Events
 		if len(events) != 1 || events[0].What != test.want || len(events[0].Entities) != 312 || events[0].Of != 512 {
 			t.Errorf("want that 312 of 512 %s, got %d events: %+v", test.want, len(events), events[0].What)
 		}
@@ -236,15 +238,14 @@ func TestManyChangesAreSummedUp(t *testing.T) {
 }
 
 func TestEditedSegmentsAreToldInTheirOrder(t *testing.T) {
-	before, after := analyze.Facts{}, analyze.Facts{}
+	before, after := make(map[cluster.LogletID]analyze.Value), make(map[cluster.LogletID]analyze.Value)
 	var want, got []string
-	for segment := range 8 {
-		name := fmt.Sprint("nodes of segment ", segment)
-		before[name], after[name] = fmt.Sprint("N1 N", segment+2), "N1"
-		want = append(want, fmt.Sprint("segment edited: no longer on N", segment+2))
+	for segment := range cluster.SegmentIndex(8) {
+		id, other := cluster.NewLogletID(1, segment), cluster.NodeID(segment+2)
+		before[id], after[id] = analyze.Value{Text: "N1 " + other.String(), Nodes: []cluster.NodeID{1, other}}, analyze.Value{Text: "N1", Nodes: []cluster.NodeID{1}}
+		want = append(want, "segment edited: no longer on "+other.String())
 	}
-	d := analyze.Compare(&analyze.Picture{Facts: map[string]analyze.Facts{"log 1": before}}, &analyze.Picture{Facts: map[string]analyze.Facts{"log 1": after}})
-	for _, e := range d.Events {
+	for _, e := range analyze.Compare(&analyze.Picture{Nodesets: before}, &analyze.Picture{Nodesets: after}).Events {
 		got = append(got, e.What)
 	}
 	if !slices.Equal(got, want) {
@@ -255,7 +256,7 @@ func TestEditedSegmentsAreToldInTheirOrder(t *testing.T) {
 // A server that finds an empty volume makes a new cluster under the old name. Nothing may be deleted then.
 func TestANewEmptyClusterIsNotTheOldOne(t *testing.T) {
 	picture := func(fingerprint, services string) *analyze.Picture {
-		return &analyze.Picture{Facts: map[string]analyze.Facts{"cluster": {"fingerprint": fingerprint, "services": services}}}
+		return written(map[string]texts{"cluster": {"fingerprint": fingerprint, "services": services}})
 	}
 	for _, test := range []struct {
 		before, after *analyze.Picture
@@ -274,8 +275,8 @@ func TestANewEmptyClusterIsNotTheOldOne(t *testing.T) {
 
 // Where nobody asked for the epochs of partitions, a golden still has the partitions.
 func TestPartitionsOfWhichLittleWasCapturedAreNotGone(t *testing.T) {
-	before := &analyze.Picture{Facts: map[string]analyze.Facts{"cluster": {"partitions": "1"}, "partition 0": {"keys": "0 to 9", "policies": "none"}}}
-	after := &analyze.Picture{Facts: map[string]analyze.Facts{"cluster": {"partitions": "1"}, "partition 0": {"keys": "0 to 9"}}}
+	before := written(map[string]texts{"cluster": {"partitions": "1"}, "partition 0": {"keys": "0 to 9", "policies": "none"}})
+	after := written(map[string]texts{"cluster": {"partitions": "1"}, "partition 0": {"keys": "0 to 9"}})
 	d := analyze.Compare(before.Lasting(), after.Lasting())
 	if len(d.Events) > 0 || !slices.Equal(d.Unseen, []string{"partition policies"}) {
 		t.Errorf("got %v, and not captured any more: %v", d.Events, d.Unseen)
@@ -284,24 +285,24 @@ func TestPartitionsOfWhichLittleWasCapturedAreNotGone(t *testing.T) {
 
 // A node that did not say its settings has not changed them, and another release has other defaults.
 func TestSettingsAreComparedNodeByNode(t *testing.T) {
-	picture := func(nodes, release string, id, interval analyze.Facts) *analyze.Picture {
-		return &analyze.Picture{Facts: map[string]analyze.Facts{
+	picture := func(nodes, release string, id, interval texts) *analyze.Picture {
+		return written(map[string]texts{
 			"cluster": {"settings": nodes}, "node N2": {"release": release}, "setting force-node-id": id, "setting interval": interval,
-		}}
+		})
 	}
-	own := analyze.Facts{"N1": "1", "N2": "2"}
-	before := picture("N1 N2", "1.8.1", own, analyze.Facts{"value": "200"})
+	own := texts{"N1": "1", "N2": "2"}
+	before := picture("N1 N2", "1.8.1", own, texts{"value": "200"})
 	for _, test := range []struct {
 		after *analyze.Picture
 		want  string
 	}{
 		{before, ""},
-		{picture("N1", "1.8.1", analyze.Facts{"value": "1"}, analyze.Facts{"value": "200"}), ""},
-		{picture("N1", "1.8.1", analyze.Facts{"value": "1"}, analyze.Facts{"value": "50"}), "200 → 50"},
-		{picture("N1 N2", "1.8.1", own, analyze.Facts{"N1": "50", "N2": "200"}), "200 → 50 on N1"},
-		{picture("N1 N2", "1.8.1", own, analyze.Facts{"N1": "50", "N2": "60"}), "200 → different"},
-		{picture("N1 N2", "1.9.0", own, analyze.Facts{"N1": "200", "N2": "300"}), ""},
-		{picture("N3", "1.8.1", analyze.Facts{"value": "3"}, analyze.Facts{"value": "50"}), ""},
+		{picture("N1", "1.8.1", texts{"value": "1"}, texts{"value": "200"}), ""},
+		{picture("N1", "1.8.1", texts{"value": "1"}, texts{"value": "50"}), "200 → 50"},
+		{picture("N1 N2", "1.8.1", own, texts{"N1": "50", "N2": "200"}), "200 → 50 on N1"},
+		{picture("N1 N2", "1.8.1", own, texts{"N1": "50", "N2": "60"}), "200 → different"},
+		{picture("N1 N2", "1.9.0", own, texts{"N1": "200", "N2": "300"}), ""},
+		{picture("N3", "1.8.1", texts{"value": "3"}, texts{"value": "50"}), ""},
 	} {
 		var told []string
 		for _, event := range analyze.Compare(before, test.after).Events {
@@ -313,4 +314,16 @@ func TestSettingsAreComparedNodeByNode(t *testing.T) {
 			t.Errorf("got %q, want %q", got, test.want)
 		}
 	}
+}
+
+type texts = map[string]string
+
+// written is a picture with facts as a golden has them.
+func written(facts map[string]texts) *analyze.Picture {
+	p := &analyze.Picture{}
+	text, _ := json.Marshal(facts)
+	if err := json.Unmarshal(text, &p.Facts); err != nil {
+		panic(err)
+	}
+	return p
 }

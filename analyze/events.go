@@ -1,11 +1,12 @@
 package analyze
 
 import (
-	"cmp"
+	"fmt"
 	"slices"
-	"strings"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 )
 
 // An Event is something that happened to some entities of one kind.
@@ -23,9 +24,10 @@ type Event struct {
 
 // A FactChange is the change of one entity. Before is empty for one that came, After for one that went.
 type FactChange struct {
-	Entity string `json:"entity"` // "N4", "3"; empty for the cluster
-	Before string `json:"before"`
-	After  string `json:"after"`
+	Entity string `json:"entity"` // its name
+	ID     uint32 `json:"-"`
+	Before Value  `json:"before"`
+	After  Value  `json:"after"`
 }
 
 // A Weight says how much a change matters.
@@ -44,26 +46,15 @@ func (e *Event) Counts() bool { return e.Weight == Lasting || e.Weight == Change
 
 var weights = []Weight{Lasting, Change, Usual, Growth}
 
-type factKey struct{ kind, name string }
-
-// keyOf is the key of a fact. Facts about segments have one for all, and so have the values of settings.
-func keyOf(kind, fact string) factKey {
-	if kind == "setting" {
-		fact = ofAll
-	}
-	if strings.HasPrefix(fact, nodesOfSegment) {
-		fact = nodesOfSegment
-	}
-	return factKey{kind, fact}
-}
-
 // A fact says what a change means to people.
 type fact struct {
 	kind, name string
 	weight     Weight
-	// words say what happened, with less detail at each further level, so that more changes have the same words; nothing if it is not worth telling.
-	words func(level int, before, after string) string
+	words      teller
 }
+
+// A teller says what happened, with less detail at each further level, so that more changes have the same words; nothing if it is not worth telling.
+type teller func(level int, before, after Value) string
 
 // facts are in the order in which events are told.
 var facts = []fact{
@@ -72,9 +63,7 @@ var facts = []fact{
 	{"condition", "data", Lasting, from("data")},
 	{"condition", "reserve", Lasting, from("reserve")},
 	{"cluster", "name", Lasting, renamed("name")},
-	{"cluster", "fingerprint", Lasting, func(_ int, before, after string) string {
-		return "is another one: its fingerprint was " + before + ", and is " + after
-	}},
+	{"cluster", "fingerprint", Lasting, saying("is another one: its fingerprint was %v, and is %v")},
 	{"cluster", "log provider", Lasting, from("log provider")},
 	{"cluster", "log replication", Lasting, from("log replication")},
 	{"cluster", "nodeset size", Lasting, from("nodeset size")},
@@ -85,12 +74,7 @@ var facts = []fact{
 	{"cluster", "settings", Lasting, nil},
 	{"cluster", "services", Lasting, nil},
 	{"node", "", Lasting, came("joined the cluster", "left the cluster")},
-	{"node", "liveness", Lasting, func(_ int, _, after string) string {
-		if after == "dead" {
-			return "stopped answering"
-		}
-		return "came back"
-	}},
+	{"node", "liveness", Lasting, became(string(snapshots.Dead), "stopped answering", "came back")},
 	{"node", "run", Usual, grew("restarted", "went back to an earlier run")},
 	{"node", "name", Lasting, renamed("name")},
 	{"node", "roles", Lasting, from("roles")},
@@ -101,16 +85,11 @@ var facts = []fact{
 	{"node", "location", Lasting, from("location")},
 	{"node", "address", Usual, renamed("address")},
 	{"log", "", Lasting, came("created", "gone")},
-	{"log", "state", Change, func(_ int, _, after string) string {
-		if after == "sealed" {
-			return after
-		}
-		return "reopened"
-	}},
+	{"log", "state", Change, became(string(SealedSegment), "sealed", "reopened")},
 	{"log", "nodes", Usual, moved},
 	{"log", "replication", Change, from("replication")},
 	{"log", "segment", Usual, grew("continued in a new segment", "back in an earlier segment")},
-	{"log", nodesOfSegment, Change, func(level int, before, after string) string {
+	{"log", "nodes of segment", Change, func(level int, before, after Value) string {
 		return "segment edited: " + moved(level, before, after)
 	}},
 	{"log", "trimmed", Usual, heard("trimmed")},
@@ -118,24 +97,21 @@ var facts = []fact{
 	{"partition", "", Lasting, came("created", "gone")},
 	{"partition", "keys", Change, from("keys")},
 	{"partition", "replicas", Lasting, moved},
-	{"partition", "leader", Usual, func(level int, before, after string) string {
-		return "led by " + []string{after + " instead of " + before, "another node instead of " + before, after, "another node"}[level]
+	{"partition", "leader", Usual, func(level int, before, after Value) string {
+		return "led by " + []string{after.Text + " instead of " + before.Text, "another node instead of " + before.Text, after.Text, "another node"}[level]
 	}},
 	{"partition", "policies", Lasting, from("policies")},
 	{"partition", "snapshot", Usual, heard("saved in a new snapshot")},
 	{"partition", "applied", Growth, heard("applied more records")},
 	{"setting", "", Lasting, came("now set", "no longer set")},
-	{"setting", ofAll, Lasting, func(_ int, before, after string) string {
-		was, on, _ := strings.Cut(before, " ") // no value has a space of this kind
-		if before == after {
-			return strings.TrimSpace("changed " + on)
+	{"setting", ofAll, Lasting, func(_ int, before, after Value) string {
+		if before.Text == after.Text { // in what is secret
+			return Value{Text: "changed", On: after.On}.String()
 		}
-		return was + " → " + after
+		return before.Text + " → " + after.String()
 	}},
 	{"service", "", Lasting, came("registered", "removed")},
-	{"service", "deployment", Lasting, func(_ int, before, after string) string {
-		return "served by " + after + ", no longer by " + before
-	}},
+	{"service", "deployment", Lasting, saying("served by %[2]v, no longer by %[1]v")},
 	{"deployment", "", Change, came("registered", "removed")},
 	{"deployment", "endpoint", Change, from("endpoint")},
 	{"deployment", "services", Change, from("services")},
@@ -143,41 +119,48 @@ var facts = []fact{
 	{"subscription", "handler", Change, from("handler")},
 }
 
+// lasts reports whether a golden keeps a fact. Of a setting it keeps the value on each node.
 func lasts(kind, name string) bool {
-	key := keyOf(kind, name)
-	return slices.ContainsFunc(facts, func(f fact) bool { return f.kind == key.kind && f.name == key.name && f.weight == Lasting })
+	return kind == "setting" || slices.ContainsFunc(facts, func(f fact) bool { return f.kind == kind && f.name == name && f.weight == Lasting })
 }
 
 // from says what a value was and is.
-func from(label string) func(level int, before, after string) string {
-	return func(level int, before, after string) string {
+func from(label string) teller {
+	return func(level int, before, after Value) string {
 		if level == 0 {
-			return label + ": " + before + " → " + after
+			return label + ": " + before.Text + " → " + after.Text
 		}
 		return label + " changed"
 	}
 }
 
 // renamed says what an untrusted text was and is.
-func renamed(label string) func(level int, before, after string) string {
-	return func(level int, before, after string) string {
-		return from(label)(level, snapshots.Untrusted(before).String(), snapshots.Untrusted(after).String())
+func renamed(label string) teller {
+	quoted := func(v Value) Value { return Value{Text: snapshots.Untrusted(v.Text).String()} }
+	return func(level int, before, after Value) string { return from(label)(level, quoted(before), quoted(after)) }
+}
+
+// became says one thing if a value is a certain one now, and else another.
+func became(value, then, otherwise string) teller {
+	return func(_ int, _, after Value) string {
+		if after.Text == value {
+			return then
+		}
+		return otherwise
 	}
 }
 
-func came(there, gone string) func(level int, before, after string) string {
-	return func(_ int, _, after string) string {
-		if after == "" {
-			return gone
-		}
-		return there
-	}
+// saying puts what a value was and is into a sentence.
+func saying(sentence string) teller {
+	return func(_ int, before, after Value) string { return fmt.Sprintf(sentence, before, after) }
 }
+
+func came(there, gone string) teller { return became("", gone, there) }
 
 // grew compares whole numbers.
-func grew(more, less string) func(level int, before, after string) string {
-	return func(_ int, before, after string) string {
-		if cmp.Or(len(before)-len(after), strings.Compare(before, after)) < 0 {
+func grew(more, less string) teller {
+	return func(_ int, before, after Value) string {
+		if before.Number < after.Number {
 			return more
 		}
 		return less
@@ -185,19 +168,17 @@ func grew(more, less string) func(level int, before, after string) string {
 }
 
 // heard compares numbers that nodes only remember: where one fell, a node forgot it.
-func heard(more string) func(level int, before, after string) string { return grew(more, "") }
+func heard(more string) teller { return grew(more, "") }
 
 // moved compares sets of nodes: where from and where to, only where from, only where to, or neither.
-func moved(level int, before, after string) string {
-	if level == lastLevel {
-		return "moved to other nodes"
+func moved(level int, before, after Value) string {
+	only := func(these, others Value) string {
+		return wording.Joined(slices.DeleteFunc(slices.Clone(these.Nodes), func(id cluster.NodeID) bool { return slices.Contains(others.Nodes, id) }), ", ")
 	}
-	was, is := strings.Fields(before), strings.Fields(after)
-	only := func(these, others []string) string {
-		return strings.Join(slices.DeleteFunc(slices.Clone(these), func(node string) bool { return node == none || slices.Contains(others, node) }), ", ")
-	}
-	left, joined := only(was, is), only(is, was)
+	left, joined := only(before, after), only(after, before)
 	switch {
+	case level == lastLevel, left == joined: // a redaction may have hidden them
+		return "moved to other nodes"
 	case joined == "":
 		return "no longer on " + left
 	case left == "":
@@ -238,7 +219,7 @@ func (f *fact) events(changes []FactChange, total int) (list []Event) {
 		if !known {
 			i = len(list)
 			at[what] = i
-			list = append(list, Event{Kind: f.kind, Fact: strings.TrimSpace(f.name), What: what, Of: total, Weight: f.weight})
+			list = append(list, Event{Kind: f.kind, Fact: f.name, What: what, Of: total, Weight: f.weight})
 		}
 		list[i].Entities = append(list[i].Entities, c)
 	}

@@ -39,8 +39,8 @@ func (list nodeList) has(id cluster.NodeID) bool {
 	return ok
 }
 
-// Words that name many nodes.
-var scopeWords = map[string]cluster.Scope{"zone": cluster.ZoneScope, "region": cluster.RegionScope}
+// scopes are those by which people name many nodes.
+var scopes = []cluster.Scope{cluster.ZoneScope, cluster.RegionScope}
 
 // NodesOf reads the words by which a user names nodes: "N3", a name, "zone:eu.a" or "region:eu".
 func NodesOf(s *snapshots.Snapshot, words []string) ([]cluster.NodeID, error) {
@@ -55,28 +55,25 @@ func NodesOf(s *snapshots.Snapshot, words []string) ([]cluster.NodeID, error) {
 	var problems []string
 	there := ""
 	for _, word := range words {
-		word = scoped(s.Nodes, word)
-		before, name, found := strings.Cut(word, ":")
-		if scope, many := scopeWords[before]; found && many {
-			if err := readNodes(s); err != nil {
-				return nil, err
+		scope, name, many := domainOf(s.Nodes, word)
+		if !many {
+			id, err := nodeOf(s.Nodes, word)
+			if err != nil {
+				problems, there = append(problems, err.Error()), "; there are "+knownNodes(s.Nodes)
 			}
-			domains := domainsOf(s.Nodes, scope)
-			if len(domains) == 0 {
-				problems = append(problems, fmt.Sprintf("%s: no node has a %v", word, scope))
-			} else if len(domains[name]) == 0 {
-				problems = append(problems, fmt.Sprintf("%s: no node is in that %v; there are %s", word, scope, wording.And(slices.Sorted(maps.Keys(domains)))))
-			}
-			ids = append(ids, domains[name]...)
+			ids = append(ids, id)
 			continue
 		}
-		id, err := nodeOf(s.Nodes, word)
-		if err != nil {
-			problems = append(problems, err.Error())
-			there = "; there are " + knownNodes(s.Nodes)
-			continue
+		if err := readNodes(s); err != nil {
+			return nil, err
 		}
-		ids = append(ids, id)
+		domains := domainsOf(s.Nodes, scope)
+		if len(domains) == 0 {
+			problems = append(problems, fmt.Sprintf("%s: no node has a %v", word, scope))
+		} else if len(domains[name]) == 0 {
+			problems = append(problems, fmt.Sprintf("%s: no node is in that %v; there are %s", word, scope, wording.And(slices.Sorted(maps.Keys(domains)))))
+		}
+		ids = append(ids, domains[name]...)
 	}
 	if len(problems) > 0 {
 		return nil, errors.New(strings.Join(problems, "; ") + there)
@@ -89,16 +86,15 @@ func NodesOf(s *snapshots.Snapshot, words []string) ([]cluster.NodeID, error) {
 	return ids, nil
 }
 
-// scoped puts the word for it before the name of a zone or a region, unless a node is called so.
-func scoped(nodes *snapshots.Nodes, name string) string {
-	if _, err := nodeOf(nodes, name); err != nil {
-		for word, scope := range scopeWords {
-			if len(domainsOf(nodes, scope)[name]) > 0 {
-				return word + ":" + name
-			}
+// domainOf is the zone or region that a word means: "zone:eu.a", or its name alone unless a node is called so.
+func domainOf(nodes *snapshots.Nodes, word string) (scope cluster.Scope, name string, ok bool) {
+	_, noNode := nodeOf(nodes, word)
+	for _, scope := range scopes {
+		if name, said := strings.CutPrefix(word, scope.String()+":"); said || noNode != nil && len(domainsOf(nodes, scope)[name]) > 0 {
+			return scope, name, true
 		}
 	}
-	return name
+	return 0, "", false
 }
 
 // nodeOf is the node that a word means: its id, "N3", "3" or "N3:2", or the name that no other registered node has.
@@ -149,11 +145,11 @@ func livingNodes(s *snapshots.Snapshot, now *condition.Condition) (living nodeLi
 // domains yields the listed nodes of each zone, then of each region: "zone:eu.a".
 func (list nodeList) domains(nodes *snapshots.Nodes) iter.Seq2[string, nodeList] {
 	return func(yield func(string, nodeList) bool) {
-		for _, word := range []string{"zone", "region"} {
-			domains := domainsOf(nodes, scopeWords[word])
+		for _, scope := range scopes {
+			domains := domainsOf(nodes, scope)
 			for _, name := range slices.Sorted(maps.Keys(domains)) {
 				in := slices.DeleteFunc(domains[name], func(id cluster.NodeID) bool { return !list.has(id) })
-				if len(in) > 0 && !yield(word+":"+name, in) {
+				if len(in) > 0 && !yield(scope.String()+":"+name, in) {
 					return
 				}
 			}

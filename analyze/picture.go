@@ -18,8 +18,10 @@ import (
 
 // A Picture is what a report says of a cluster, in a form that can be compared. A golden is a picture in a file.
 type Picture struct {
-	// Facts are about entities, by names such as "node N4" and "partition 3". What was not captured is not there.
-	Facts map[string]Facts
+	// Facts has nothing of what was not captured.
+	Facts map[Entity]Facts
+	// Nodesets are those of all segments. They never change, unless somebody edits the metadata.
+	Nodesets map[cluster.LogletID]Value
 	// Findings have every fingerprint once.
 	Findings []rules.Finding
 
@@ -32,20 +34,9 @@ type Picture struct {
 // justStarted is how long copies of partitions are on their way after a restart.
 const justStarted = 2 * time.Minute
 
-const none = "none"
-
-func (f Facts) add(name, value string) { f[name] = strings.ToValidUTF8(value, "\uFFFD") }
-
-// known adds a fact unless its value is empty: that says nothing of the cluster.
-func (f Facts) known(name, value string) {
-	if value != "" {
-		f.add(name, value)
-	}
-}
-
 // PictureOf takes the picture of a result.
 func PictureOf(r *Result) *Picture {
-	p := &Picture{Facts: make(map[string]Facts), Findings: r.Findings, outcomes: make(map[string]Outcome)}
+	p := &Picture{Facts: make(map[Entity]Facts), Nodesets: make(map[cluster.LogletID]Value), Findings: r.Findings, outcomes: make(map[string]Outcome)}
 	for _, o := range r.Outcomes {
 		p.outcomes[o.Rule] = o
 	}
@@ -69,12 +60,11 @@ func PictureOf(r *Result) *Picture {
 	return p
 }
 
-func (p *Picture) of(kind string, id any) Facts {
-	name := strings.ToValidUTF8(strings.TrimSpace(kind+" "+fmt.Sprint(id)), "\uFFFD")
-	if p.Facts[name] == nil {
-		p.Facts[name] = make(Facts)
+func (p *Picture) of(e Entity) Facts {
+	if p.Facts[e] == nil {
+		p.Facts[e] = make(Facts)
 	}
-	return p.Facts[name]
+	return p.Facts[e]
 }
 
 // byConfiguration is what the cluster can do if every node lives. Where that was observed, nobody misses it.
@@ -82,17 +72,17 @@ const byConfiguration = "service by configuration"
 
 // condition says what the cluster can do. What holds by configuration alone is another fact than what was observed.
 func (p *Picture) condition(c *condition.Condition) {
-	facts, service := p.of("condition", ""), "service"
+	facts, service := p.of(Entity{Kind: "condition"}), "service"
 	if c.Basis == condition.Configuration {
 		service = byConfiguration
 	}
 	if c.Service != condition.UndecidedService {
-		facts.add(service, string(c.Service))
+		facts.add(service, c.Service)
 	}
 	if c.Sound() {
-		facts.add("data", string(condition.Safe))
+		facts.add("data", condition.Safe)
 	} else if c.Data != condition.UndecidedData {
-		facts.add("data", string(c.Data))
+		facts.add("data", c.Data)
 	}
 	if c.Basis == condition.Observed && c.Service != condition.UndecidedService {
 		reserve := none
@@ -105,32 +95,29 @@ func (p *Picture) condition(c *condition.Condition) {
 
 // settings are what somebody set for the whole cluster, and how many entities of a kind it has, if all were captured.
 func (p *Picture) settings(s *snapshots.Snapshot, used *snapshots.Memory) {
-	facts := p.of("cluster", "")
+	facts := p.of(WholeCluster)
 	facts.known("name", string(s.ClusterName()))
 	if s.Nodes != nil && s.Nodes.Fingerprint != 0 {
-		facts.add("fingerprint", s.Nodes.Fingerprint.String())
+		facts.add("fingerprint", s.Nodes.Fingerprint)
 	}
 	if s.Logs != nil && s.Logs.DefaultProvider != nil {
 		provider := describeProvider(s.Logs.DefaultProvider)
-		facts.add("log provider", provider.Kind.String())
+		facts.add("log provider", provider.Kind)
 		facts.known("log replication", provider.Replication)
-		facts.add("nodeset size", fmt.Sprint(provider.TargetNodesetSize))
+		facts.add("nodeset size", provider.TargetNodesetSize)
 	}
 	if s.Partitions != nil && s.Partitions.Replication != (cluster.Replication{}) {
-		facts.add("partition replication", s.Partitions.Replication.String())
+		facts.add("partition replication", s.Partitions.Replication)
 	}
 	if used.Nodes != nil && used.Nodes.Document.Complete {
-		registered := 0
-		for node := range used.Nodes.All() {
-			registered += truth(!node.Removed)
-		}
-		facts.add("nodes", fmt.Sprint(registered))
+		registered := slices.DeleteFunc(slices.Collect(used.Nodes.All()), func(node *snapshots.Node) bool { return node.Removed })
+		facts.add("nodes", len(registered))
 	}
 	if used.Logs != nil && used.Logs.Document.Complete {
-		facts.add("logs", fmt.Sprint(used.Logs.Len()))
+		facts.add("logs", used.Logs.Len())
 	}
 	if used.Partitions != nil && used.Partitions.Document.Complete {
-		facts.add("partitions", fmt.Sprint(used.Partitions.Len()))
+		facts.add("partitions", used.Partitions.Len())
 	}
 	if s.HasNoSchema() {
 		facts.add("deployments", "0")
@@ -138,13 +125,13 @@ func (p *Picture) settings(s *snapshots.Snapshot, used *snapshots.Memory) {
 		facts.add("subscriptions", "0")
 	}
 	if s.Registry != nil && s.Registry.Document.Complete {
-		facts.add("deployments", fmt.Sprint(len(s.Registry.Deployments)))
+		facts.add("deployments", len(s.Registry.Deployments))
 		services := 0
 		for _, served := range s.Registry.Serving() {
 			services += len(served)
 		}
-		facts.add("services", fmt.Sprint(services))
-		facts.add("subscriptions", fmt.Sprint(len(s.Registry.Subscriptions)))
+		facts.add("services", services)
+		facts.add("subscriptions", len(s.Registry.Subscriptions))
 	}
 }
 
@@ -153,24 +140,23 @@ func (p *Picture) nodes(s *snapshots.Snapshot, nodes *snapshots.Nodes, c *condit
 		if node.Removed {
 			continue
 		}
-		facts := p.of("node", node.ID)
+		facts := p.of(numberedEntity("node", node.ID))
 		if node.Unreadable {
 			continue
 		}
-		described := describeNode(node, cluster.Active)
-		facts.known("name", string(described.Name))
-		facts.add("roles", wording.Joined(described.Roles, " "))
-		facts.add("location", orNone(described.Location))
-		facts.known("storage", string(described.StorageState))
-		facts.known("worker", string(described.WorkerState))
-		facts.known("metadata", string(described.MetadataState))
+		facts.known("name", string(node.Name))
+		facts.add("roles", wording.Joined(slices.Sorted(slices.Values(node.Roles)), " "))
+		facts.add("location", cmp.Or(node.Location.String(), none))
+		facts.known("storage", string(node.Storage))
+		facts.known("worker", string(node.Worker))
+		facts.known("metadata", string(node.Metadata))
 		facts.add("release", "unknown") // before 1.6, nodes did not say it
 		if !node.Release.IsZero() {
-			facts.add("release", node.Release.String())
+			facts.add("release", node.Release)
 		}
-		facts.known("address", string(described.Address))
-		if described.Generation > 0 {
-			facts.add("run", fmt.Sprint(described.Generation))
+		facts.known("address", string(node.Address))
+		if node.Generation.Generation > 0 {
+			facts.count("run", uint64(node.Generation.Generation))
 		}
 		facts.known("liveness", string(liveness(s, c, node.ID)))
 	}
@@ -184,30 +170,28 @@ func (p *Picture) serverSettings(live *snapshots.Live) {
 	if live == nil || len(live.Settings) == 0 {
 		return
 	}
-	said := make(map[string]Facts)
 	var nodes []cluster.NodeID
 	for i := range live.Settings {
 		setting := &live.Settings[i]
 		nodes = append(nodes, setting.Node)
-		if slices.Contains(toldElsewhere, setting.Key) {
+		value := Value{Text: strings.ToValidUTF8(setting.Value, "\uFFFD")}
+		switch {
+		case slices.Contains(toldElsewhere, setting.Key):
 			continue
+		case !setting.Is(setting.Value):
+			value.Text, value.secret = cmp.Or(value.Text, "(secret)"), setting.Hash
+		case setting.Key == snapshots.MetadataAddresses: // their order makes no difference
+			value.Text = strings.ToValidUTF8(strings.Join(slices.Sorted(slices.Values(setting.Texts())), ", "), "\uFFFD")
 		}
-		value := setting.Value
-		if setting.Key == snapshots.MetadataAddresses && setting.Is(value) { // their order makes no difference
-			value = strings.Join(slices.Sorted(slices.Values(setting.Texts())), ", ")
-		} else if !setting.Is(value) {
-			value += fmt.Sprint(hidden, setting.Hash)
-		}
-		said[setting.Key] = p.of("setting", setting.Key)
-		said[setting.Key].add(setting.Node.String(), value)
+		p.of(namedEntity("setting", setting.Key))[setting.Node.String()] = value
 	}
-	slices.Sort(nodes)
-	nodes = slices.Compact(nodes)
-	p.of("cluster", "").add("settings", nodeSet(nodes))
-	for _, facts := range said {
-		if values := slices.Compact(slices.Sorted(maps.Values(facts))); len(values) == 1 && len(facts) == len(nodes) {
-			clear(facts)
-			facts.add(ofAll, values[0])
+	said := nodeSet(nodes)
+	p.of(WholeCluster)["settings"] = said
+	for e, facts := range p.Facts {
+		if e.Kind == "setting" && len(facts) == len(said.Nodes) {
+			if values := slices.CompactFunc(slices.Collect(maps.Values(facts)), Value.same); len(values) == 1 {
+				p.Facts[e] = Facts{ofAll: values[0]}
+			}
 		}
 	}
 }
@@ -215,66 +199,49 @@ func (p *Picture) serverSettings(live *snapshots.Live) {
 // ofAll is the name of a value that a setting has on all nodes.
 const ofAll = "value"
 
-// hidden begins what only tells values apart that may have secrets.
-const hidden = "\x00"
-
-func orNone(text string) string { return cmp.Or(text, none) }
-
 func (p *Picture) logs(s *snapshots.Snapshot, used *snapshots.Memory) {
-	placed := make(map[*snapshots.Placement]string)
-	nodes := func(placement *snapshots.Placement) string {
-		if placed[placement] == "" {
-			placed[placement] = nodeSet(placement.Nodeset)
-		}
-		return placed[placement]
-	}
+	placed := make(map[*snapshots.Placement]Value) // many segments share one
 	for log := range used.Logs.All() {
-		facts, tail := p.of("log", log.ID), log.Tail()
+		facts, tail := p.of(numberedEntity("log", log.ID)), log.Tail()
 		if tail == nil {
 			continue
 		}
 		if point := s.Live.TrimPoint(log); point.Worker != nil {
-			facts.add("trimmed", fmt.Sprint(max(point.LSN+1, log.Head().BaseLSN, 1)-1))
+			facts.count("trimmed", uint64(max(point.LSN+1, log.Head().BaseLSN, 1)-1))
 		} else if used.Logs.Document.Complete {
-			facts.add("start", fmt.Sprint(log.Head().BaseLSN))
+			facts.count("start", uint64(log.Head().BaseLSN))
 		}
-		facts.add("state", "open")
-		if tail.Kind == snapshots.SealMarker {
-			facts.add("state", "sealed")
-		}
+		facts.add("state", SealedSegment)
 		for i := range log.Segments {
 			if segment := &log.Segments[i]; segment.Placement != nil {
-				facts[nodesOfSegment+fmt.Sprint(segment.Index)] = nodes(segment.Placement)
+				if placed[segment.Placement].Text == "" {
+					placed[segment.Placement] = nodeSet(segment.Placement.Nodeset)
+				}
+				p.Nodesets[cluster.NewLogletID(log.ID, segment.Index)] = placed[segment.Placement]
 			}
 		}
 		if tail.Kind != snapshots.SealMarker {
-			facts.add("segment", fmt.Sprint(tail.Index))
+			facts.add("state", OpenSegment)
+			facts.count("segment", uint64(tail.Index))
 		}
 		if tail.Placement != nil {
-			facts.add("nodes", nodes(tail.Placement))
-			facts.add("replication", tail.Placement.Replication.String())
+			facts["nodes"] = placed[tail.Placement]
+			facts.add("replication", tail.Placement.Replication)
 		}
 	}
-}
-
-// nodesOfSegment begins the names of facts that never change, unless somebody edits the metadata.
-const nodesOfSegment = "nodes of segment "
-
-func nodeSet(ids []cluster.NodeID) string {
-	return orNone(wording.Joined(slices.Compact(slices.Sorted(slices.Values(ids))), " "))
 }
 
 func (p *Picture) partitions(s *snapshots.Snapshot, used *snapshots.Memory) {
 	for partition := range used.Partitions.All() {
-		p.of("partition", partition.ID).add("keys", fmt.Sprintf("%d to %d", partition.Start, partition.End))
+		p.of(numberedEntity("partition", partition.ID)).add("keys", fmt.Sprintf("%d to %d", partition.Start, partition.End))
 	}
 	for _, epoch := range s.Epochs {
-		facts := p.of("partition", epoch.Partition)
+		facts := p.of(numberedEntity("partition", epoch.Partition))
 		if epoch.Leader != nil {
-			facts.add("leader", epoch.Leader.Node.ID.String())
+			facts.add("leader", epoch.Leader.Node.ID)
 		}
 		if epoch.Current != nil {
-			facts.add("replicas", nodeSet(epoch.Current.ReplicaSet))
+			facts["replicas"] = nodeSet(epoch.Current.ReplicaSet)
 		}
 		if s.Remembered(snapshots.EpochMetadata) {
 			continue // nodes do not say what is in the way of the controller
@@ -289,19 +256,15 @@ func (p *Picture) partitions(s *snapshots.Snapshot, used *snapshots.Memory) {
 		if epoch.Affinity != nil {
 			set = append(set, "led by "+epoch.Affinity.String())
 		}
-		facts.add("policies", orNone(strings.Join(set, ", ")))
+		facts.add("policies", cmp.Or(strings.Join(set, ", "), none))
 	}
 	if s.Live == nil {
 		return
 	}
-	applied, archived := make(map[cluster.PartitionID]cluster.LSN), make(map[cluster.PartitionID]cluster.LSN)
 	for _, processor := range s.Live.Processors {
-		id := processor.Partition
-		applied[id], archived[id] = max(applied[id], processor.Applied), max(archived[id], processor.Archived)
-	}
-	for id, lsn := range applied {
-		p.of("partition", id).add("applied", fmt.Sprint(lsn))
-		p.of("partition", id).add("snapshot", fmt.Sprint(archived[id]))
+		facts := p.of(numberedEntity("partition", processor.Partition))
+		facts.count("applied", max(facts["applied"].Number, uint64(processor.Applied)))
+		facts.count("snapshot", max(facts["snapshot"].Number, uint64(processor.Archived)))
 	}
 }
 
@@ -311,21 +274,21 @@ func (p *Picture) services(registry *schema.Registry) {
 		return
 	}
 	for _, deployment := range registry.Deployments {
-		facts := p.of("deployment", deployment.ID)
+		facts := p.of(namedEntity("deployment", deployment.ID))
 		facts.known("endpoint", deployment.Endpoint.String())
 		var services []string
 		for _, service := range deployment.Services {
 			services = append(services, service.Name.String())
 		}
-		facts.add("services", orNone(strings.Join(services, " ")))
+		facts.add("services", cmp.Or(strings.Join(services, " "), none))
 	}
 	for id, services := range registry.Serving() {
 		for _, service := range services {
-			p.of("service", service.Name).add("deployment", fmt.Sprintf("%s, revision %d", id, service.Revision))
+			p.of(namedEntity("service", service.Name)).add("deployment", fmt.Sprintf("%s, revision %d", id, service.Revision))
 		}
 	}
 	for _, subscription := range registry.Subscriptions {
-		facts := p.of("subscription", subscription.ID)
+		facts := p.of(namedEntity("subscription", subscription.ID))
 		if subscription.Service != "" {
 			facts.add("handler", subscription.Service.String()+"/"+subscription.Handler.String())
 		}

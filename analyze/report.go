@@ -88,16 +88,13 @@ type Result struct {
 	// Findings are sorted by severity (worst first), rule and entity.
 	Findings []rules.Finding `json:"findings"`
 
-	// Facts are about entities, by names such as "node N4". Only a golden has them: it is compared without its capture.
-	Facts map[string]Facts `json:"facts,omitempty"`
+	// Only a golden has Facts: it is compared without its capture.
+	Facts map[Entity]Facts `json:"facts,omitempty"`
 
 	// Inventory is what the capture holds, for people.
 	Inventory Inventory           `json:"inventory"`
 	Snapshot  *snapshots.Snapshot `json:"-"`
 }
-
-// Facts are what is true of an entity, by name. A fact that is known to be nothing is "none".
-type Facts map[string]string
 
 // A Document is one document of a capture.
 type Document struct {

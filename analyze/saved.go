@@ -114,6 +114,27 @@ func outermost(path string) (s rules.Subject) {
 	return s
 }
 
+// UnmarshalText reads "node N4" from a saved report.
+func (e *Entity) UnmarshalText(text []byte) error {
+	kind, name, _ := strings.Cut(strings.TrimSpace(string(text)), " ")
+	*e = namedEntity(kind, name)
+	if id, err := cluster.ParseNodeID(e.Name); err == nil && (kind == "node" || kind == "log" || kind == "partition") {
+		e.ID = uint32(id)
+	}
+	return nil
+}
+
+// UnmarshalText reads a value from a saved report. That has no numbers that count upwards, and of sets of nodes only their names.
+func (v *Value) UnmarshalText(text []byte) error {
+	*v = Value{Text: string(text)}
+	for word := range strings.FieldsSeq(v.Text) {
+		if id, err := cluster.ParseNodeID(word); err == nil && word == id.String() {
+			v.Nodes = append(v.Nodes, id)
+		}
+	}
+	return nil
+}
+
 // ReadReport is DecodeReport for a report that is to be printed again: it has to be whole, and what it says has to be possible. The sources
 // are not there any more, so that positions have lines and columns only. The summary is that of the findings and outcomes that were read.
 func ReadReport(r io.Reader) (*Report, error) {

@@ -40,7 +40,7 @@ func Compare(accepted, current *Golden) *Difference {
 	for name, facts := range current.Facts {
 		for fact := range facts {
 			if _, known := before.Facts[name][fact]; !known && accepted != nil && !before.Lacks(name) { // an entity that came since is an event
-				d.Added = append(d.Added, name+": "+fact)
+				d.Added = append(d.Added, name.String()+": "+fact)
 			}
 		}
 	}
@@ -111,7 +111,7 @@ func (d *Difference) worse() bool {
 		string(condition.AtRisk): 1, string(condition.Lost): 2,
 	}
 	return d.Headline != "" || len(d.Unseen) > 0 || slices.ContainsFunc(d.Events, func(e analyze.Event) bool {
-		return e.Kind == "condition" && badness[e.Entities[0].After] > badness[e.Entities[0].Before]
+		return e.Kind == "condition" && badness[e.Entities[0].After.Text] > badness[e.Entities[0].Before.Text]
 	})
 }
 

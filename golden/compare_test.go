@@ -18,11 +18,11 @@ import (
 // example is a golden to be changed by tests.
 func example() *golden.Golden {
 	return &golden.Golden{Capture: "dump", Picture: &analyze.Picture{
-		Facts: map[string]analyze.Facts{
-			"cluster":   {"name": "c", "nodes": "2"},
-			"condition": {"service": "degraded", "data": "safe"},
-			"node N2":   {"name": "n2", "storage": "read-write"},
-			"node N10":  {"name": "n10", "storage": "read-write"},
+		Facts: map[analyze.Entity]analyze.Facts{
+			entity("cluster"):   facts(texts{"name": "c", "nodes": "2"}),
+			entity("condition"): facts(texts{"service": "degraded", "data": "safe"}),
+			entity("node N2"):   facts(texts{"name": "n2", "storage": "read-write"}),
+			entity("node N10"):  facts(texts{"name": "n10", "storage": "read-write"}),
 		},
 		Findings: []rules.Finding{
 			{Rule: "finds", Severity: rules.Warning, Fingerprint: "finds@log/10", Title: "log 10: bad"},
@@ -48,12 +48,12 @@ func TestEachKindOfDifferenceIsToldApart(t *testing.T) {
 		{"a finding graver", func(g *golden.Golden) { g.Findings[0].Severity = rules.Error }, "the cluster is as accepted, 1 graver", true, false},
 		{"a finding milder", func(g *golden.Golden) { g.Findings[0].Severity = rules.Note }, "the cluster is as accepted, 1 milder", false, true},
 		{"a finding suppressed", func(g *golden.Golden) { g.Findings[0].Suppressed = suppressed }, "the cluster is as accepted, 1 milder", false, true},
-		{"a node gone", func(g *golden.Golden) { delete(g.Facts, "node N2") }, "the cluster changed", false, false},
-		{"a node changed", func(g *golden.Golden) { g.Facts["node N2"]["storage"] = "gone" }, "the cluster changed", false, false},
+		{"a node gone", func(g *golden.Golden) { delete(g.Facts, entity("node N2")) }, "the cluster changed", false, false},
+		{"a node changed", func(g *golden.Golden) { g.Facts[entity("node N2")]["storage"] = analyze.Value{Text: "gone"} }, "the cluster changed", false, false},
 		{"no nodes captured", func(g *golden.Golden) { g.Facts = nil }, "less was captured", true, false},
-		{"service worse", func(g *golden.Golden) { g.Facts["condition"]["service"] = "outage" }, "the cluster changed", true, false},
-		{"service better", func(g *golden.Golden) { g.Facts["condition"]["service"] = "working" }, "the cluster changed", false, false},
-		{"data worse", func(g *golden.Golden) { g.Facts["condition"]["data"] = "at-risk" }, "the cluster changed", true, false},
+		{"service worse", func(g *golden.Golden) { g.Facts[entity("condition")]["service"] = analyze.Value{Text: "outage"} }, "the cluster changed", true, false},
+		{"service better", func(g *golden.Golden) { g.Facts[entity("condition")]["service"] = analyze.Value{Text: "working"} }, "the cluster changed", false, false},
+		{"data worse", func(g *golden.Golden) { g.Facts[entity("condition")]["data"] = analyze.Value{Text: "at-risk"} }, "the cluster changed", true, false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			compare := func(part golden.Part) *golden.Difference {
@@ -112,16 +112,16 @@ func TestEntitiesAreInTheOrderInWhichPeopleCount(t *testing.T) {
 // goldens draws reports that differ in few things.
 func goldens(t *rapid.T, label string) *golden.Golden {
 	one := func(what string, of ...string) string { return rapid.SampledFrom(of).Draw(t, label+" "+what) }
-	g := &golden.Golden{Capture: "a", Picture: &analyze.Picture{Facts: map[string]analyze.Facts{}}}
+	g := &golden.Golden{Capture: "a", Picture: &analyze.Picture{Facts: map[analyze.Entity]analyze.Facts{}}}
 	nodes := 0
 	for id := range 3 {
 		if rapid.Bool().Draw(t, fmt.Sprintf("%s node %d", label, id)) {
-			g.Facts[fmt.Sprint("node N", 5*id)] = analyze.Facts{"name": one("name", "n", "\x1b\"\\\n\u2028"), "storage": one("storage", "read-write", "gone")}
+			g.Facts[entity(fmt.Sprint("node N", 5*id))] = facts(texts{"name": one("name", "n", "\x1b\"\\\n\u2028"), "storage": one("storage", "read-write", "gone")})
 			nodes++
 		}
 	}
-	g.Facts["condition"] = analyze.Facts{"service": one("service", "working", "outage")}
-	g.Facts["cluster"] = analyze.Facts{"name": one("cluster", "c", "d"), "nodes": fmt.Sprint(nodes)}
+	g.Facts[entity("condition")] = facts(texts{"service": one("service", "working", "outage")})
+	g.Facts[entity("cluster")] = facts(texts{"name": one("cluster", "c", "d"), "nodes": fmt.Sprint(nodes)})
 	for i := range 6 {
 		if rapid.Bool().Draw(t, fmt.Sprintf("%s finding %d", label, i)) {
 			g.Findings = append(g.Findings, rules.Finding{
@@ -197,10 +197,25 @@ func unified(a, b *golden.Golden) string {
 // A newer program may know of a kind of things that the accepted report has none of.
 func TestFactsThatAreNewInTheProgramShowUp(t *testing.T) {
 	current := example()
-	current.Facts["node N2"]["colour"] = "red"
-	current.Facts["queue 1"] = analyze.Facts{"length": "3"}
-	current.Facts["node N3"] = analyze.Facts{"name": "n3"} // the accepted report counts the nodes: this one came since
+	current.Facts[entity("node N2")]["colour"] = analyze.Value{Text: "red"}
+	current.Facts[entity("queue 1")] = facts(texts{"length": "3"})
+	current.Facts[entity("node N3")] = facts(texts{"name": "n3"}) // the accepted report counts the nodes: this one came since
 	if got := fmt.Sprint(golden.Compare(example(), current).Added); got != "[node N2: colour queue 1: length]" {
 		t.Errorf("added: %s", got)
 	}
+}
+
+type texts = map[string]string
+
+func entity(name string) (e analyze.Entity) {
+	_ = e.UnmarshalText([]byte(name))
+	return e
+}
+
+func facts(said texts) analyze.Facts {
+	all := make(analyze.Facts)
+	for name, text := range said {
+		all[name] = analyze.Value{Text: text}
+	}
+	return all
 }

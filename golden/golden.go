@@ -44,17 +44,19 @@ var ErrConflict = committed.ErrConflict
 // Encode returns the golden as a saved report, with an entity or a finding on each line. Equal goldens have equal bytes, and no character could harm a terminal.
 func (g *Golden) Encode() []byte {
 	var entities, findings []string
-	for _, name := range slices.SortedFunc(maps.Keys(g.Facts), natural) {
+	for _, name := range slices.SortedFunc(maps.Keys(g.Facts), func(a, b analyze.Entity) int { return natural(a.String(), b.String()) }) {
 		var facts []string
 		for _, fact := range slices.Sorted(maps.Keys(g.Facts[name])) {
-			facts = append(facts, fact, g.Facts[name][fact])
+			if value := g.Facts[name][fact].Text; value != "" {
+				facts = append(facts, encode(fact)+": "+encode(value))
+			}
 		}
-		entities = append(entities, encode(name)+": "+object(facts...))
+		entities = append(entities, encode(name.String())+": {"+strings.Join(facts, ", ")+"}")
 	}
 	for _, f := range slices.SortedFunc(slices.Values(g.Findings), func(a, b rules.Finding) int { return natural(a.Fingerprint, b.Fingerprint) }) {
 		suppressed := ""
 		if f.Suppressed != nil {
-			suppressed = `"suppressed": ` + object("by", string(f.Suppressed.By)) + ", "
+			suppressed = `"suppressed": {"by": ` + encode(string(f.Suppressed.By)) + "}, "
 		}
 		findings = append(findings, fmt.Sprintf(`{"severity": "%v", %s"fingerprint": %s, "title": %s}`, f.Severity, suppressed, encode(f.Fingerprint), encode(f.Title)))
 	}
@@ -75,22 +77,8 @@ func lines(list []string) string {
 	return "\n    " + strings.Join(list, ",\n    ") + "\n  "
 }
 
-// object has names and values in turn. Empty ones are left out.
-func object(fields ...string) string {
-	var list []string
-	for field := range slices.Chunk(fields, 2) {
-		if field[1] != "" {
-			list = append(list, encode(field[0])+": "+encode(field[1]))
-		}
-	}
-	return "{" + strings.Join(list, ", ") + "}"
-}
-
 func encode(text string) string {
-	quoted, err := format.MarshalJSON(text, "", "")
-	if err != nil {
-		panic(err) // no text is refused
-	}
+	quoted, _ := format.MarshalJSON(text, "", "") // no text is refused
 	return string(quoted)
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/analyze"
 	"restate-lint/golden"
 )
 
@@ -30,7 +31,7 @@ func TestPendingReportsLieBesideGoldens(t *testing.T) {
 		}
 	}
 	other := named("b/c")
-	other.Facts["cluster"]["name"] = "other"
+	other.Facts[entity("cluster")]["name"] = analyze.Value{Text: "other"}
 	if err := pending.Write(other); err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +44,7 @@ func TestPendingReportsLieBesideGoldens(t *testing.T) {
 	if names, err := accepted.List(); err != nil || strings.Join(names, " ") != "a b/c" {
 		t.Error(names, err)
 	}
-	if g, err := pending.Read("b/c"); err != nil || g.Facts["cluster"]["name"] != "other" {
+	if g, err := pending.Read("b/c"); err != nil || g.Facts[analyze.WholeCluster]["name"].Text != "other" {
 		t.Error(g, err)
 	}
 	if err := pending.Remove("b/c"); err != nil {

@@ -24,7 +24,8 @@ func TestCapturingAgainChangesNoGolden(t *testing.T) {
 	all := captures(t)
 	picture := func(capture reading.Capture) []byte { // has all that goldens have, and more
 		result := check(t, capture)
-		return (&golden.Golden{Capture: string(result.Name), Picture: analyze.PictureOf(result)}).Encode()
+		g := &golden.Golden{Capture: string(result.Name), Picture: analyze.PictureOf(result)}
+		return fmt.Appendln(g.Encode(), g.Nodesets)
 	}
 	want := make([][]byte, len(all))
 	for i, capture := range all {

@@ -31,7 +31,7 @@ func redactions(t interface{ Fatal(...any) }, list ...golden.Redaction) golden.R
 func TestARedactionReplacesWhatItMatchesEverywhere(t *testing.T) {
 	report := func() *golden.Golden {
 		g := example()
-		g.Facts["node N2"]["name"] = "db1.acme.corp"
+		g.Facts[entity("node N2")]["name"] = analyze.Value{Text: "db1.acme.corp"}
 		g.Findings[0].Title = "node db1.acme.corp and db2.acme.corp"
 		g.Findings[1].Fingerprint = "finds@part/db1.acme.corp"
 		g.Findings = append(g.Findings, rules.Finding{Rule: "finds", Fingerprint: "finds@part/db2.acme.corp", Severity: 1})
@@ -112,7 +112,7 @@ func TestRedactionsAreThoseOfTheStore(t *testing.T) {
 		t.Fatal(err)
 	}
 	r, err := store.Redactions()
-	if err != nil || r.Apply(example()).Facts["cluster"]["name"] != "[name]" {
+	if err != nil || r.Apply(example()).Facts[analyze.WholeCluster]["name"].Text != "[name]" {
 		t.Error(r, err)
 	}
 	if err := os.WriteFile(path, bytes.Repeat([]byte("["), 1<<16), 0o600); err != nil {

@@ -133,17 +133,16 @@ func (s Store) Baselines() (names []string) {
 }
 
 func (g *Golden) sameCluster(other *Golden) bool {
-	a, b := g.Facts["cluster"], other.Facts["cluster"]
-	if a["fingerprint"] != "" && b["fingerprint"] != "" {
-		return a["fingerprint"] == b["fingerprint"]
+	if a, b := g.fact("fingerprint"), other.fact("fingerprint"); a != "" && b != "" {
+		return a == b
 	}
-	return a["name"] != "" && a["name"] == b["name"]
+	return g.fact("name") != "" && g.fact("name") == other.fact("name")
 }
 
+func (g *Golden) fact(name string) string { return g.Facts[analyze.WholeCluster][name].Text }
+
 // cluster tells clusters apart; empty if the report does not say which one it is about.
-func (g *Golden) cluster() string {
-	return cmp.Or(g.Facts["cluster"]["fingerprint"], g.Facts["cluster"]["name"])
-}
+func (g *Golden) cluster() string { return cmp.Or(g.fact("fingerprint"), g.fact("name")) }
 
 func (s Store) read(file string, most int64) ([]byte, error) {
 	root, err := s.open()
@@ -256,11 +255,14 @@ func (r Redactions) Apply(g *Golden) *Golden {
 	if len(r) == 0 {
 		return g
 	}
-	redacted := &Golden{g.Capture, g.With(make(map[string]analyze.Facts), slices.Clone(g.Findings))}
+	redacted := &Golden{g.Capture, g.With(make(map[analyze.Entity]analyze.Facts), slices.Clone(g.Findings))}
 	for name, facts := range g.Facts {
 		redacted.Facts[name] = make(analyze.Facts)
 		for fact, value := range facts {
-			redacted.Facts[name][fact] = r.replace(value)
+			if text := r.replace(value.Text); text != value.Text {
+				_ = value.UnmarshalText([]byte(text)) // as it will be read from the golden
+			}
+			redacted.Facts[name][fact] = value
 		}
 	}
 	taken := make(map[string]bool)

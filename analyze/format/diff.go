@@ -3,7 +3,6 @@ package format
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"restate-lint/analyze"
@@ -33,9 +32,7 @@ func (p *page) diff(d *analyze.Diff) {
 	different := d.Any()
 	for i := range d.Events {
 		if e := &d.Events[i]; e.Fact == "run" { // a node that restarted may be dead again
-			e.Entities = slices.DeleteFunc(e.Entities, func(node analyze.FactChange) bool {
-				return slices.ContainsFunc(d.After.Silent, func(id cluster.NodeID) bool { return id.String() == node.Entity })
-			})
+			e.Entities = slices.DeleteFunc(e.Entities, func(node analyze.FactChange) bool { return slices.Contains(d.After.Silent, cluster.NodeID(node.ID)) })
 		}
 	}
 	d.Events = slices.DeleteFunc(d.Events, func(e analyze.Event) bool { return e.Kind == "condition" || len(e.Entities) == 0 }) // was said
@@ -141,12 +138,9 @@ func happened(e *analyze.Event) (who, what string) {
 	var names []string
 	var numbers []uint32
 	for _, changed := range e.Entities {
-		if n, err := strconv.ParseUint(changed.Entity, 10, 32); err == nil {
-			numbers = append(numbers, uint32(n))
-		}
-		names = append(names, changed.Entity)
+		names, numbers = append(names, changed.Entity), append(numbers, changed.ID)
 	}
-	if len(numbers) == len(names) {
+	if e.Kind == "log" || e.Kind == "partition" {
 		names = cluster.Ranges(numbers)
 	}
 	kind, list := wording.Agree(len(e.Entities), e.Kind, e.Kind+"s"), strings.Join(names, ", ")

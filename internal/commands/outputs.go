@@ -44,37 +44,33 @@ func formatNames(formats []format.Format) (names []string) {
 
 // outputsOf are the outputs that a command was asked for. One without formatFlags writes to standard output.
 func outputsOf(c *cli.Context) (outputs []*output, err error) {
-	flag, toFiles := findFlag(c.Command, "format").(formatFlag)
-	formats, words := format.Formats(), []string{cmp.Or(c.String("format"), "text")}
-	if toFiles {
+	formats, wishes := format.Formats(), []wish{{format: cmp.Or(c.String("format"), "text")}}
+	if flag, ok := findFlag(c.Command, "format").(formatFlag); ok {
 		formats = flag.formats
-		if words, err = destinations(c, formatNames(formats)); err != nil {
+		if wishes, err = wishesOf(c, formatNames(formats)); err != nil {
 			return nil, err
 		}
 	}
-	for _, word := range words {
-		name, file, named := strings.Cut(word, "=")
-		i := slices.Index(formatNames(formats), name)
-		switch {
-		case i < 0:
-			return nil, notOneOf("unknown format", name, formatNames(formats))
-		case named && file == "":
-			return nil, usagef("--format %s: the file name after = is missing", word)
-		case file == "-":
-			file = ""
-		case file != "":
-			file = filepath.Clean(file)
+	for _, w := range wishes {
+		i, file := slices.Index(formatNames(formats), w.format), ""
+		if i < 0 {
+			return nil, notOneOf("unknown format", w.format, formatNames(formats))
+		} else if w.file != "" && w.file != "-" {
+			file = filepath.Clean(w.file)
 		}
 		if k := slices.IndexFunc(outputs, func(o *output) bool { return resolved(o.file) == resolved(file) }); k >= 0 {
-			return nil, usagef("%s and %s cannot both go to %s; name a file: --format %[2]s=FILE", outputs[k].format.Name, name, cmp.Or(file, "standard output"))
+			return nil, usagef("%s and %s cannot both go to %s; name a file: --format %[2]s=FILE", outputs[k].format.Name, w.format, cmp.Or(file, "standard output"))
 		}
 		outputs = append(outputs, &output{format: formats[i], file: file})
 	}
 	return outputs, nil
 }
 
-// destinations says what --format and --output ask for together, as --format alone would: "text", "html=report.html".
-func destinations(c *cli.Context, names []string) ([]string, error) {
+// A wish is an output as people wrote it.
+type wish struct{ format, file string }
+
+// wishesOf is what --format and --output ask for together. A format that names no file goes to that of --output.
+func wishesOf(c *cli.Context, names []string) (wishes []wish, err error) {
 	words := slices.Clone(c.StringSlice("format"))
 	var files []string
 	for _, to := range c.StringSlice("output") {
@@ -85,23 +81,26 @@ func destinations(c *cli.Context, names []string) ([]string, error) {
 			files = append(files, to)
 		}
 	}
-	for i, word := range words {
-		if strings.Contains(word, "=") || len(files) == 0 {
-			continue
-		} else if len(files) > 1 {
+	unused := files
+	for _, word := range words {
+		name, file, named := strings.Cut(word, "=")
+		switch {
+		case named && file == "":
+			return nil, usagef("--format %s: the file name after = is missing", word)
+		case !named && len(files) > 1:
 			return nil, usagef("%s cannot go to both %s and %s; name one file: --format %[1]s=FILE", word, files[0], files[1])
+		case !named && len(files) == 1:
+			file, unused = files[0], nil
 		}
-		words[i] += "=" + files[0]
+		wishes = append(wishes, wish{name, file})
 	}
-	for _, file := range files {
-		if !slices.ContainsFunc(words, func(word string) bool { return strings.HasSuffix(word, "="+file) }) {
-			words = append(words, formatOf(file)+"="+file)
-		}
+	for _, file := range unused {
+		wishes = append(wishes, wish{formatOf(file), file})
 	}
-	if len(words) == 0 {
-		return names[:1], nil
+	if wishes == nil {
+		wishes = []wish{{format: names[0]}}
 	}
-	return words, nil
+	return wishes, nil
 }
 
 // formatOf is the format that the name of a file says, or else the default.

@@ -1,0 +1,85 @@
+package analyze
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
+)
+
+// An Entity is a part of a cluster, of which facts are known.
+type Entity struct {
+	Kind string // "node", "log", "partition", …
+	Name string // "N4", "3"; empty for the cluster and its condition
+	ID   uint32 // of a node, a log or a partition
+}
+
+// WholeCluster has the facts that are about no single part.
+var WholeCluster = Entity{Kind: "cluster"}
+
+func namedEntity(kind string, name any) Entity {
+	return Entity{Kind: kind, Name: strings.ToValidUTF8(strings.TrimSpace(fmt.Sprint(name)), "\uFFFD")}
+}
+
+func numberedEntity[ID ~uint32](kind string, id ID) Entity {
+	return Entity{kind, fmt.Sprint(id), uint32(id)}
+}
+
+// String is "node N4".
+func (e Entity) String() string { return strings.TrimSpace(e.Kind + " " + e.Name) }
+
+// MarshalText prints the entity in saved reports.
+func (e Entity) MarshalText() ([]byte, error) { return []byte(e.String()), nil }
+
+// Facts are what is true of an entity, by name.
+type Facts map[string]Value
+
+// A Value is what a fact says. Two values are the same if their texts and secrets are.
+type Value struct {
+	// Text is how people and goldens get it. A fact that is known to be nothing is "none".
+	Text string
+	// Nodes are the members of a set of nodes, and Number is what counts upwards.
+	Nodes  []cluster.NodeID
+	Number uint64
+	// On are the nodes on which a setting changed, unless it did on all.
+	On []cluster.NodeID
+	// secret tells values apart of which the text shows a part, or nothing.
+	secret uint64
+}
+
+const none = "none"
+
+func (v Value) same(other Value) bool { return v.Text == other.Text && v.secret == other.secret }
+
+// String is "200", or "200 on N1".
+func (v Value) String() string {
+	if len(v.On) == 0 {
+		return v.Text
+	}
+	return v.Text + " on " + wording.Joined(v.On, ", ")
+}
+
+// MarshalText prints the value in answers.
+func (v Value) MarshalText() ([]byte, error) { return []byte(v.String()), nil }
+
+func nodeSet(ids []cluster.NodeID) Value {
+	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
+	return Value{Text: cmp.Or(wording.Joined(ids, " "), none), Nodes: ids}
+}
+
+// add adds a fact as it prints itself.
+func (f Facts) add(name string, value any) {
+	f[name] = Value{Text: strings.ToValidUTF8(fmt.Sprint(value), "\uFFFD")}
+}
+
+// known adds a fact unless its value is empty: that says nothing of the cluster.
+func (f Facts) known(name, value string) {
+	if value != "" {
+		f.add(name, value)
+	}
+}
+
+func (f Facts) count(name string, n uint64) { f[name] = Value{Text: fmt.Sprint(n), Number: n} }
