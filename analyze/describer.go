@@ -219,7 +219,7 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 		m.AcceptsWrites = &accepts
 		m.MayAnswer = &answers
 		if member.Class == cluster.Active {
-			m.Name, m.Location = w.snapshot.Nodes.Get(id).Name, member.Location.String()
+			m.Name, m.Location = w.snapshot.Nodes.Get(id).Name, member.Location
 		}
 	}
 	if known && placement.Invalid == nil {

@@ -113,7 +113,7 @@ type MemberDescription struct {
 
 	// What follows is given with a loglet only, and the booleans only if the nodes configuration was captured.
 	Name     snapshots.Untrusted `json:"name,omitempty"`
-	Location string              `json:"location,omitempty"`
+	Location cluster.Location    `json:"location,omitzero"`
 	// Effective tells whether Restate counts the member in quorums; AcceptsWrites and MayAnswer what its state allows.
 	Effective     *bool `json:"effective,omitempty"`
 	AcceptsWrites *bool `json:"accepts_writes,omitempty"`

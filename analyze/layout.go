@@ -51,7 +51,7 @@ type NodeDescription struct {
 	Generation    uint32                      `json:"generation,omitempty"`
 	Address       snapshots.Untrusted         `json:"address,omitempty"`
 	Roles         []cluster.Role              `json:"roles,omitempty"`
-	Location      string                      `json:"location,omitempty"`
+	Location      cluster.Location            `json:"location,omitzero"`
 	StorageState  cluster.StorageState        `json:"storage_state,omitempty"`
 	WorkerState   cluster.WorkerState         `json:"worker_state,omitempty"`
 	MetadataState cluster.MetadataServerState `json:"metadata_server_state,omitempty"`

@@ -294,6 +294,11 @@ func (f *File) Settings() map[string]rules.Settings {
 // Off reports whether the file switches a rule off.
 func (f *File) Off(id string) bool { return f != nil && f.Rules[id].Is.Severity == off }
 
+// Chosen are the rules that a profile chooses and the file does not switch off, sorted by id. Either may be nil.
+func (f *File) Chosen(profile *analyze.Profile) []*rules.Rule {
+	return slices.DeleteFunc(rules.All(), func(rule *rules.Rule) bool { return f.Off(rule.ID) || profile != nil && !profile.Selects(rule) })
+}
+
 // FileName is how a configuration is called that is found by itself.
 const FileName = ".restate-lint.yaml"
 

@@ -2,8 +2,12 @@ package config
 
 import (
 	"cmp"
+	_ "embed"
 	"fmt"
+	"slices"
 	"strings"
+	"text/tabwriter"
+	"text/template"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
@@ -43,137 +47,68 @@ type ShownSuppression struct {
 
 // NewEffective describes what applies; file and profile may be nil. Without all, it has only the parts that are not as usual.
 func NewEffective(file *File, profile *analyze.Profile, profileFrom string, today string, all bool) *Effective {
-	e := &Effective{Captures: []string{}, Parts: []Part{}, Suppressions: []ShownSuppression{}}
-	at := func(line int) string { return fmt.Sprintf("%s:%d", file.Name, line) }
-	add := func(part Part) {
-		if all || part.From != byDefault {
+	file = cmp.Or(file, &File{})
+	e := &Effective{File: file.Name, Captures: []string{}, Parts: profileParts(file, profile, profileFrom), Suppressions: []ShownSuppression{}}
+	for _, rule := range rules.All() {
+		said := file.Rules[rule.ID]
+		add := func(name string, usual, value any, set bool) {
+			part := Part{rule.ID, name, fmt.Sprint(usual), fmt.Sprint(usual), byDefault}
+			if set {
+				part.Value, part.From = fmt.Sprint(value), file.at(said.Position)
+			}
 			e.Parts = append(e.Parts, part)
 		}
-	}
-	if file != nil {
-		e.File = file.Name
-		if profile != nil && profileFrom == "" {
-			profileFrom = at(file.Profile.Line)
-		}
-	}
-	e.profile(file, profile, profileFrom, add)
-	settings := file.Settings()
-	for _, rule := range rules.All() {
-		set, said := settings[rule.ID]
-		part := func(name, usual, value string, changed bool) {
-			from := byDefault
-			if said && changed {
-				from = at(file.Rules[rule.ID].Line)
-			}
-			add(Part{Rule: rule.ID, Name: name, Value: value, Usual: usual, From: from})
-		}
-		severity := rule.Severity.String()
-		if said {
-			severity = cmp.Or(file.Rules[rule.ID].Is.Severity, severity)
-		}
-		part("severity", rule.Severity.String(), severity, said && file.Rules[rule.ID].Is.Severity != "")
+		add("severity", rule.Severity, said.Is.Severity, said.Is.Severity != "")
 		for _, o := range rule.Options {
-			value, changed := set.Options[o.Name]
-			if !changed {
-				value = o.Default
-			}
-			part(o.Name, fmt.Sprint(o.Default), fmt.Sprint(value), changed)
+			value, set := said.Is.Options[o.Name]
+			add(o.Name, o.Default, value, set)
 		}
 	}
-	if file == nil {
-		return e
-	}
+	e.Parts = slices.DeleteFunc(e.Parts, func(part Part) bool { return !all && part.From == byDefault })
 	for _, s := range file.Suppressions {
-		e.Suppressions = append(e.Suppressions, ShownSuppression{s.Is, s.Is.expired(today), at(s.Line)})
+		e.Suppressions = append(e.Suppressions, ShownSuppression{s.Is, s.Is.expired(today), file.at(s.Position)})
 	}
 	return e
 }
 
+func (f *File) at(p Position) string { return fmt.Sprintf("%s:%d", f.Name, p.Line) }
+
 const byDefault = "default"
 
-func (e *Effective) profile(file *File, profile *analyze.Profile, from string, add func(Part)) {
-	by := byDefault
+// profileParts are a profile, which may be nil, and what it sets. From is the flag that chose it; empty if the file did.
+func profileParts(file *File, profile *analyze.Profile, from string) []Part {
+	all := len(rules.All())
+	chosen, by := all, byDefault
 	if profile == nil {
 		profile, from = &analyze.Profile{Name: "none", FailOn: "error", Show: "note"}, byDefault
 	} else {
-		by = "profile " + profile.Name
+		chosen, by = len(file.Chosen(profile)), "profile "+profile.Name
 	}
-	chosen := 0
-	for _, rule := range rules.All() {
-		if profile.Selects(rule) && (by == byDefault || !file.Off(rule.ID)) {
-			chosen++
+	for _, p := range file.Profiles {
+		if p.Is.Name == profile.Name {
+			by = file.at(p.Position)
 		}
 	}
-	if file != nil {
-		for _, p := range file.Profiles {
-			if p.Is.Name == profile.Name {
-				by = fmt.Sprintf("%s:%d", file.Name, p.Line)
-			}
-		}
+	return []Part{
+		{Name: "profile", Value: profile.Name, Usual: "none", From: cmp.Or(from, file.at(file.Profile.Position))},
+		{Name: "rules", Value: fmt.Sprintf("%d of %d", chosen, all), Usual: fmt.Sprintf("%d of %d", all, all), From: by},
+		{Name: "fail-on", Value: profile.FailOn, Usual: "error", From: by},
+		{Name: "show", Value: profile.Show, Usual: "note", From: by},
+		{Name: "require-complete", Value: fmt.Sprint(profile.RequireComplete), Usual: "false", From: by},
 	}
-	all := len(rules.All())
-	add(Part{Name: "profile", Value: profile.Name, Usual: "none", From: from})
-	add(Part{Name: "rules", Value: fmt.Sprintf("%d of %d", chosen, all), Usual: fmt.Sprintf("%d of %d", all, all), From: by})
-	add(Part{Name: "fail-on", Value: profile.FailOn, Usual: "error", From: by})
-	add(Part{Name: "show", Value: profile.Show, Usual: "note", From: by})
-	add(Part{Name: "require-complete", Value: fmt.Sprint(profile.RequireComplete), Usual: "false", From: by})
 }
+
+// shown is how people get an Effective configuration. Tabs part its columns.
+//
+//go:embed show.txt
+var shown string
 
 // String describes the configuration for people. What differs from what is usual has that in brackets.
 func (e *Effective) String() string {
+	functions := template.FuncMap{"clean": format.Clean, "name": func(name string) string { return snapshots.Untrusted(name).String() }}
 	var b strings.Builder
-	if e.File == "" {
-		fmt.Fprintf(&b, "no configuration (%s)\n", format.Clean(e.Origin))
-	} else {
-		fmt.Fprintf(&b, "%s (%s)\n", snapshots.Untrusted(e.File), format.Clean(e.Origin))
-	}
-	var names []string
-	for _, name := range e.Captures {
-		names = append(names, snapshots.Untrusted(name).String())
-	}
-	if len(names) > 0 {
-		fmt.Fprintf(&b, "  for %s\n", strings.Join(names, ", "))
-	}
-	var rows [][]string
-	for _, part := range e.Parts {
-		usual := ""
-		if part.Usual != part.Value {
-			usual = "(" + part.Usual + ")"
-		}
-		name := part.Name
-		switch {
-		case part.Rule != "" && part.Name == "severity":
-			name = part.Rule
-		case part.Rule != "":
-			name = part.Rule + " " + part.Name
-		}
-		rows = append(rows, []string{format.Clean(name), format.Clean(part.Value), usual, format.Clean(part.From)})
-	}
-	if len(rows) == 0 {
-		b.WriteString("  rules: as usual\n")
-	}
-	for _, line := range format.Align(rows) {
-		b.WriteString("  " + line + "\n")
-	}
-	if len(e.Suppressions) > 0 {
-		b.WriteString("suppressed:\n")
-	}
-	for _, s := range e.Suppressions {
-		text := fmt.Sprintf("%s: %s at %s", s.From, s.Rule, s.Entity)
-		if s.Capture != "" {
-			text += " of " + s.Capture
-		}
-		switch {
-		case s.Expired:
-			text += fmt.Sprintf(", expired on %s", s.Expires)
-		case s.Expires != "":
-			text += fmt.Sprintf(", until %s", s.Expires)
-		}
-		text += ": " + s.Reason
-		if s.Owner != "" {
-			text += " (" + s.Owner + ")"
-		}
-		b.WriteString("  " + format.Clean(text) + "\n")
-	}
+	columns := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	_ = template.Must(template.New("").Funcs(functions).Parse(shown)).Execute(columns, e) // a builder takes everything
+	_ = columns.Flush()
 	return b.String()
 }

@@ -15,7 +15,7 @@ func verdict(c *condition.Condition) string { return spelled(c, strings.ToUpper)
 
 // spelled is the verdict with its own words in some case. The id of a node stays as it is.
 func spelled(c *condition.Condition, spell func(string) string) string {
-	text, witness := string(c.Service), ""
+	text := string(c.Service)
 	switch {
 	case c.Basis == condition.Settings:
 		text = "settings"
@@ -26,10 +26,7 @@ func spelled(c *condition.Condition, spell func(string) string) string {
 	case c.Service == condition.Outage && c.Partitions.Total > 0 && len(c.Logs.Stopped)+len(c.Partitions.Stopped)+len(c.Partitions.Undecided) == 0:
 		text = "metadata outage"
 	}
-	if c.Witness != 0 {
-		witness = " as " + c.Witness.String() + " sees it"
-	}
-	return spell(text) + witness + spell(dataWarnings[c.Data])
+	return spell(text) + when(c.Witness != 0, " as "+c.Witness.String()+" sees it") + spell(dataWarnings[c.Data])
 }
 
 // dataWarnings follow a verdict if something shows that records are lost or at risk.
@@ -72,8 +69,8 @@ var badnessStyles = [...]style{green, boldMagenta, boldMagenta, boldRed}
 func coloured(c *condition.Condition) span { return badnessStyles[badness(c)].of(verdict(c)) }
 
 // verdict is "Without N3: OUTAGE, DATA AT RISK. 2 of 4 logs cannot be written. …".
-func (p *page) verdict(when string, c *condition.Condition) *block {
-	return p.labelled(0, when+":", coloured(c), ". ", c.Headline)
+func (p *page) verdict(label string, c *condition.Condition) *block {
+	return p.labelled(0, label+":", coloured(c), ". ", c.Headline)
 }
 
 // condition prints the verdict. Unless the cluster is healthy, or nothing is known of it, the facts follow. What to do is never left out.
@@ -146,10 +143,7 @@ func worst[ID ~uint32](g *condition.Group[ID]) condition.State {
 }
 
 func metadataFact(c *condition.Condition) (state, detail string) {
-	m, alive := &c.Metadata, " alive"
-	if c.Basis == condition.Configuration {
-		alive = ""
-	}
+	m, alive := &c.Metadata, when(c.Basis != condition.Configuration, " alive")
 	if m.Members > 0 {
 		detail = fmt.Sprintf("%d of %s%s, %d needed", m.Alive, wording.Count(m.Members, "server"), alive, m.Needed)
 	}
@@ -179,14 +173,8 @@ func groupState[ID ~uint32](g *condition.Group[ID], word string) string {
 
 func groupDetail[ID ~uint32](before, g *condition.Group[ID]) string {
 	stopped := slices.DeleteFunc(slices.Clone(g.Stopped), func(id ID) bool { return slices.Contains(before.Stopped, id) })
-	var parts []string
-	for _, part := range []struct {
-		word string
-		ids  []ID
-	}{{"stopped", stopped}, {"stopped before", before.Stopped}, {"no reserve", g.NoReserve}, {"not known", g.Undecided}} {
-		if len(part.ids) > 0 && len(g.Undecided) < g.Total {
-			parts = append(parts, part.word+": "+wording.Numbers(part.ids))
-		}
+	part := func(word string, ids []ID) string {
+		return when(len(ids) > 0 && len(g.Undecided) < g.Total, word+": "+wording.Numbers(ids))
 	}
-	return strings.Join(parts, "; ")
+	return listed("; ", part("stopped", stopped), part("stopped before", before.Stopped), part("no reserve", g.NoReserve), part("not known", g.Undecided))
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"restate-lint/analyze"
@@ -53,17 +52,8 @@ const allShows = "--all shows them"
 func (p *page) sources(d *analyze.Description) {
 	p.title("documents")
 	table(p, []string{"DOCUMENT", "VERSION", "BYTES", "SOURCE", "OF", "REMARK"}, d.Sources, func(s *analyze.SourceDescription) []string {
-		version, remark := "", ""
-		if s.Version > 0 {
-			version = fmt.Sprintf("v%d", s.Version)
-		}
-		switch {
-		case s.Instead != "":
-			remark = s.Instead.String() + " is used"
-		case !s.Complete:
-			remark = "incomplete"
-		}
-		return []string{s.Kind, version, wording.Thousands(int(s.Bytes)), s.Source.String(), s.Store, remark}
+		remark := cmp.Or(when(s.Instead != "", s.Instead.String()+" is used"), when(!s.Complete, "incomplete"))
+		return cells(s.Kind, positive(cluster.Version(s.Version)), wording.Thousands(int(s.Bytes)), s.Source, s.Store, remark)
 	}, allShows)
 	if len(d.Stores) == 0 {
 		return
@@ -81,19 +71,9 @@ func (p *page) sources(d *analyze.Description) {
 }
 
 func serverRow(m *analyze.MetadataServerDescription) []string {
-	var remarks []string
-	remark := func(holds bool, text string) {
-		if holds {
-			remarks = append(remarks, text)
-		}
-	}
-	remark(m.Used, "used")
-	remark(m.Foreign, "of another cluster")
-	remark(m.Differs, "differs")
-	remark(m.Behind > 0, fmt.Sprintf("%d behind", m.Behind))
-	remark(m.Torn, "ends within a record")
-	remark(m.Standby, "standby")
-	return []string{m.Directory.String(), positive(m.Node), m.NodeName.String(), m.ClusterName.String(), fmt.Sprint(m.LastEntry), fmt.Sprint(m.Term), wording.Thousands(int(m.Bytes)), strings.Join(remarks, ", ")}
+	remarks := listed(", ", when(m.Used, "used"), when(m.Foreign, "of another cluster"), when(m.Differs, "differs"),
+		when(m.Behind > 0, fmt.Sprint(m.Behind, " behind")), when(m.Torn, "ends within a record"), when(m.Standby, "standby"))
+	return cells(m.Directory, positive(m.Node), m.NodeName, m.ClusterName, m.LastEntry, m.Term, wording.Thousands(int(m.Bytes)), remarks)
 }
 
 // part prints the heading of what one kind of document says.
@@ -112,33 +92,25 @@ func (p *page) nodes(d *analyze.Description) {
 	table(p, names, d.Nodes, func(n *analyze.NodeDescription) []string {
 		use := make([]string, 3)
 		if n.Use != nil {
-			use = []string{strconv.Itoa(n.Use.Open), strconv.Itoa(n.Use.Sealed), strconv.Itoa(n.Use.Sequencer)}
+			use = cells(n.Use.Open, n.Use.Sealed, n.Use.Sequencer)
 		}
-		state := []string{n.Node.String(), n.Name.String(), n.Class.String(), string(n.Liveness), positive(n.Generation), string(n.StorageState), string(n.WorkerState), string(n.MetadataState), n.Location, positive(n.Release)}
-		return slices.Concat(state, use, []string{wording.Joined(n.Roles, ","), n.Address.String()})
+		state := cells(n.Node, n.Name, n.Class, n.Liveness, positive(n.Generation), n.StorageState, n.WorkerState, n.MetadataState, n.Location, positive(n.Release))
+		return slices.Concat(state, use, cells(wording.Joined(n.Roles, ","), n.Address))
 	}, allShows)
 }
 
 func (p *page) logs(d *analyze.Description) {
 	p.part("logs", snapshots.BifrostConfig, d.Documents)
-	if d.Provider != nil {
-		text := "new segments: " + d.Provider.Kind.String()
-		if d.Provider.Replication != "" {
-			size := "automatic"
-			if d.Provider.TargetNodesetSize > 0 {
-				size = fmt.Sprint(d.Provider.TargetNodesetSize)
-			}
-			text += ", replication " + d.Provider.Replication + ", nodeset size " + size
-		}
-		p.below(2, text)
+	if provider := d.Provider; provider != nil {
+		size := cmp.Or(positive(provider.TargetNodesetSize), "automatic")
+		p.below(2, "new segments: ", provider.Kind, when(provider.Replication != "", ", replication "+provider.Replication+", nodeset size "+size))
 	}
 	names := []string{"LOG", "SEGMENTS", "HEAD-LSN", "TAIL", "FROM-LSN", "STATE", "KIND", "LOGLET", "REPLICATION", "SEQUENCER", "NODESET"}
 	table(p, names, d.Logs, func(log *analyze.LogDescription) []string {
-		row := []string{fmt.Sprint(log.Log), strconv.Itoa(log.Segments)}
 		if tail := log.Tail; tail != nil {
-			return append(append(row, fmt.Sprint(*log.HeadLSN), fmt.Sprint(tail.Segment), fmt.Sprint(tail.FromLSN)), p.segmentCells(tail)...)
+			return append(cells(log.Log, log.Segments, log.HeadLSN, tail.Segment, tail.FromLSN), p.segmentCells(tail)...)
 		}
-		return append(row, make([]string, len(names)-len(row))...)
+		return append(cells(log.Log, log.Segments), make([]string, len(names)-2)...)
 	}, "--all shows them, --log N one with its chain")
 }
 
@@ -165,39 +137,23 @@ func (p *page) chain(log *analyze.LogDescription) {
 		p.below(2, "… ", wording.Count(older, "older segment"), ": ", allShows)
 	}
 	table(p, []string{"SEGMENT", "FROM-LSN", "TO-LSN", "STATE", "KIND", "LOGLET", "REPLICATION", "SEQUENCER", "NODESET"}, chain, func(s *analyze.SegmentDescription) []string {
-		to := "…"
-		if s.ToLSN != nil {
-			to = fmt.Sprint(*s.ToLSN)
-			if *s.ToLSN < s.FromLSN {
-				to = "empty"
-			}
-		}
-		return append([]string{fmt.Sprint(s.Segment), fmt.Sprint(s.FromLSN), to}, p.segmentCells(s)...)
+		to := cmp.Or(when(s.ToLSN != nil && *s.ToLSN < s.FromLSN, "empty"), cells(s.ToLSN)[0], "…")
+		return append(cells(s.Segment, s.FromLSN, to), p.segmentCells(s)...)
 	}, "")
 }
 
 // segmentCells are what tables of segments have in common: state, kind, loglet, replication, sequencer, nodeset.
 func (p *page) segmentCells(s *analyze.SegmentDescription) []string {
-	nodeset := p.memberList(s.Nodeset)
-	if s.Defect != "" {
-		nodeset = "cannot be decoded: " + s.Defect
-	}
-	loglet := ""
-	if s.Loglet != nil {
-		loglet = s.Loglet.String()
-	}
-	return []string{string(s.State), s.Kind.String(), loglet, s.Replication, runWithRelation(s.Sequencer), nodeset}
+	nodeset := cmp.Or(when(s.Defect != "", "cannot be decoded: "+s.Defect), p.memberList(s.Nodeset))
+	return cells(s.State, s.Kind, s.Loglet, s.Replication, runWithRelation(s.Sequencer), nodeset)
 }
 
 // runWithRelation is "N1:2" for a current one, and "N1:2 (older generation)" otherwise.
 func runWithRelation(s *analyze.SequencerDescription) string {
-	switch {
-	case s == nil:
+	if s == nil {
 		return ""
-	case s.Relation == analyze.CurrentGeneration:
-		return s.Node.String()
 	}
-	return s.Node.String() + " (" + string(s.Relation) + ")"
+	return s.Node.String() + when(s.Relation != analyze.CurrentGeneration, bracketed(string(s.Relation)))
 }
 
 // membersShown is how many members of a nodeset are listed in a table. Of a larger one, only the unusual ones are.
@@ -214,10 +170,7 @@ func (p *page) memberList(members []analyze.MemberDescription) string {
 	}
 	var list []string
 	for _, m := range members {
-		label := ""
-		if m.Label != usual.String() {
-			label = bracketed(m.Label)
-		}
+		label := when(m.Label != usual.String(), bracketed(m.Label))
 		if p.All || len(list) < membersShown && (label != "" || len(members) <= membersShown) {
 			list = append(list, m.Node.String()+label)
 		}
@@ -232,12 +185,8 @@ func (p *page) partitions(d *analyze.Description) {
 	p.part("partitions", snapshots.PartitionTable, d.Documents)
 	names := []string{"PARTITION", "LOG", "EPOCH", "LEADER", "REPLICATION", "REPLICAS", "NEXT", "POLICIES", "FIRST-KEY", "LAST-KEY"}
 	table(p, names, d.Partitions, func(partition *analyze.PartitionDescription) []string {
-		log := ""
-		if partition.Log != nil {
-			log = fmt.Sprint(*partition.Log)
-		}
-		return []string{fmt.Sprint(partition.Partition), log, positive(partition.Epoch), runWithRelation(partition.Leader), partition.Replication,
-			p.memberList(partition.ReplicaSet), p.memberList(partition.Next), policies(partition.Policies), partition.FirstKey, partition.LastKey}
+		return cells(partition.Partition, partition.Log, positive(partition.Epoch), runWithRelation(partition.Leader), partition.Replication,
+			p.memberList(partition.ReplicaSet), p.memberList(partition.Next), policies(partition.Policies), partition.FirstKey, partition.LastKey)
 	}, allShows)
 }
 
@@ -246,18 +195,11 @@ func policies(described *analyze.PolicyDescription) string {
 	if described == nil {
 		return ""
 	}
-	var list []string
-	frozen := func(what string, reason *snapshots.Untrusted) {
-		if reason != nil {
-			list = append(list, what+" frozen"+bracketed(reason.String()))
-		}
+	frozen := func(what string, reason *snapshots.Untrusted) string {
+		return when(reason != nil, what+" frozen"+bracketed(cells(reason)[0]))
 	}
-	frozen("placement", described.PlacementFrozen)
-	frozen("leadership", described.LeadershipFrozen)
-	if described.LeaderPinnedTo != "" {
-		list = append(list, "leader pinned to "+described.LeaderPinnedTo)
-	}
-	return strings.Join(list, ", ")
+	return listed(", ", frozen("placement", described.PlacementFrozen), frozen("leadership", described.LeadershipFrozen),
+		when(described.LeaderPinnedTo != "", "leader pinned to "+described.LeaderPinnedTo))
 }
 
 func (p *page) loglet(l *analyze.LogletDescription) {
@@ -284,24 +226,13 @@ func (p *page) loglet(l *analyze.LogletDescription) {
 		p.blank()
 		whole := &page{Text: Text{All: true}} // a nodeset has at most 128 members
 		table(whole, []string{"MEMBER", "CLASS", "NAME", "STORAGE", "LOCATION", "COUNTS", "MAY-WRITE", "MAY-ANSWER"}, l.Nodeset, func(m *analyze.MemberDescription) []string {
-			return []string{m.Node.String(), m.Class.String(), m.Name.String(), string(m.StorageState), m.Location, known(m.Effective), known(m.AcceptsWrites), known(m.MayAnswer)}
+			return cells(m.Node, m.Class, m.Name, m.StorageState, m.Location, m.Effective, m.AcceptsWrites, m.MayAnswer)
 		}, "")
 		p.blocks = append(p.blocks, whole.blocks...)
 	}
 	if l.Quorums != nil {
 		p.quorums(l)
 	}
-}
-
-// known is "yes" or "no", and nothing where that is not known.
-func known(b *bool) string {
-	switch {
-	case b == nil:
-		return ""
-	case *b:
-		return "yes"
-	}
-	return "no"
 }
 
 // majorityWords say what an f-majority means for the loglet.
@@ -334,10 +265,6 @@ func (p *page) quorums(l *analyze.LogletDescription) {
 	if len(q.Missing) > 0 {
 		fact("missing", false, fmt.Sprintf("replication %s cannot be met: %s", l.Replication, strings.Join(q.Missing, ", ")))
 	}
-	writes := "possible"
-	if !q.WriteQuorum {
-		writes = "not possible: no record can be written"
-	}
-	fact("write quorum", q.WriteQuorum, writes)
+	fact("write quorum", q.WriteQuorum, cmp.Or(when(q.WriteQuorum, "possible"), "not possible: no record can be written"))
 	fact("f-majority", q.FMajority == cluster.Success, majorityWords[q.FMajority])
 }

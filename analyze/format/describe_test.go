@@ -164,12 +164,12 @@ func TestDescribeOfHostileTextDoesNoHarm(t *testing.T) {
 	log, loglet := describe(t, open(t, "unknown-node-1.7.12/b-tail-segment"), viewLog(1)), describe(t, open(t, "unknown-node-1.7.12/b-tail-segment"), viewLoglet(1, 2))
 	d.Log, d.Loglet = log.Log, loglet.Loglet
 	d.ClusterName = hostile
-	d.Nodes[0].Name, d.Nodes[0].Address, d.Nodes[0].Location, d.Nodes[0].StorageState = hostile, hostile, hostile, hostile
+	d.Nodes[0].Name, d.Nodes[0].Address, d.Nodes[0].Location, d.Nodes[0].StorageState = hostile, hostile, cluster.Location{Region: hostile}, hostile
 	d.Nodes[0].WorkerState, d.Nodes[0].MetadataState, d.Nodes[0].Roles, d.Nodes[0].Release = hostile, hostile, []cluster.Role{hostile}, cluster.Release{Major: 1, Pre: hostile}
 	d.Logs[0].Tail.Defect, d.Logs[0].Tail.Replication = hostile, hostile
 	d.Log.Chain[0].Defect = hostile
 	d.Loglet.Defect, d.Loglet.Replication = hostile, hostile
-	d.Loglet.Nodeset[0].Name, d.Loglet.Nodeset[0].Label, d.Loglet.Nodeset[0].Location = hostile, hostile, hostile
+	d.Loglet.Nodeset[0].Name, d.Loglet.Nodeset[0].Label, d.Loglet.Nodeset[0].Location = hostile, hostile, cluster.Location{Region: hostile}
 	d.Partitions[0].Replication, d.Partitions[0].ReplicaSet[0].Label = hostile, hostile
 	var text, json bytes.Buffer
 	text.WriteString(format.Text{}.Of(format.Describe(d)))

@@ -83,8 +83,8 @@ func (p *page) anotherCluster(d *analyze.Difference) {
 	}
 }
 
-func (p *page) change(when string, c *condition.Condition) *block {
-	return p.add(block{Kind: paragraphBlock, width: len("Before:"), Name: phrase(when), Words: phrase(coloured(c), after(c))})
+func (p *page) change(label string, c *condition.Condition) *block {
+	return p.add(block{Kind: paragraphBlock, width: len("Before:"), Name: phrase(label), Words: phrase(coloured(c), after(c))})
 }
 
 var changeTitles = map[analyze.ChangeKind]string{

@@ -70,12 +70,8 @@ func (p *page) excerpt(f *rules.Finding, line snapshots.Line, gutter int) {
 }
 
 func (p *page) finding(f *rules.Finding, lines map[snapshots.Position]snapshots.Line) {
-	suppressed := ""
-	if f.Suppressed != nil {
-		suppressed = " (suppressed)"
-	}
 	p.blank()
-	p.heading(3, severityStyles[f.Severity].of(f.Severity.String()+"["+f.Rule+"]"), faint.of(suppressed), ": ", bold.of(f.Title))
+	p.heading(3, severityStyles[f.Severity].of(f.Severity.String()+"["+f.Rule+"]"), faint.of(when(f.Suppressed != nil, " (suppressed)")), ": ", bold.of(f.Title))
 	gutter := max(len(fmt.Sprint(lines[f.At].At.Line)), 3)
 	if f.At.File != "" {
 		p.below(gutter-1, faint.ornament("--> "), faint.of(placeText(&f.At))).whole = true
@@ -101,14 +97,7 @@ func (p *page) finding(f *rules.Finding, lines map[snapshots.Position]snapshots.
 
 // suppression is "by configuration: being drained (storage team, until 2027-01-31)".
 func suppression(s *rules.Suppression) string {
-	var more []string
-	if s.Owner != "" {
-		more = append(more, s.Owner)
-	}
-	if s.Expires != "" {
-		more = append(more, "until "+s.Expires)
-	}
-	return "by " + string(s.By) + ": " + s.Reason + bracketed(strings.Join(more, ", "))
+	return "by " + string(s.By) + ": " + s.Reason + bracketed(listed(", ", s.Owner, when(s.Expires != "", "until "+s.Expires)))
 }
 
 // details are what a finding says below its title, each with its name.
@@ -125,11 +114,7 @@ func details(f *rules.Finding) (list [][2]string) {
 	add("observed", f.Observed)
 	add("expected", f.Expected)
 	for _, related := range f.Related {
-		text := related.Message
-		if related.At.File != "" {
-			text = placeText(&related.At) + ": " + text
-		}
-		add("related", text)
+		add("related", when(related.At.File != "", placeText(&related.At)+": ")+related.Message)
 	}
 	add("why", f.Why)
 	add("caused by", strings.Join(f.CausedBy, ", "))
@@ -214,7 +199,7 @@ func together(findings []*rules.Finding) string {
 func entities(findings []*rules.Finding) string {
 	var logs []cluster.LogID
 	var partitions []cluster.PartitionID
-	var others, parts []string
+	var others []string
 	for _, f := range findings {
 		switch s := &f.Subject; {
 		case s.Log != nil:
@@ -225,14 +210,7 @@ func entities(findings []*rules.Finding) string {
 			others = append(others, s.Name())
 		}
 	}
-	if len(logs) > 0 {
-		parts = append(parts, wording.Numbered("log", slices.Sorted(slices.Values(logs))))
-	}
-	if len(partitions) > 0 {
-		parts = append(parts, wording.Numbered("partition", slices.Sorted(slices.Values(partitions))))
-	}
-	if len(others) > 0 {
-		parts = append(parts, wording.And(slices.Compact(others)))
-	}
-	return strings.Join(parts, "; ")
+	slices.Sort(logs)
+	slices.Sort(partitions)
+	return listed("; ", wording.Numbered("log", logs), wording.Numbered("partition", partitions), when(len(others) > 0, wording.And(slices.Compact(others))))
 }

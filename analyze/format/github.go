@@ -13,18 +13,8 @@ import (
 	"restate-lint/snapshots"
 )
 
-var githubFormat = Format{
-	Name:  "github",
-	Usage: "annotations, for the log of a GitHub workflow",
-	print: func(w io.Writer, options Options) Printer { return &githubPrinter{w: w, text: options.Text} },
-}
-
-// A githubPrinter writes a workflow command for each problem, the gravest of all captures first: GitHub shows ten of each severity for a step.
-type githubPrinter struct {
-	w     io.Writer
-	text  Text
-	lines []githubLine
-}
+// githubFormat has a workflow command for each problem, the gravest of all captures first: GitHub shows ten of each severity for a step.
+var githubFormat = Format{Name: "github", Usage: "annotations, for the log of a GitHub workflow", print: gathered(githubLines, writeGitHub)}
 
 type githubLine struct {
 	severity rules.Severity // 0 for a line of the log that is no annotation
@@ -32,8 +22,10 @@ type githubLine struct {
 	text     string
 }
 
-// urgencies put an outage before what cannot be read: one archive that was cut off may have ten gaps.
-var urgencies = map[string]int{"condition": 3, "outage": 2, "unreadable": 1, "not-checked": 1, "crashed": 1}
+// urgencies put the condition and an outage before what cannot be read: one archive that was cut off may have ten gaps.
+var urgencies = map[check]int{conditionCheck: outageUrgency + 1, unreadableCheck: 1, failedCheck: 1, crashedCheck: 1}
+
+const outageUrgency = 2
 
 var githubCommands = [...]string{rules.Error: "error", rules.Warning: "warning", rules.Note: "notice"}
 
@@ -48,35 +40,28 @@ func githubCommand(name, place, title string, lines ...string) string {
 	return "::" + name + " " + place + "title=" + githubValues.Replace(title) + "::" + githubData.Replace(strings.Join(lines, "\n")) + "\n"
 }
 
-func annotation(r *analyze.Result, severity rules.Severity, urgency int, at snapshots.Position, title string, lines ...string) githubLine {
-	place := ""
-	if at.File != "" || r.Archive != "" {
-		place = "file=" + githubValues.Replace(filePath(r, at.File)) + ","
+func githubLines(options Options, r *analyze.Result, notes []note) (all []githubLine) {
+	annotate := func(severity rules.Severity, urgency int, at snapshots.Position, title string, lines ...string) {
+		place := ""
+		if at.File != "" || r.Archive != "" {
+			place = "file=" + githubValues.Replace(filePath(r, at.File)) + ","
+		}
+		if line, column := lineOf(r, at); line > 0 {
+			place += fmt.Sprintf("line=%d,col=%d,", line, column)
+		}
+		all = append(all, githubLine{severity, urgency, githubCommand(githubCommands[severity], place, title, lines...)})
 	}
-	line, column := lineOf(r, at)
-	if line > 0 {
-		place += fmt.Sprintf("line=%d,col=%d,", line, column)
+	for _, n := range notes {
+		if text := r.Name.String() + ": " + n.text; n.severity == 0 {
+			all = append(all, githubLine{text: "capture " + text + "\n"})
+		} else {
+			annotate(n.severity, urgencies[n.check], snapshots.Position{File: n.file}, n.check.title(), text)
+		}
 	}
-	return githubLine{severity, urgency, githubCommand(githubCommands[severity], place, title, lines...)}
-}
-
-func githubNote(r *analyze.Result, n note) githubLine {
-	text := r.Name.String() + ": " + n.text
-	if n.severity == 0 {
-		return githubLine{text: "capture " + text + "\n"}
-	}
-	return annotation(r, n.severity, urgencies[n.check], snapshots.Position{File: n.file}, n.title(), text)
-}
-
-func (p *githubPrinter) Result(r *analyze.Result) error {
-	var written []githubLine // after a panic, nothing of the capture is left
-	for _, n := range notesOf(r) {
-		written = append(written, githubNote(r, n))
-	}
-	for _, problem := range p.text.problems(r) {
+	for _, problem := range options.Text.problems(r) {
 		f, urgency := problem.Causes[0], 0
 		if problem.Outage {
-			urgency = urgencies["outage"]
+			urgency = outageUrgency
 		}
 		lines := []string{together(problem.Causes) + within(r, f)}
 		for _, detail := range details(f) {
@@ -85,22 +70,18 @@ func (p *githubPrinter) Result(r *analyze.Result) error {
 		for _, line := range consequences(problem) {
 			lines = append(lines, "causes: "+line)
 		}
-		written = append(written, annotation(r, problem.Severity, urgency, f.At, f.Rule, lines...))
+		annotate(problem.Severity, urgency, f.At, f.Rule, lines...)
 	}
-	p.lines = append(p.lines, written...)
-	return nil
+	return all
 }
 
-// End writes the annotations, and a summary as a line of the log.
-func (p *githubPrinter) End(total *Tally) error {
-	for _, f := range total.Failures {
-		p.lines = append(p.lines, githubNote(failed(f)))
-	}
-	slices.SortStableFunc(p.lines, func(a, b githubLine) int {
+// writeGitHub writes the annotations, and a summary as a line of the log.
+func writeGitHub(w io.Writer, options Options, lines []githubLine, total *Tally) error {
+	slices.SortStableFunc(lines, func(a, b githubLine) int {
 		return cmp.Or(cmp.Compare(b.severity, a.severity), cmp.Compare(b.urgency, a.urgency))
 	})
 	var b strings.Builder
-	for _, line := range p.lines {
+	for _, line := range lines {
 		b.WriteString(line.text)
 	}
 	for _, remark := range total.Remarks {
@@ -111,8 +92,8 @@ func (p *githubPrinter) End(total *Tally) error {
 			wording.Count(total.Undecided, "check")+" undecided, because evidence is missing. That is not the same as passed. The log says what is missing"))
 	}
 	if total.Captures > 0 {
-		fmt.Fprintf(&b, "%s: %s · %s\n", wording.Count(total.Captures, "capture"), total.found(p.text.Show), total.outcomes())
+		fmt.Fprintf(&b, "%s: %s · %s\n", wording.Count(total.Captures, "capture"), total.found(options.Text.Show), total.outcomes())
 	}
-	_, err := io.WriteString(p.w, b.String())
+	_, err := io.WriteString(w, b.String())
 	return err
 }

@@ -20,16 +20,16 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/text"
 )
 
 var htmlFormat = Format{
-	Name:   "html",
-	Usage:  "a page to look at and to send: the whole cluster, and what stops if nodes fail",
-	Hashes: true,
-	Layout: true,
-	exact:  true,
+	Name:  "html",
+	Usage: "a page to look at and to send: the whole cluster, and what stops if nodes fail",
+	whole: true,
+	exact: true,
 	print: func(w io.Writer, options Options) Printer {
 		p := &htmlPrinter{w: w, htmlFrame: htmlFrame{Tool: options.Tool}}
 		p.json = jsonFormat.print(&p.report, options)
@@ -59,6 +59,7 @@ var htmlTemplate = sync.OnceValue(func() *template.Template {
 		},
 		"byRule":     byRule,
 		"together":   together,
+		"has":        slices.Contains[[]cluster.NodeID],
 		"find":       rules.Find,
 		"band":       bandOf,
 		"sentence":   wording.Sentence,

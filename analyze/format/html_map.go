@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/internal/wording"
@@ -16,9 +15,10 @@ import (
 // An htmlMap shows the nodes of a cluster with the partitions that they hold, and what stops if they fail.
 type htmlMap struct {
 	*analyze.Layout
-	Metadata      condition.State
-	Groups        []htmlDomain
-	Question, Say string
+	Metadata condition.State
+	Groups   []htmlDomain
+	Say      string
+	Silent   []cluster.NodeID
 	// Many is true where a table with a column for each partition would be too wide.
 	Many bool
 }
@@ -38,13 +38,6 @@ type htmlNode struct {
 	Stops string // what stops if it fails
 	Hurts bool
 	Count string // how many partitions stop; where there is little room, this or the state is all that is said
-	Cells []htmlCell
-}
-
-// An htmlCell is what a node holds of a partition, or of the metadata.
-type htmlCell struct {
-	Unit, Mark, Says  string
-	Copy, Runs, Leads bool
 }
 
 // Data is the layout with names and addresses as the page may show them.
@@ -57,9 +50,6 @@ func (m *htmlMap) Data() *analyze.Layout {
 	}
 	return &layout
 }
-
-// Columns is how many the table has before the last one.
-func (m *htmlMap) Columns() int { return len(m.Partitions) + 2 }
 
 // Wide is true where columns have to be narrow.
 func (m *htmlMap) Wide() bool { return len(m.Partitions) > 6 }
@@ -76,13 +66,7 @@ func mapOf(r *analyze.Result) *htmlMap {
 	if r.Layout == nil || len(r.Layout.Nodes) < 2 {
 		return nil
 	}
-	m := &htmlMap{Layout: r.Layout, Metadata: r.Condition.Metadata.State, Many: len(r.Layout.Partitions) > partitionsInTable, Question: "Stops if it fails"}
-	if m.Many {
-		m.Question = "How many partitions stop if a node fails"
-	}
-	if len(r.Condition.Silent) > 0 {
-		m.Question += " too"
-	}
+	m := &htmlMap{Layout: r.Layout, Metadata: r.Condition.Metadata.State, Many: len(r.Layout.Partitions) > partitionsInTable, Silent: r.Condition.Silent}
 	forecasts := make(map[string]*analyze.Forecast)
 	for _, f := range slices.Concat(r.Layout.Returns, r.Layout.Failures) {
 		if len(f.Nodes) == 1 || f.Domain != "" {
@@ -104,9 +88,6 @@ func mapOf(r *analyze.Result) *htmlMap {
 		}
 		if node.Hurts {
 			critical = append(critical, described.Node)
-		}
-		if !m.Many {
-			node.Cells = m.cells(&described)
 		}
 		group := domainAt(described.Location)
 		i := slices.IndexFunc(m.Groups, func(d htmlDomain) bool { return d.Domain == group.Domain })
@@ -136,15 +117,14 @@ func mapOf(r *analyze.Result) *htmlMap {
 	return m
 }
 
-// domainAt is the zone of a location, or its region if it names no zone. Restate writes "region.zone".
-func domainAt(location string) htmlDomain {
-	scope := "region"
-	if location == "" {
-		return htmlDomain{}
-	} else if strings.Contains(location, ".") {
-		scope = "zone"
+// domainAt is the zone of a location, or its region if it names no zone.
+func domainAt(location cluster.Location) htmlDomain {
+	for _, scope := range []cluster.Scope{cluster.ZoneScope, cluster.RegionScope} {
+		if _, has := location.Domain(scope); has {
+			return htmlDomain{Domain: fmt.Sprint(scope, ":", location), Title: fmt.Sprint(scope, " ", location)}
+		}
 	}
-	return htmlDomain{Domain: scope + ":" + location, Title: scope + " " + location}
+	return htmlDomain{}
 }
 
 // tellState says what is wrong with a node, and how bad it is.
@@ -204,28 +184,4 @@ func (m *htmlMap) stops(n *htmlNode, f *analyze.Forecast) (text string, hurts bo
 		return "not known", false
 	}
 	return "nothing", false
-}
-
-func (m *htmlMap) cells(n *analyze.NodeDescription) []htmlCell {
-	cells := []htmlCell{{Unit: "m", Mark: markOf(m.Metadata)}}
-	if n.MetadataState == cluster.MetadataMember {
-		cells[0].Copy, cells[0].Says = true, "metadata server"
-	}
-	for i := range m.Partitions {
-		p := &m.Partitions[i]
-		c := htmlCell{Unit: fmt.Sprint(p.Partition), Mark: markOf(p.State), Copy: slices.Contains(p.Nodeset, n.Node), Leads: p.Leader == n.Node}
-		c.Runs = c.Leads || slices.Contains(p.Replicas, n.Node)
-		var says []string
-		if c.Copy {
-			says = append(says, "log")
-		}
-		if c.Leads {
-			says = append(says, "leader")
-		} else if c.Runs {
-			says = append(says, "follower")
-		}
-		c.Says = strings.Join(says, ", ")
-		cells = append(cells, c)
-	}
-	return cells
 }

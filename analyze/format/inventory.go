@@ -51,10 +51,7 @@ func inventoryText(clusterName snapshots.Untrusted, counts *analyze.Inventory) s
 		}
 		restate = "Restate " + wording.And(releases)
 	}
-	nodes := size(counts.Nodes-counts.Removed, "node")
-	if counts.Removed > 0 {
-		nodes += fmt.Sprintf(" (and %d removed)", counts.Removed)
-	}
+	nodes := size(counts.Nodes-counts.Removed, "node") + when(counts.Removed > 0, fmt.Sprintf(" (and %d removed)", counts.Removed))
 	return dotted(name, restate, nodes+", "+size(counts.Logs, "log")+", "+size(counts.Partitions, "partition"))
 }
 
@@ -117,11 +114,8 @@ func (p *page) undecidedParts(parts []analyze.UndecidedPart) {
 		if i == 0 {
 			p.blank()
 		}
-		text := u.Reason
-		if len(u.Missing) > 0 {
-			text += " (" + strings.Join(u.Missing, ", ") + " not captured as a whole)"
-		}
-		p.labelled(0, bold.of("undecided"), u.Part, ": ", text)
+		missing := when(len(u.Missing) > 0, strings.Join(u.Missing, ", ")+" not captured as a whole")
+		p.labelled(0, bold.of("undecided"), u.Part, ": ", u.Reason, bracketed(missing))
 	}
 }
 

@@ -9,11 +9,10 @@ import (
 )
 
 var jsonFormat = Format{
-	Name:   "json",
-	Usage:  "the whole report, for machines",
-	Hashes: true,
-	Layout: true,
-	exact:  true,
+	Name:  "json",
+	Usage: "the whole report, for machines",
+	whole: true,
+	exact: true,
 	print: func(w io.Writer, options Options) Printer {
 		return &jsonPrinter{w: w, tool: options.Tool, captures: []json.RawMessage{}}
 	},

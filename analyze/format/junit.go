@@ -13,20 +13,9 @@ import (
 	"restate-lint/snapshots/condition"
 )
 
-var junitFormat = Format{
-	Name:  "junit",
-	Usage: "JUnit XML, for test reports",
-	print: func(w io.Writer, options Options) Printer {
-		return &junitPrinter{w: w, failOn: options.FailOn, report: junitReport{Name: "restate-lint"}}
-	},
-}
-
-// A junitPrinter writes a suite for every capture, with a test of its condition and one of each rule.
-type junitPrinter struct {
-	w      io.Writer
-	failOn func(*analyze.Result) rules.Severity
-	report junitReport
-}
+// junitFormat has a suite for every capture, with a test of its condition and one of each rule. One that could not be checked has an error: who
+// only looks at the tests must not take it for passed.
+var junitFormat = Format{Name: "junit", Usage: "JUnit XML, for test reports", print: gathered(junitSuites, writeJUnit)}
 
 type (
 	junitReport struct {
@@ -60,26 +49,23 @@ type (
 	}
 )
 
-func (p *junitPrinter) Result(r *analyze.Result) error {
+func junitSuites(options Options, r *analyze.Result, notes []note) []junitSuite {
 	failOn := rules.Error
-	if p.failOn != nil {
-		failOn = p.failOn(r)
+	if options.FailOn != nil && r.Condition != nil {
+		failOn = options.FailOn(r)
 	}
 	suite := junitSuite{Name: r.Name.String()}
-	class := junitClass.Replace(r.Name.String())
-	for _, n := range notesOf(r) {
-		test := junitCase{Class: class, Name: strings.TrimPrefix(n.about, n.check+"/")}
+	for _, n := range notes {
+		test := junitCase{Class: junitClass.Replace(suite.Name), Name: n.name}
 		switch {
-		case n.check == "unreadable":
-			test.Error = &junitProblem{n.check, n.text, junitText{n.text}}
-		case n.check == "gap":
-			test.Skipped = &junitProblem{Message: n.text}
-		case n.check != "condition":
+		case n.check == unreadableCheck, n.check == failedCheck:
+			test.Error = &junitProblem{n.check.title(), n.text, junitText{n.text}}
+		case n.check == crashedCheck, n.check == undecidedCheck:
 			continue // the test of the rule says it
+		case n.check == gapCheck, r.Condition.Service == condition.UndecidedService && n.severity > 0:
+			test.Skipped = &junitProblem{Message: n.text}
 		case r.Condition.Service == condition.Outage && failOn <= rules.Error:
 			test.Failure = &junitProblem{string(condition.Outage), r.Condition.Headline, junitText{n.text}}
-		case r.Condition.Service == condition.UndecidedService && n.severity > 0:
-			test.Skipped = &junitProblem{Message: n.text}
 		default:
 			test.Out = &junitText{n.text}
 		}
@@ -89,8 +75,7 @@ func (p *junitPrinter) Result(r *analyze.Result) error {
 	for i := range r.Outcomes {
 		suite.add(junitTest(r, &r.Outcomes[i], problems, failOn))
 	}
-	p.report.Suites = append(p.report.Suites, suite)
-	return nil
+	return []junitSuite{suite}
 }
 
 // junitClass makes a class of the name of a capture: readers take what stands before its last dot for a package.
@@ -167,18 +152,10 @@ func junitFindings(findings []*rules.Finding) string {
 	return text.String()
 }
 
-// End adds a suite with an error for each failure: who only looks at the tests must not take it for passed.
-func (p *junitPrinter) End(total *Tally) error {
-	for _, f := range total.Failures {
-		suite := junitSuite{Name: f.Capture.String()}
-		_, n := failed(f)
-		suite.add(junitCase{Class: junitClass.Replace(f.Capture.String()), Name: "capture", Error: &junitProblem{n.title(), n.text, junitText{n.text}}})
-		p.report.Suites = append(p.report.Suites, suite)
+func writeJUnit(w io.Writer, _ Options, suites []junitSuite, _ *Tally) error {
+	text, err := xml.MarshalIndent(junitReport{Name: "restate-lint", Suites: suites}, "", "  ")
+	if err == nil {
+		_, err = io.WriteString(w, xml.Header+string(text)+"\n")
 	}
-	text, err := xml.MarshalIndent(&p.report, "", "  ")
-	if err != nil {
-		return err
-	}
-	_, err = io.WriteString(p.w, xml.Header+string(text)+"\n")
 	return err
 }

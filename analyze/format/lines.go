@@ -55,8 +55,8 @@ func soft(line string, width int) string {
 	return strings.ReplaceAll(line, hardSpace, space)
 }
 
-// Align puts the cells of rows into columns, two spaces apart. Rows may have different numbers of cells.
-func Align(rows [][]string) []string {
+// align puts the cells of rows into columns, two spaces apart. Rows may have different numbers of cells.
+func align(rows [][]string) []string {
 	var widths []int
 	for _, row := range rows {
 		for k, cell := range row {

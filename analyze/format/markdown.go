@@ -19,11 +19,11 @@ func asMarkdown(p *page) []byte {
 		if b.Kind == blankBlock || b.Kind == eventsBlock && len(b.Events) == 0 {
 			continue
 		}
-		listed := b.Kind == itemBlock || b.Under
-		if i > 0 && (!listed || !inList) {
+		item := b.Kind == itemBlock || b.Under
+		if i > 0 && (!item || !inList) {
 			out.WriteByte('\n')
 		}
-		inList = listed
+		inList = item
 		for _, line := range markdownBlock(b) {
 			if b.Under && line != "" {
 				line = "  " + line

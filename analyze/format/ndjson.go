@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"restate-lint/analyze"
+	"restate-lint/rules"
 )
 
 var ndjsonFormat = Format{
@@ -37,77 +38,53 @@ type Row struct {
 type ndjsonPrinter struct{ w io.Writer }
 
 func (p ndjsonPrinter) Result(r *analyze.Result) error {
-	of := Row{Capture: string(r.Name), Cluster: string(r.ClusterName), Service: string(r.Condition.Service), Data: string(r.Condition.Data)}
-	if !r.CapturedAt.IsZero() {
-		of.CapturedAt = &r.CapturedAt
-	}
-	condition := of
-	condition.Row = "condition"
-	condition.Title = r.Condition.Headline
-	condition.Step = firstStep(r.Condition.Steps)
-	rows := []Row{condition}
+	rows := []Row{{Row: string(conditionCheck), Title: r.Condition.Headline, Step: firstStep(r.Condition.Steps)}}
 	for i := range r.Findings {
-		f, row := &r.Findings[i], of
-		row.Row = "finding"
-		row.Rule = f.Rule
-		row.Severity = f.Severity.String()
-		row.Title = f.Title
-		row.Step = firstStep(f.Steps)
-		row.Entity = f.Subject.Entity()
-		row.Fingerprint = f.Fingerprint
-		row.File = string(f.At.File)
-		row.Line = f.At.Line
+		f, kind := &r.Findings[i], "finding"
 		if f.Suppressed != nil {
-			row.Row = "suppressed"
+			kind = "suppressed"
 		}
-		rows = append(rows, row)
+		rows = append(rows, Row{
+			Row: kind, Rule: f.Rule, Severity: f.Severity.String(), Entity: f.Subject.Entity(), Fingerprint: f.Fingerprint,
+			Title: f.Title, File: string(f.At.File), Line: f.At.Line, Step: firstStep(f.Steps),
+		})
 	}
 	for _, n := range notesOf(r) {
-		if n.check != "condition" && n.check != "undecided" {
-			rows = append(rows, of.note(n))
+		if n.check != conditionCheck && n.check != undecidedCheck {
+			rows = append(rows, Row{Row: string(n.check), Severity: positive(n.severity), Title: n.text, File: string(n.file)})
 		}
 	}
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Undecided {
-			row := of
-			row.Row = "undecided"
-			row.Rule = o.Rule
-			row.Severity = o.Severity.String()
-			row.Title = "missing: " + strings.Join(o.Missing, ", ")
-			rows = append(rows, row)
+			rows = append(rows, Row{Row: string(undecidedCheck), Rule: o.Rule, Severity: o.Severity.String(), Title: "missing: " + strings.Join(o.Missing, ", ")})
 		}
 	}
-	return p.write(rows...)
-}
-
-func (row Row) note(n note) Row {
-	row.Row = n.check
-	row.Title = n.text
-	row.File = string(n.file)
-	if n.severity > 0 {
-		row.Severity = n.severity.String()
+	for i := range rows {
+		row := &rows[i]
+		row.Capture, row.Cluster = string(r.Name), string(r.ClusterName)
+		row.Service, row.Data = string(r.Condition.Service), string(r.Condition.Data)
+		if !r.CapturedAt.IsZero() {
+			row.CapturedAt = &r.CapturedAt
+		}
 	}
-	return row
+	return p.write(rows)
 }
 
 func (p ndjsonPrinter) End(total *Tally) error {
+	var rows []Row
 	for _, f := range total.Failures {
-		_, n := failed(f)
-		n.check = "unreadable"
-		if err := p.write(Row{Capture: string(f.Capture)}.note(n)); err != nil {
-			return err
-		}
+		rows = append(rows, Row{Capture: string(f.Capture), Row: string(unreadableCheck), Severity: rules.Error.String(), Title: f.Reason})
 	}
-	return nil
+	return p.write(rows)
 }
 
-func (p ndjsonPrinter) write(rows ...Row) error {
+func (p ndjsonPrinter) write(rows []Row) error {
 	for _, row := range rows {
 		line, err := MarshalJSON(row, "", "")
-		if err != nil {
-			return err
+		if err == nil {
+			_, err = p.w.Write(append(line, '\n'))
 		}
-		if _, err := p.w.Write(append(line, '\n')); err != nil {
+		if err != nil {
 			return err
 		}
 	}

@@ -10,73 +10,66 @@ import (
 	"restate-lint/snapshots/condition"
 )
 
+// A check is what a note is about.
+type check string
+
+const (
+	conditionCheck  check = "condition"
+	crashedCheck    check = "crashed"
+	failedCheck     check = "not-checked"
+	unreadableCheck check = "unreadable"
+	gapCheck        check = "gap"
+	undecidedCheck  check = "undecided"
+)
+
+// title is the check in words.
+func (c check) title() string { return strings.ReplaceAll(string(c), "-", " ") }
+
 // A note is what programs hear of a capture besides its findings. Every format for them has the same ones.
 type note struct {
-	check string // one of noteChecks
-	about string // tells the notes of a check apart
+	check check
+	// fingerprint tells all notes on a capture apart, and name those of a check.
+	fingerprint, name string
 	// severity is 0 for what nobody has to look at.
 	severity rules.Severity
 	file     snapshots.Untrusted // empty for what is about the whole capture
 	text     string
 }
 
-// noteChecks are what notes are about.
-var noteChecks = [][2]string{
-	{"condition", "what the cluster can do"},
-	{"crashed", "a rule crashed, so more may be wrong than the results say"},
-	{"not-checked", "a capture could not be checked at all"},
-	{"unreadable", "something was captured and cannot be read, so more may be wrong than the results say"},
-	{"gap", "restatectl did not get something"},
-	{"undecided", "rules lack evidence that was not captured, which does not mean that they passed"},
-}
-
-// title is the check in words.
-func (n *note) title() string { return strings.ReplaceAll(n.check, "-", " ") }
-
 // notesOf says how the cluster is, what could not be read, and what was not checked.
 func notesOf(r *analyze.Result) []note {
-	notes := []note{{
-		check: "condition", about: "condition", severity: []rules.Severity{0, rules.Note, rules.Warning, rules.Error}[badness(r.Condition)],
-		text: withStep(conditionText(r.Condition), r.Condition.Steps),
-	}}
+	severity := []rules.Severity{0, rules.Note, rules.Warning, rules.Error}[badness(r.Condition)]
+	notes := []note{{conditionCheck, "condition", "condition", severity, "", withStep(conditionText(r.Condition), firstStep(r.Condition.Steps))}}
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
-			notes = append(notes, note{"crashed", "crashed/" + o.Rule, rules.Error, "", "the rule " + o.Rule + " crashed, so more may be wrong than it says: " + o.Crash})
+			notes = append(notes, note{crashedCheck, "crashed/" + o.Rule, o.Rule, rules.Error, "", "the rule " + o.Rule + " crashed, so more may be wrong than it says: " + o.Crash})
 		}
 	}
 	for _, gap := range r.Gaps {
-		n := note{"gap", "gap/" + gapText(gap), 0, gap.Source, gapText(gap) + ": " + gap.Reason}
-		if gap.Damaged {
-			n.check = "unreadable"
-			n.severity = rules.Error
-			n.text = gapText(gap) + " could not be read: " + gap.Reason
-		}
-		last := &notes[len(notes)-1]
-		if last.about == n.about {
+		name := gapText(gap)
+		switch last := &notes[len(notes)-1]; {
+		case last.fingerprint == "gap/"+name:
 			last.text += "; " + gap.Reason
-		} else if gap.Source != "" && !isUnused(gap) {
-			notes = append(notes, n)
+		case gap.Source == "" || isUnused(gap):
+		case gap.Damaged:
+			notes = append(notes, note{unreadableCheck, "gap/" + name, "gap/" + name, rules.Error, gap.Source, name + " could not be read: " + gap.Reason})
+		default:
+			notes = append(notes, note{gapCheck, "gap/" + name, name, 0, gap.Source, name + ": " + gap.Reason})
 		}
 	}
 	for _, lacking := range undecided(r) {
-		notes = append(notes, note{"undecided", "undecided/" + lacking.document, 0, "",
+		notes = append(notes, note{undecidedCheck, "undecided/" + lacking.document, lacking.document, 0, "",
 			"not checked, because " + lacking.document + " is missing: " + strings.Join(lacking.rules, ", ")})
 	}
 	return notes
 }
 
-// failed is the note on a capture of which nothing could be read.
-func failed(f analyze.Failure) (*analyze.Result, note) {
-	return &analyze.Result{Name: f.Capture, Archive: f.Path}, note{check: "not-checked", about: "not-checked", severity: rules.Error, text: f.Reason}
-}
-
-// withStep is a text with what to do first.
-func withStep(text string, steps []condition.Step) string {
-	step := firstStep(steps)
-	if step != "" {
-		text = strings.TrimSuffix(text, ".") + ". " + step
+// withStep is a text with what to do first, which may be nothing.
+func withStep(text, step string) string {
+	if step == "" {
+		return text
 	}
-	return text
+	return strings.TrimSuffix(text, ".") + ". " + step
 }
 
 // firstStep is what to do first, and what never, in one paragraph.

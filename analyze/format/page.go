@@ -3,6 +3,7 @@ package format
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -76,12 +77,7 @@ type block struct {
 }
 
 // number is "1. " for the first step, if steps are numbered.
-func (b *block) number(i int) string {
-	if !b.Numbered {
-		return ""
-	}
-	return fmt.Sprintf("%d. ", i+1)
-}
+func (b *block) number(i int) string { return when(b.Numbered, fmt.Sprintf("%d. ", i+1)) }
 
 // A fact is what one part of a cluster can do.
 type fact struct {
@@ -194,6 +190,20 @@ func (t Text) capped(list []string, most int) []string {
 }
 
 const rowsShown = 40
+
+// cells are values as a table has them. A pointer stands for what it points to, and is empty where that is not known.
+func cells(values ...any) []string {
+	row := make([]string, len(values))
+	for i, value := range values {
+		switch v := reflect.Indirect(reflect.ValueOf(value)); {
+		case v.Kind() == reflect.Bool:
+			row[i] = map[bool]string{true: "yes", false: "no"}[v.Bool()]
+		case v.IsValid():
+			row[i] = fmt.Sprint(v.Interface())
+		}
+	}
+	return row
+}
 
 // table adds a row for each item below names. Empty columns are left out, and rows beyond rowsShown are counted, with a hint.
 func table[T any](p *page, names []string, items []T, row func(*T) []string, hint string) {

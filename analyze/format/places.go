@@ -42,10 +42,7 @@ func lineOf(r *analyze.Result, at snapshots.Position) (line, column int64) {
 
 // within is what a message adds for readers who only find the archive.
 func within(r *analyze.Result, f *rules.Finding) string {
-	if r.Archive == "" || f.At.File == "" {
-		return ""
-	}
-	return " (in " + placeText(&f.At) + ")"
+	return when(r.Archive != "" && f.At.File != "", " (in "+placeText(&f.At)+")")
 }
 
 // inside makes a path clean and relative, and cuts off what leads upwards.

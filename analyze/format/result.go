@@ -142,11 +142,7 @@ func (p *page) cause(f *rules.Finding, severity rules.Severity, title string) {
 	if f.Nodeset != "" {
 		p.below(besideSeverity, labelsKept(f.Nodeset))
 	}
-	place := phrase(code.of(f.Rule))
-	if f.At.File != "" {
-		place = phrase(place, " at ", placeText(&f.At))
-	}
-	p.below(besideSeverity, place)
+	p.below(besideSeverity, code.of(f.Rule), when(f.At.File != "", " at "+placeText(&f.At)))
 	p.firstStep(f)
 }
 

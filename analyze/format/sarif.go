@@ -1,6 +1,7 @@
 package format
 
 import (
+	"cmp"
 	"fmt"
 	"hash/crc32"
 	"io"
@@ -17,20 +18,10 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-var sarifFormat = Format{
-	Name:  "sarif",
-	Usage: "SARIF 2.1.0, for code scanning",
-	print: func(w io.Writer, options Options) Printer { return &sarifPrinter{Options: options, w: w} },
-}
-
-// A sarifPrinter writes a run for each capture. Code scanning closes the alerts that a run does not have any more, unless the run failed: where
+// sarifFormat has a run for each capture. Code scanning closes the alerts that a run does not have any more, unless the run failed: where
 // something cannot be read they stay open, and the other captures do not suffer. Columns count bytes, as everywhere in this program, which makes no
 // difference to SARIF's way of counting in text that is ASCII.
-type sarifPrinter struct {
-	Options
-	w    io.Writer
-	runs []sarifRun
-}
+var sarifFormat = Format{Name: "sarif", Usage: "SARIF 2.1.0, for code scanning", print: gathered(sarifRunOf, writeSARIF)}
 
 type sarifRun struct {
 	name                   snapshots.Untrusted
@@ -59,41 +50,32 @@ func sarifRule(rule *rules.Rule) sarif {
 	}
 }
 
-func (p *sarifPrinter) Result(r *analyze.Result) error {
-	p.add(r, notesOf(r)...)
-	return nil
-}
-
-// add adds a run. A note is a notification, and a result if somebody should look at it. Of records at risk, the findings tell.
-func (p *sarifPrinter) add(r *analyze.Result, notes ...note) {
-	results := []sarif{}
-	notifications := []sarif{}
-	failed := false
+// sarifRunOf is the run of a capture. A note is a notification, and a result if somebody should look at it. Of records at risk, the findings tell.
+func sarifRunOf(options Options, r *analyze.Result, notes []note) []*sarifRun {
+	run := &sarifRun{name: r.Name, results: []sarif{}, notifications: []sarif{}}
 	for _, n := range notes {
-		level, isResult := "none", n.severity > 0
-		if isResult {
-			level = n.severity.String()
+		level := cmp.Or(positive(n.severity), "none")
+		if n.severity > 0 && (n.check != conditionCheck || r.Condition.Service == condition.Outage || r.Condition.Service == condition.UndecidedService) {
+			run.results = append(run.results, sarifResult(r, string(n.check), n.fingerprint, level, sarifMessage(n.text), sarifPlace(r, snapshots.Position{File: n.file})))
 		}
-		if n.check == "condition" {
-			isResult = isResult && (r.Condition.Service == condition.Outage || r.Condition.Service == condition.UndecidedService)
-		}
-		if isResult {
-			results = append(results, sarifResult(r, n.check, n.about, level, sarifMessage(n.text), snapshots.Position{File: n.file}))
-		}
-		failed = failed || n.severity == rules.Error && n.check != "condition"
-		notifications = append(notifications, sarif{"descriptor": sarif{"id": n.check}, "level": level, "message": sarifText(sarifMessage(r.Name.String() + ": " + n.text))})
+		run.failed = run.failed || n.severity == rules.Error && n.check != conditionCheck
+		run.notifications = append(run.notifications, sarifNotification(n.check, level, r.Name.String()+": "+n.text))
 	}
 	for i := range r.Findings {
-		if f := &r.Findings[i]; f.Suppressed == nil || p.Text.ShowSuppressed {
-			results = append(results, sarifFinding(r, f))
+		if f := &r.Findings[i]; f.Suppressed == nil || options.Text.ShowSuppressed {
+			run.results = append(run.results, sarifFinding(r, f))
 		}
 	}
-	p.runs = append(p.runs, sarifRun{r.Name, results, notifications, failed})
+	return []*sarifRun{run}
 }
 
-func sarifResult(r *analyze.Result, rule, fingerprint, level, message string, at snapshots.Position) sarif {
+func sarifNotification(id check, level, text string) sarif {
+	return sarif{"descriptor": sarif{"id": id}, "level": level, "message": sarifText(sarifMessage(text))}
+}
+
+func sarifResult(r *analyze.Result, rule, fingerprint, level, message string, place sarif) sarif {
 	return sarif{
-		"ruleId": rule, "level": level, "message": sarifText(message), "locations": []sarif{sarifPlace(r, at)},
+		"ruleId": rule, "level": level, "message": sarifText(message), "locations": []sarif{place},
 		"partialFingerprints": sarif{
 			"restateLintEntity/v1": fingerprint,
 			// Code scanning knows an alert again by this one, and would otherwise make it of the source line, which changes
@@ -127,13 +109,10 @@ func sarifFinding(r *analyze.Result, f *rules.Finding) sarif {
 		places = append(places, place)
 		message += fmt.Sprintf("; [%s](%d)", sarifPlaceholder().ReplaceAllString(sarifBrackets.Replace(related.Message), "{$0}"), i+1)
 	}
-	if step := firstStep(f.Steps); step != "" {
-		message = strings.TrimSuffix(message, ".") + ". " + sarifMessage(step)
-	}
-	result := sarifResult(r, f.Rule, f.Fingerprint, f.Severity.String(), message, placeOf(r, f))
 	location := sarifPlace(r, placeOf(r, f))
 	location["logicalLocations"] = sarifEntities(&f.Subject)
-	result["properties"], result["locations"] = properties, []sarif{location}
+	result := sarifResult(r, f.Rule, f.Fingerprint, f.Severity.String(), withStep(message, sarifMessage(firstStep(f.Steps))), location)
+	result["properties"] = properties
 	if len(places) > 0 {
 		result["relatedLocations"] = places
 	}
@@ -184,32 +163,25 @@ func sarifEntities(s *rules.Subject) (list []sarif) {
 	return list
 }
 
-// End writes the runs. Those of several captures have names, by which code scanning tells them apart.
-func (p *sarifPrinter) End(total *Tally) error {
-	for _, f := range total.Failures {
-		r, n := failed(f)
-		p.add(r, n)
-	}
-	if len(p.runs) == 0 {
-		p.add(&analyze.Result{})
+// writeSARIF writes the runs. Those of several captures have names, by which code scanning tells them apart.
+func writeSARIF(w io.Writer, options Options, all []*sarifRun, total *Tally) error {
+	if len(all) == 0 {
+		all = sarifRunOf(options, &analyze.Result{}, nil)
 	}
 	byID := make(map[string]*sarifRun)
-	for i := range p.runs {
-		run, id := &p.runs[i], "restate-lint/"+p.runs[i].name.String()+"/"
-		if len(p.runs) > sarifRuns {
+	for _, run := range all {
+		id := "restate-lint/" + run.name.String() + "/"
+		if len(all) > sarifRuns {
 			id = fmt.Sprintf("restate-lint/%d/", crc32.ChecksumIEEE([]byte(run.name))%sarifRuns)
 		}
 		if shared := byID[id]; shared != nil {
-			shared.results = append(shared.results, run.results...)
-			shared.notifications = append(shared.notifications, run.notifications...)
-			shared.failed = shared.failed || run.failed
-		} else {
-			byID[id] = run
+			run = &sarifRun{run.name, append(shared.results, run.results...), append(shared.notifications, run.notifications...), shared.failed || run.failed}
 		}
+		byID[id] = run
 	}
 	var remarks, runs []sarif
 	for _, remark := range total.Remarks {
-		remarks = append(remarks, sarif{"descriptor": sarif{"id": "suppression"}, "level": "note", "message": sarifText(sarifMessage(remark.String()))})
+		remarks = append(remarks, sarifNotification("suppression", "note", remark.String()))
 	}
 	for _, id := range slices.Sorted(maps.Keys(byID)) {
 		of := byID[id]
@@ -217,36 +189,50 @@ func (p *sarifPrinter) End(total *Tally) error {
 		if len(remarks) > 0 && len(runs) == 0 {
 			invocation["toolConfigurationNotifications"] = remarks
 		}
-		run := sarif{"tool": sarif{"driver": p.driver(of.results)}, "results": of.results, "invocations": []sarif{invocation}}
-		if len(p.runs) > 1 {
+		run := sarif{"tool": sarif{"driver": sarifDriver(options, of.results)}, "results": of.results, "invocations": []sarif{invocation}}
+		if len(all) > 1 {
 			run["automationDetails"] = sarif{"id": id}
 		}
 		runs = append(runs, run)
 	}
-	return EncodeJSON(p.w, sarif{
+	return EncodeJSON(w, sarif{
 		"version": "2.1.0",
 		"$schema": "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json",
 		"runs":    runs,
 	})
 }
 
-// driver describes this program, and the checks that gave results.
-func (p *sarifPrinter) driver(results []sarif) sarif {
-	described, notifications := []sarif{}, []sarif{{"id": "suppression", "shortDescription": sarifText("an entry of the configuration does nothing, or not any more")}}
+// sarifChecks say what notifications are about.
+var sarifChecks = []struct {
+	id    check
+	about string
+}{
+	{"suppression", "an entry of the configuration does nothing, or not any more"},
+	{conditionCheck, "what the cluster can do"},
+	{crashedCheck, "a rule crashed, so more may be wrong than the results say"},
+	{failedCheck, "a capture could not be checked at all"},
+	{unreadableCheck, "something was captured and cannot be read, so more may be wrong than the results say"},
+	{gapCheck, "restatectl did not get something"},
+	{undecidedCheck, "rules lack evidence that was not captured, which does not mean that they passed"},
+}
+
+// sarifDriver describes this program, and the checks that gave results.
+func sarifDriver(options Options, results []sarif) sarif {
+	described, notifications := []sarif{}, []sarif{}
 	used := func(id string) bool {
 		return slices.ContainsFunc(results, func(result sarif) bool { return result["ruleId"] == id })
 	}
-	for _, check := range noteChecks {
-		about := sarif{"id": check[0], "shortDescription": sarifText(check[1])}
+	for _, check := range sarifChecks {
+		about := sarif{"id": check.id, "shortDescription": sarifText(check.about)}
 		notifications = append(notifications, about)
-		if used(check[0]) {
+		if used(string(check.id)) {
 			described = append(described, about)
 		}
 	}
-	for _, rule := range p.Rules {
+	for _, rule := range options.Rules {
 		if used(rule.ID) {
 			described = append(described, sarifRule(rule))
 		}
 	}
-	return sarif{"name": p.Tool.Name, "version": p.Tool.Version, "rules": described, "notifications": notifications}
+	return sarif{"name": options.Tool.Name, "version": options.Tool.Version, "rules": described, "notifications": notifications}
 }

@@ -51,23 +51,14 @@ func (t *Tally) found(show rules.Severity) (found words) {
 		}
 	}
 	if len(found) == 0 {
-		nothing := green.of("nothing found")
-		if t.Suppressed > 0 {
-			nothing.Text += " that counts"
-		}
+		nothing := green.of("nothing found" + when(t.Suppressed > 0, " that counts"))
 		if t.unread {
 			nothing = plain.of(nothing.Text + " in what could be read")
 		}
 		found = words{nothing}
 	}
-	var beside []string
-	if hidden > 0 {
-		beside = append(beside, wording.Thousands(hidden)+" not shown")
-	}
-	if t.Suppressed > 0 {
-		beside = append(beside, wording.Thousands(t.Suppressed)+" suppressed")
-	}
-	return phrase(found, bracketed(strings.Join(beside, ", ")))
+	beside := listed(", ", when(hidden > 0, wording.Thousands(hidden)+" not shown"), when(t.Suppressed > 0, wording.Thousands(t.Suppressed)+" suppressed"))
+	return phrase(found, bracketed(beside))
 }
 
 var stateWords = map[analyze.State]string{analyze.Found: "found something", analyze.Crashed: "CRASHED"}
@@ -109,8 +100,8 @@ type Format struct {
 	Name string
 	// Usage says in a few words what the format is for.
 	Usage string
-	// Hashes says whether results have to be hashed before they are printed, and Layout whether they have to be arranged.
-	Hashes, Layout bool
+	// whole is true for a format that has all of a result: it has to be hashed and arranged.
+	whole bool
 	// Exact formats get texts as they were captured, and escape them on their own. Others get clean ones.
 	exact bool
 	print func(w io.Writer, options Options) Printer

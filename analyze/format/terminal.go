@@ -66,7 +66,7 @@ func (s *screen) table(head []string, rows [][]string) {
 	for i, row := range all {
 		shown[i] = row[:fit]
 	}
-	for i, line := range Align(shown) {
+	for i, line := range align(shown) {
 		s.line("  " + line)
 		var rest []string
 		for k := fit; k < len(head) && i > 0; k++ {

@@ -28,13 +28,8 @@ func Timelines(version string, timelines []*timeline.Timeline) Answer {
 }
 
 func (p *page) happened(h *timeline.Timeline) {
-	var nodes, span string
-	if len(h.Nodes) > 0 {
-		nodes = wording.Count(len(h.Nodes), "node")
-	}
-	if h.From != 0 {
-		span = h.Clock(h.From) + " to " + h.Clock(h.To) + " UTC"
-	}
+	nodes := when(len(h.Nodes) > 0, wording.Count(len(h.Nodes), "node"))
+	span := when(h.From != 0, h.Clock(h.From)+" to "+h.Clock(h.To)+" UTC")
 	most := eventsShown
 	if p.All {
 		most = 0

@@ -1,6 +1,7 @@
 package format
 
 import (
+	"fmt"
 	"io"
 	"strings"
 
@@ -38,18 +39,13 @@ func verdictsMarkdown(t Text, w io.Writer, verdicts []Verdict) error {
 
 // verdictsGitHub writes an annotation for each report that is not as accepted, and a line of the log about all.
 func verdictsGitHub(t Text, w io.Writer, verdicts []Verdict) error {
-	different := 0
+	var lines []string
 	for _, v := range verdicts {
-		if v.Problem == "" {
-			continue
-		}
-		different++
-		said := strings.TrimSpace(Clean(v.Capture+": "+v.Problem) + "\n" + t.said(v))
-		if _, err := io.WriteString(w, githubCommand("error", "", "golden", said)); err != nil {
-			return err
+		if v.Problem != "" {
+			lines = append(lines, githubCommand("error", "", "golden", strings.TrimSpace(Clean(v.Capture+": "+v.Problem)+"\n"+t.said(v))))
 		}
 	}
-	_, err := io.WriteString(w, wording.Count(len(verdicts), "capture")+": "+wording.Thousands(different)+" not as accepted\n")
+	_, err := fmt.Fprintf(w, "%s%s: %s not as accepted\n", strings.Join(lines, ""), wording.Count(len(verdicts), "capture"), wording.Thousands(len(lines)))
 	return err
 }
 
@@ -63,7 +59,7 @@ func verdictsJUnit(t Text, w io.Writer, verdicts []Verdict) error {
 		}
 		suite.add(test)
 	}
-	return (&junitPrinter{w: w, report: junitReport{Name: "restate-lint", Suites: []junitSuite{suite}}}).End(new(Tally))
+	return writeJUnit(w, Options{}, []junitSuite{suite}, nil)
 }
 
 // said is what a difference is in plain text.

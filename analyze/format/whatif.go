@@ -1,6 +1,7 @@
 package format
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -70,12 +71,9 @@ func (p *page) freshStarts(list []condition.FreshStart, now *condition.Condition
 		}
 	}
 	if len(no)+len(unknown) == 0 && len(from) > 0 {
-		when := ""
-		if now.Service == condition.Outage {
-			when = " once the cluster works again"
-		}
+		later := when(now.Service == condition.Outage, " once the cluster works again")
 		p.blank()
-		p.say("If only the partition stores of the workers were lost, every partition could be rebuilt" + when + ": " + wording.And(from) + ".")
+		p.say("If only the partition stores of the workers were lost, every partition could be rebuilt" + later + ": " + wording.And(from) + ".")
 	}
 	p.pairs("Partitions that could not be rebuilt without the partition stores", no)
 	p.pairs("Not known: could partitions be rebuilt without the partition stores?", unknown)
@@ -86,11 +84,8 @@ func Survey(v *analyze.Survey) Answer {
 	return answer(v, func(p *page, v *analyze.Survey) {
 		p.inventory(v.ClusterName, &v.Inventory)
 		p.blank()
-		when := "Now"
-		if len(v.Without) > 0 {
-			when = "Without " + wording.And(v.Without)
-		}
-		p.verdict(when, v.Before).Main = v.Before.Service == condition.Outage
+		label := cmp.Or(when(len(v.Without) > 0, "Without "+wording.And(v.Without)), "Now")
+		p.verdict(label, v.Before).Main = v.Before.Service == condition.Outage
 		p.steps("What to do first", v.Before.Steps)
 		p.freshStarts(v.FreshStarts, v.Before)
 		var shown []analyze.Loss
@@ -134,10 +129,7 @@ func Survey(v *analyze.Survey) Answer {
 // Replication says whether a replication property could be fulfilled.
 func Replication(r *analyze.ReplicationAnswer) Answer {
 	return answer(r, func(p *page, r *analyze.ReplicationAnswer) {
-		without := ""
-		if len(r.Without) > 0 {
-			without = ", without " + wording.And(r.Without)
-		}
+		without := when(len(r.Without) > 0, ", without "+wording.And(r.Without))
 		p.selection(&logWords, r.Replication, without, &r.Logs)
 		if r.Partitions != nil {
 			p.blank()
@@ -188,20 +180,12 @@ func (p *page) selection(words *selectionWords, replication, without string, a *
 	if !a.Possible {
 		fact("means", words.impossible)
 	}
-	candidates := wording.Count(len(a.Candidates), words.candidate)
-	if len(a.Candidates) > 0 {
-		candidates += ": " + wording.And(a.Candidates)
-	}
-	fact("candidates", candidates)
+	fact("candidates", wording.Count(len(a.Candidates), words.candidate)+when(len(a.Candidates) > 0, ": "+wording.And(a.Candidates)))
 	if a.Possible {
 		fact(words.chosen, chosenWords(a))
 		survival(fact, a)
 	}
-	if a.Weaker {
-		fact("now", a.Now+", which promises more")
-	} else {
-		fact("now", a.Now)
-	}
+	fact("now", a.Now+when(a.Weaker, ", which promises more"))
 	if a.Possible && a.Now != "" && a.Now != replication {
 		p.item(2, 12, "to set it", code.of("restatectl config set --"+words.flag+" '"+replication+"'"))
 	}
@@ -266,9 +250,5 @@ func survivalWords(survive string, s *analyze.Survival, most func(*analyze.Losab
 			survived = append(survived, "any "+wording.Count(most(scope.losable), scope.noun))
 		}
 	}
-	text := survive + " the loss of " + wording.Or(survived)
-	if len(not) > 0 {
-		text += ", but " + wording.And(not)
-	}
-	return text
+	return survive + " the loss of " + wording.Or(survived) + when(len(not) > 0, ", but "+wording.And(not))
 }

@@ -67,13 +67,16 @@ func (w words) String() (text string) {
 	return text
 }
 
-// bracketed is a remark as it follows a text; empty where there is none.
-func bracketed(remark string) string {
-	if remark == "" {
-		return ""
+// when is a text if something holds, and else nothing.
+func when(holds bool, text string) string {
+	if holds {
+		return text
 	}
-	return " (" + remark + ")"
+	return ""
 }
+
+// bracketed is a remark as it follows a text; empty where there is none.
+func bracketed(remark string) string { return when(remark != "", " ("+remark+")") }
 
 // positive prints a number or an id, and nothing for its zero value.
 func positive[T comparable](n T) string {
@@ -83,10 +86,13 @@ func positive[T comparable](n T) string {
 	return fmt.Sprint(n)
 }
 
-// dotted puts the parts of a line together that are not empty.
-func dotted(parts ...string) string {
-	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), " · ")
+// listed puts the parts together that are not empty.
+func listed(separator string, parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), separator)
 }
+
+// dotted puts the parts of a line together that are not empty.
+func dotted(parts ...string) string { return listed(" · ", parts...) }
 
 // A Palette colours text for terminals. The zero value leaves text as it is.
 type Palette struct{ On bool }

@@ -6,6 +6,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/config"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/rules"
@@ -29,7 +30,7 @@ func listRules(c *call) error {
 		}
 		profile = configurations[0].profile
 	}
-	return c.answer(format.Rules(profile, chosenRules(profile, nil)))
+	return c.answer(format.Rules(profile, new(config.File).Chosen(profile)))
 }
 
 func explainCommand() command {

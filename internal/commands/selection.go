@@ -24,13 +24,13 @@ func matching(all []*rules.Rule, patterns []string) (meant []*rules.Rule, err er
 	return meant, nil
 }
 
-// selectedRules are the rules that a command runs: chosenRules, or those of --rule, without those of --skip.
+// selectedRules are the rules that a command runs: those of its profile and configuration, or those of --rule, without those of --skip.
 func (c *call) selectedRules(profile *analyze.Profile, file *config.File) ([]*rules.Rule, error) {
 	selected, err := matching(rules.All(), c.StringSlice("rule"))
 	if err != nil {
 		return nil, usagef("--rule: %v", err)
 	} else if selected == nil {
-		selected = chosenRules(profile, file)
+		selected = file.Chosen(profile)
 	}
 	skipped, err := matching(rules.All(), c.StringSlice("skip"))
 	if err != nil {
@@ -41,13 +41,6 @@ func (c *call) selectedRules(profile *analyze.Profile, file *config.File) ([]*ru
 		return nil, usagef("the flags, profile and configuration leave no rule to run")
 	}
 	return selected, nil
-}
-
-// chosenRules are the rules that a profile chooses and a configuration does not switch off, sorted by id. Either may be nil.
-func chosenRules(profile *analyze.Profile, file *config.File) []*rules.Rule {
-	return slices.DeleteFunc(rules.All(), func(rule *rules.Rule) bool {
-		return file.Off(rule.ID) || profile != nil && !profile.Selects(rule)
-	})
 }
 
 func profileFlag(usage string) cli.Flag {

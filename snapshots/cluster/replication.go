@@ -164,6 +164,15 @@ func (location Location) String() string {
 	return location.Region + "." + location.Zone
 }
 
+// MarshalText prints the location in reports.
+func (location Location) MarshalText() ([]byte, error) { return []byte(location.String()), nil }
+
+// UnmarshalText reads it from a saved report.
+func (location *Location) UnmarshalText(text []byte) (err error) {
+	*location, err = ParseLocation(string(text))
+	return err
+}
+
 // Domain returns the failure domain that a node at this location belongs to at a scope: its region without the zone, or
 // its zone with the region. It reports false if the location has no label there, and at NodeScope, where each node is
 // a domain of its own.
