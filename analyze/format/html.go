@@ -69,16 +69,18 @@ var htmlTemplate = sync.OnceValue(func() *template.Template {
 		"add":        func(a, b int) int { return a + b },
 		"place":      func(f *rules.Finding) string { return placeText(&f.At) },
 		"severities": func() []rules.Severity { return []rules.Severity{rules.Error, rules.Warning, rules.Note} },
-		// ticks are the parts of a documentation: text and code by turns.
-		"ticks": func(text string) []string {
-			parts := strings.Split(text, "`")
-			for i := 0; i < len(parts); i += 2 {
-				parts[i] = strings.ReplaceAll(parts[i], "*", "")
-			}
-			return parts
-		},
+		"ticks":      ticks,
 	}).Parse(htmlPage))
 })
+
+// ticks are the parts of a documentation: text and code by turns.
+func ticks(text string) []string {
+	parts := strings.Split(text, "`")
+	for i := 0; i < len(parts); i += 2 {
+		parts[i] = strings.ReplaceAll(parts[i], "*", "")
+	}
+	return parts
+}
 
 // An htmlFrame is a page that needs nothing else: the blocks of an answer, or the clusters of a report.
 type htmlFrame struct {

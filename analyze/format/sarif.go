@@ -154,7 +154,7 @@ func sarifPlace(r *analyze.Result, at snapshots.Position) sarif {
 func sarifEntities(s *rules.Subject) (list []sarif) {
 	path := ""
 	for _, step := range s.Path() {
-		path = strings.TrimPrefix(path+"/"+step.Kind+"/"+step.Name, "/")
+		path = listed("/", path, step.Kind, step.Name)
 		list = append(list, sarif{"name": step.Name, "fullyQualifiedName": path, "kind": step.Kind})
 	}
 	if len(list) == 0 {

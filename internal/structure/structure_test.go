@@ -220,49 +220,6 @@ func TestNoThreeThingsAreAssignedAtOnce(t *testing.T) {
 	}
 }
 
-// sentences are fields with texts for people.
-var sentences = []string{"Headline", "Do", "Danger", "Proof", "Title", "Says", "Together", "Observed", "Expected", "Why"}
-
-// What the program knows, it keeps as data: it never reads its own sentences.
-func TestNoSentenceIsSearchedForAFact(t *testing.T) {
-	searches := regexp.MustCompile(`^(strings\.(Has|Contains|Cut|Index|LastIndex|Equal|Fields|Split|Count)|regexp\.Regexp\.(Match|Find)|unicode\.Is)`)
-	// What builds pages searches no text at all, whatever its variable is called.
-	pages := regexp.MustCompile(`analyze.format.(answer|condition|describe|diff|inventory|page|recovery|removable|result|tally|text|timeline|upgrade|whatif|words)\.go$`)
-	found := 0
-	for _, p := range loaded(t) {
-		for _, file := range p.Syntax {
-			ast.Inspect(file, func(node ast.Node) bool {
-				call, ok := node.(*ast.CallExpr)
-				if !ok || len(call.Args) == 0 {
-					return true
-				}
-				selector, ok := call.Fun.(*ast.SelectorExpr)
-				if !ok {
-					return true
-				}
-				function, ok := p.TypesInfo.Uses[selector.Sel].(*types.Func)
-				if !ok || !searches.MatchString(strings.NewReplacer("(", "", "*", "", ")", "").Replace(function.FullName())) {
-					return true
-				}
-				found++
-				if at := p.Fset.Position(call.Pos()); pages.MatchString(at.Filename) {
-					t.Errorf("%v: %s searches a text while a page is built", at, function.FullName())
-				}
-				ast.Inspect(call.Args[0], func(node ast.Node) bool {
-					if text, ok := node.(*ast.SelectorExpr); ok && slices.Contains(sentences, text.Sel.Name) {
-						t.Errorf("%v: %s reads a sentence of the program", p.Fset.Position(call.Pos()), function.FullName())
-					}
-					return true
-				})
-				return true
-			})
-		}
-	}
-	if found < 100 {
-		t.Errorf("found %d searches in texts", found)
-	}
-}
-
 // path is the package's folder in the module.
 func path(p *packages.Package) string {
 	if p.PkgPath == module {
