@@ -123,7 +123,7 @@ func TestWorstDays(t *testing.T) {
 			lost: "N2,N3", left: "[N1]", whole: "0-3", rules: "[100,3]",
 		},
 		{
-			day: "all-data-nodes-lost", but: "a backup has nothing new", lost: "N2,N3,N4", left: "[N1 N5]", kept: true, does: AddMembers,
+			day: "all-data-nodes-lost", but: "a backup has nothing new", lost: "N2,N3,N4", says: "was on N3 (n4) and N4 (n5).", left: "[N1 N5]", kept: true, does: AddMembers,
 		},
 		{day: "all-data-nodes-lost", but: "most metadata servers are gone, too", lost: "N1,N2,N3,N4", left: "[N5]"},
 		{day: "metadata-in-object-store", but: "n1 is gone, too", change: func(d day) { d.remove("n1") }, lost: "N1,N2,N3", left: "[]", kept: true},
@@ -189,6 +189,9 @@ func TestDaysWithoutPlan(t *testing.T) {
 		{"provisioned-replacements", "", func(d day) { d.remove("n1", "snapshots") }, "No recovery is needed: "},
 		{"all-data-nodes-lost", "N3", nil, "Copy the data directory of N4"},
 		{"metadata-in-object-store", "N2,N3", func(d day) { d.remove("metadata") }, "etcdctl snapshot save"},
+		{"metadata-in-object-store", "N2,N3", func(d day) { d.remove("metadata/bifrost_config") }, "Copy the whole metadata again: it has no log 0"},
+		{"metadata-in-object-store", "N2,N3", func(d day) { d.remove("metadata/partition_table") }, "Copy the whole metadata again: it has no partition table"},
+		{"replaced-yesterday", "N1,N3", func(d day) { d.remove("n1") }, "name the snapshots alone"},
 		{"idle-partitions-without-snapshot", "", func(d day) { d.remove("snapshots/3/latest.json") }, "Copy latest.json of partition 3"},
 		{"metadata-in-object-store", "N2,N3", func(d day) { d.remove("n1/db") }, "Copy the whole folder db of N1"},
 		{"rules", "N2,N3", func(d day) { // the cluster that has more is not that of the snapshots

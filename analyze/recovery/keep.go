@@ -58,11 +58,11 @@ func (r *Plan) missing(fsys fs.FS) (missing []string) {
 		}
 	}
 	if reason := incomplete(s); reason != "" {
-		whose := "a node"
-		if len(r.Left) > 0 {
-			whose = wording.Or(r.Left)
+		what := "metadata again"
+		if keepers := r.survivors(func(c *Copy) bool { return c.Index > 0 }); len(keepers) > 0 {
+			what = "folder " + metadataFolder + " of " + wording.Or(keepers)
 		}
-		lacks("the whole folder %s of %s: %s.", metadataFolder, whose, reason)
+		lacks("the whole %s: %s.", what, reason)
 	}
 	return missing
 }
@@ -80,6 +80,9 @@ func incomplete(s *snapshots.Snapshot) string {
 				return p.Error()
 			}
 		}
+	}
+	if s.Partitions == nil {
+		return "it has no partition table"
 	}
 	for p := range s.Partitions.All() {
 		log := s.Logs.Get(p.Log)

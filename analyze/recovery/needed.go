@@ -101,8 +101,10 @@ func (r *Plan) stops(newStore bool) string {
 		return "The metadata store is gone for good. The cluster cannot work without a recovery."
 	}
 	r.kept = majority == worlds.Yes
-	// An emptied node has lost its records, and may still vote.
-	gone := r.nodes(func(n *snapshots.Node) bool { return r.isLost(n) || r.emptied(n) })
+	// An emptied node has lost its records, and may still vote. A node without records and partitions only has to be started again, with an empty disk.
+	gone := r.nodes(func(n *snapshots.Node) bool {
+		return (r.isLost(n) || r.emptied(n)) && (n.Has(cluster.RoleLogServer) || n.Has(cluster.RoleWorker))
+	})
 	voting := repair
 	voting.Majority = true
 	rest := evidence.After(&voting).Without(gone...)

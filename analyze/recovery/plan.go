@@ -3,14 +3,12 @@ package recovery
 import (
 	"fmt"
 	"io/fs"
-	"slices"
 	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/stores"
 )
 
 // NewPlan plans the recovery of a cluster from copies of its data directories and snapshots. Their databases are in the file system.
@@ -21,7 +19,7 @@ func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request)
 	}
 	if s.Nodes != nil {
 		r.Copies = copiesOf(s, fsys)
-	} else if slices.ContainsFunc(s.Stores, func(store *stores.Store) bool { return store.LogServer != nil }) {
+	} else if len(s.Stores)+len(s.Markers) > 0 {
 		return nil, fmt.Errorf(`%w disks without their metadata. Add the folder %s of a node, a copy of the bucket, or what "etcdctl snapshot save" writes. `+
 			"If the metadata is lost, too, name the snapshots alone", ErrNoRecovery, metadataFolder)
 	}
@@ -37,7 +35,9 @@ func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request)
 		}
 		r.muster(gone)
 		reason := r.stops(request.NewStore)
-		if reason == "" {
+		if reason == "" && len(r.Lost) > 0 && incomplete(s) != "" {
+			reason = "Nobody can tell yet whether a recovery is needed."
+		} else if reason == "" {
 			r.onlyStart()
 			return r, nil
 		}

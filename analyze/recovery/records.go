@@ -108,7 +108,8 @@ func (l *leftover) follow(p metadata.Partition, log *snapshots.Log) PartitionLef
 	for i := 0; log != nil && i < len(log.Segments); i++ {
 		segment := &log.Segments[i]
 		p.Index = max(p.Index, segment.Index+1)
-		if segment.Placement == nil { // a seal, at the end
+		if segment.Placement == nil { // a seal at the end, or a local segment, whose records nobody reads here
+			ends = ends && (segment.Kind == snapshots.SealMarker || i+1 < len(log.Segments))
 			continue
 		}
 		id, last := uint64(segment.Loglet), i+1 == len(log.Segments) // if no node has the last one, nobody knows its end

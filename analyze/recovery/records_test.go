@@ -108,6 +108,10 @@ func TestLogsThatMayGoOn(t *testing.T) {
 	if p := new(leftover).follow(metadata.Partition{}, sealed); p.Gone != 0 || !p.Cut {
 		t.Errorf("nobody has the open segment, and the lost records are counted: %+v", p)
 	}
+	local := &snapshots.Log{Segments: []snapshots.Segment{{BaseLSN: 1, Kind: snapshots.Local}}}
+	if p := new(leftover).follow(metadata.Partition{}, local); !p.Cut {
+		t.Errorf("a local segment counts as read: %+v", p)
+	}
 	stray := &leftover{has: []cluster.NodeID{2}, tails: map[uint64]uint64{id: 2}, records: records}
 	if p := stray.follow(metadata.Partition{}, log); p.Until != 0 || !p.Cut {
 		t.Errorf("a node outside of the nodeset counts: %+v", p)

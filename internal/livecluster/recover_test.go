@@ -90,12 +90,23 @@ var worstDays = []worstDay{
 		}
 	}},
 	{name: "three of five, and they are a majority", nodes: 5, left: []int{1, 2, 3}, kept: true, before: func(r *rescuer) {
-		r.Eventually("put a log on the nodes that are lost", func() error {
-			_, err := r.typed("restatectl config set --log-default-nodeset-size 5 && restatectl logs reconfigure --log-id 0-3 --provider replicated --nodeset N1,N2,N3,N4,N5")
-			return err
-		})
+		r.place(5, "N1,N2,N3,N4,N5")
 		r.send(3)
 	}, then: func(r *rescuer) { r.shell("restatectl logs list | grep 'Nodeset size: 5'") }},
+	{name: "three of five, and only a backup has the logs", nodes: 5, left: []int{1, 2, 3}, kept: true,
+		settings: []string{"worker.trim", "bifrost.disable-auto-improvement = true\nworker.trim"}, before: func(r *rescuer) {
+			r.place(2, "N4,N5 --sequencer N4")
+			r.must("config", "set", "--log-default-nodeset-size", "0")
+			r.send(3)
+			r.copy(4)
+		}, then: func(r *rescuer) {
+			r.uses(4, recovery.InUse)
+			for id := range cluster.PartitionID(partitions) {
+				if lost := r.requests.lost(id); lost > 0 {
+					r.t.Errorf("partition %d lost %d requests that the backup has", id, lost)
+				}
+			}
+		}},
 	{name: "all data nodes, and the metadata servers are others", nodes: 5, left: []int{1, 2, 3}, apart: true, kept: true, before: (*rescuer).save},
 	{name: "one of three, and the metadata is in a bucket", left: []int{1}, kept: true, before: (*rescuer).recoverOnce,
 		after: func(r *rescuer) { r.shell("cp -r %s/N1 %s/moved-away", r.aside, r.copies) }},
@@ -302,6 +313,18 @@ func (r *rescuer) away(back func()) {
 	r.shell("rm -r %s/n1/db; cp -r %s %[1]s/n1", r.Dir(1), old)
 }
 
+// place gives all logs new segments on so many nodes.
+func (r *rescuer) place(size int, nodeset string) {
+	r.Eventually("move the logs", func() error {
+		_, err := r.typed(fmt.Sprintf("restatectl config set --log-default-nodeset-size %d && restatectl logs reconfigure --log-id 0-3 --provider replicated --nodeset %s", size, nodeset))
+		list, _ := r.try("logs", "list")
+		if err == nil && len(regexp.MustCompile(fmt.Sprintf(`\[(N\d, ){%d}N\d\]`, size-1)).FindAllString(list, -1)) < partitions {
+			err = errors.New(list)
+		}
+		return err
+	})
+}
+
 // uses checks what the plan made of the copy of a node.
 func (r *rescuer) uses(id cluster.NodeID, use recovery.CopyUse) {
 	if !slices.ContainsFunc(r.found, func(c recovery.Copy) bool { return c.Node == id.String() && c.Use == use }) {
@@ -419,7 +442,10 @@ func (r *rescuer) follow() (plan *recovery.Plan) {
 		}
 		if a.Kind == recovery.FillStore {
 			r.shell("RESTATECTL_ADDRESS=%s %s | grep 'filled before'", r.node(1).address(), step.Command)
-			r.shell("[ ! -e %s/nodes.sh ] || sh -e %[1]s/nodes.sh", r.plan) // put.sh repeats it after a failure
+			r.Eventually("change the nodes again, as put.sh does after a failure", func() error { // it fails until the server has seen the first change
+				_, err := r.typed(fmt.Sprintf("[ ! -e %s/nodes.sh ] || sh -e %[1]s/nodes.sh", r.plan))
+				return err
+			})
 		}
 		if shows == nil {
 			r.Eventually("see this: "+step.Proof, func() error { return r.proven(step.Proof, nil) })
@@ -478,6 +504,9 @@ func (r *rescuer) do(a recovery.Action, step condition.Step, plan *recovery.Plan
 	case recovery.RestoreBackups:
 		for _, id := range a.Nodes {
 			r.shell("mkdir %s; cp -r %s/n%d %[1]s", r.Dir(int(id)), r.copies, int(id))
+			if strings.Contains(step.Do, "Leave out replicated-metadata-server") {
+				r.shell("rm -r %s/replicated-metadata-server", data(id))
+			}
 		}
 	case recovery.MovePartitions:
 		r.shell("mv %s/db %s", data(a.Nodes[0]), r.aside)

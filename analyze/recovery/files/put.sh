@@ -3,7 +3,7 @@
 set -eu
 cd "$(dirname "$0")"
 version=0
-trap '[ $? = 0 ] || echo "FAILED. See what is above, and run this script again." >&2' EXIT
+trap '[ $? = 0 ] || echo "FAILED. See what is above, and run this script again in some seconds." >&2' EXIT
 
 # found prints the fingerprint of the cluster.
 found() {
