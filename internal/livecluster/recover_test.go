@@ -90,23 +90,23 @@ var worstDays = []worstDay{
 		}
 	}},
 	{name: "three of five, and they are a majority", nodes: 5, left: []int{1, 2, 3}, kept: true, before: func(r *rescuer) {
-		r.place(5, "N1,N2,N3,N4,N5")
+		r.must("config", "set", "--log-default-nodeset-size", "5")
+		r.place(5)
 		r.send(3)
 	}, then: func(r *rescuer) { r.shell("restatectl logs list | grep 'Nodeset size: 5'") }},
-	{name: "three of five, and only a backup has the logs", nodes: 5, left: []int{1, 2, 3}, kept: true,
-		settings: []string{"worker.trim", "bifrost.disable-auto-improvement = true\nworker.trim"}, before: func(r *rescuer) {
-			r.place(2, "N4,N5 --sequencer N4")
-			r.must("config", "set", "--log-default-nodeset-size", "0")
-			r.send(3)
-			r.copy(4)
-		}, then: func(r *rescuer) {
-			r.uses(4, recovery.InUse)
-			for id := range cluster.PartitionID(partitions) {
-				if lost := r.requests.lost(id); lost > 0 {
-					r.t.Errorf("partition %d lost %d requests that the backup has", id, lost)
-				}
+	{name: "three of five, and only a backup has the logs", nodes: 5, left: []int{1, 2, 3}, kept: true, before: func(r *rescuer) {
+		r.must("nodes", "set-storage-state", "--nodes", "N1,N2,N3", "--storage-state", "read-only")
+		r.place(2)
+		r.send(3)
+		r.copy(4)
+	}, then: func(r *rescuer) {
+		r.uses(4, recovery.InUse)
+		for id := range cluster.PartitionID(partitions) {
+			if lost := r.requests.lost(id); lost > 0 {
+				r.t.Errorf("partition %d lost %d requests that the backup has", id, lost)
 			}
-		}},
+		}
+	}},
 	{name: "all data nodes, and the metadata servers are others", nodes: 5, left: []int{1, 2, 3}, apart: true, kept: true, before: (*rescuer).save},
 	{name: "one of three, and the metadata is in a bucket", left: []int{1}, kept: true, before: (*rescuer).recoverOnce,
 		after: func(r *rescuer) { r.shell("cp -r %s/N1 %s/moved-away", r.aside, r.copies) }},
@@ -314,9 +314,9 @@ func (r *rescuer) away(back func()) {
 }
 
 // place gives all logs new segments on so many nodes.
-func (r *rescuer) place(size int, nodeset string) {
+func (r *rescuer) place(size int) {
 	r.Eventually("move the logs", func() error {
-		_, err := r.typed(fmt.Sprintf("restatectl config set --log-default-nodeset-size %d && restatectl logs reconfigure --log-id 0-3 --provider replicated --nodeset %s", size, nodeset))
+		_, err := r.typed("restatectl logs reconfigure --log-id 0-3")
 		list, _ := r.try("logs", "list")
 		if err == nil && len(regexp.MustCompile(fmt.Sprintf(`\[(N\d, ){%d}N\d\]`, size-1)).FindAllString(list, -1)) < partitions {
 			err = errors.New(list)
@@ -442,16 +442,23 @@ func (r *rescuer) follow() (plan *recovery.Plan) {
 		}
 		if a.Kind == recovery.FillStore {
 			r.shell("RESTATECTL_ADDRESS=%s %s | grep 'filled before'", r.node(1).address(), step.Command)
-			r.Eventually("change the nodes again, as put.sh does after a failure", func() error { // it fails until the server has seen the first change
-				_, err := r.typed(fmt.Sprintf("[ ! -e %s/nodes.sh ] || sh -e %[1]s/nodes.sh", r.plan))
-				return err
-			})
+			r.repeat(fmt.Sprintf("[ ! -e %s/nodes.sh ] || sh -e %[1]s/nodes.sh", r.plan)) // as put.sh does after a failure
+		} else if a.Kind == recovery.AddMembers || a.Kind == recovery.Replicate {
+			r.repeat(step.Command)
 		}
 		if shows == nil {
 			r.Eventually("see this: "+step.Proof, func() error { return r.proven(step.Proof, nil) })
 		}
 	}
 	return plan
+}
+
+// repeat types a command that has worked. It may fail until the server has seen its first change.
+func (r *rescuer) repeat(command string) {
+	r.Eventually("repeat "+command, func() error {
+		_, err := r.typed(command)
+		return err
+	})
 }
 
 // compare types the last step of a plan, and fails unless the recovery is complete.
@@ -513,6 +520,10 @@ func (r *rescuer) do(a recovery.Action, step condition.Step, plan *recovery.Plan
 	case recovery.ChangeSettings:
 		if strings.Contains(step.Do, "a new place") {
 			r.settings()
+			break
+		}
+		for i := range r.nodes { // they have no auto-provision but that of the step
+			r.shell("{ echo '%s'; grep -v ^auto-provision %s; } > changed; mv changed %[2]s", regexp.MustCompile(`auto-provision = \w+`).FindString(step.Do), r.Config(i+1))
 		}
 	case recovery.StartFirst:
 		if strings.Contains(step.Do, "replicated-metadata-server") {
