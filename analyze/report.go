@@ -159,16 +159,23 @@ type Inventory struct {
 
 // Locate fills in the line and column of every position, and reads each source once.
 func (r *Result) Locate() error {
-	all := make([]*snapshots.Position, 0, 2*len(r.Findings))
+	var all []*snapshots.Position
 	for i := range r.Findings {
-		f := &r.Findings[i]
-		all = append(all, &f.At)
-		for k := range f.Related {
-			all = append(all, &f.Related[k].At)
-		}
+		all = append(all, Places(&r.Findings[i])...)
 	}
 	_, err := Locate(all)
 	return err
+}
+
+// Places are all positions that some findings name.
+func Places(findings ...*rules.Finding) (all []*snapshots.Position) {
+	for _, f := range findings {
+		all = append(all, &f.At)
+		for i := range f.Related {
+			all = append(all, &f.Related[i].At)
+		}
+	}
+	return all
 }
 
 // Locate fills in the line and column of positions, and returns the lines that it could read. It reads each source once.

@@ -213,8 +213,12 @@ func (r *Result) restore() error {
 		seen[o.Rule] = true
 	}
 	for i := range r.Findings {
-		if err := restore(&r.Findings[i]); err != nil {
-			return err
+		f := &r.Findings[i]
+		f.Related, f.Steps = orEmpty(f.Related), orEmpty(f.Steps)
+		if f.Title == "" || f.Message == "" {
+			return fmt.Errorf("the finding %q says nothing", f.Fingerprint)
+		} else if slices.ContainsFunc(Places(f), func(at *snapshots.Position) bool { return at.Line < 0 || at.Column < 0 }) {
+			return fmt.Errorf("the finding %q is on a line or column below 0", f.Fingerprint)
 		}
 	}
 	r.sort()
@@ -228,21 +232,6 @@ func (r *Result) restore() error {
 		if !told[f] {
 			return fmt.Errorf("the finding %q is among its own causes", f.Fingerprint)
 		}
-	}
-	return nil
-}
-
-func restore(f *rules.Finding) error {
-	f.Related, f.Steps = orEmpty(f.Related), orEmpty(f.Steps)
-	places := []snapshots.Position{f.At}
-	for _, related := range f.Related {
-		places = append(places, related.At)
-	}
-	switch {
-	case f.Title == "" || f.Message == "":
-		return fmt.Errorf("the finding %q says nothing", f.Fingerprint)
-	case slices.ContainsFunc(places, func(l snapshots.Position) bool { return l.Line < 0 || l.Column < 0 }):
-		return fmt.Errorf("the finding %q is on a line or column below 0", f.Fingerprint)
 	}
 	return nil
 }

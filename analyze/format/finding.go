@@ -35,14 +35,7 @@ func (p *page) inFull(findings []*rules.Finding) {
 
 // linesOf finds the places of findings in their sources, and returns their lines. What cannot be read has none.
 func linesOf(findings []*rules.Finding) map[snapshots.Position]snapshots.Line {
-	var positions []*snapshots.Position
-	for _, f := range findings {
-		positions = append(positions, &f.At)
-		for i := range f.Related {
-			positions = append(positions, &f.Related[i].At)
-		}
-	}
-	lines, _ := analyze.Locate(positions)
+	lines, _ := analyze.Locate(analyze.Places(findings...))
 	return lines
 }
 

@@ -40,7 +40,7 @@ func Rules(profile *analyze.Profile, list []*rules.Rule) Answer {
 		for _, rule := range list {
 			ids, severities = max(ids, len(rule.ID)+2), max(severities, len(rule.Severity.String())+1)
 		}
-		p.Width = ids + severities + 39
+		p.Width = ids + severities + 39 // 38 columns for the summary
 		for _, rule := range list {
 			p.item(0, ids+severities, phrase(padded(rule.ID, ids), severityStyles[rule.Severity].of(rule.Severity.String())), rule.Summary)
 		}
