@@ -20,8 +20,7 @@ type describer struct {
 func (w *describer) log(log *snapshots.Log) LogDescription {
 	described := LogDescription{Log: log.ID, Segments: len(log.Segments)}
 	if head := log.Head(); head != nil {
-		lsn, tail := head.BaseLSN, w.segment(log, len(log.Segments)-1)
-		described.HeadLSN, described.Tail = &lsn, &tail
+		described.HeadLSN, described.Tail = new(head.BaseLSN), new(w.segment(log, len(log.Segments)-1))
 	}
 	return described
 }
@@ -68,11 +67,7 @@ func lastLSN(log *snapshots.Log, i int) *cluster.LSN {
 	if i+1 >= len(log.Segments) {
 		return nil
 	}
-	last := log.Segments[i+1].BaseLSN
-	if last > 0 {
-		last--
-	}
-	return &last
+	return new(max(log.Segments[i+1].BaseLSN, 1) - 1)
 }
 
 func segmentState(log *snapshots.Log, i int) SegmentState {
@@ -212,12 +207,8 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 			known = false
 			continue
 		}
-		counts := slices.Contains(effective, m.Node)
-		accepts := writes(member)
-		answers := member.MayAnswer()
-		m.Effective = &counts
-		m.AcceptsWrites = &accepts
-		m.MayAnswer = &answers
+		m.Effective = new(slices.Contains(effective, m.Node))
+		m.AcceptsWrites, m.MayAnswer = new(writes(member)), new(member.MayAnswer())
 		if member.Class == cluster.Active {
 			m.Name, m.Location = w.snapshot.Nodes.Get(id).Name, member.Location
 		}

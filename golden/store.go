@@ -2,7 +2,6 @@ package golden
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,10 +12,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync/atomic"
-
-	"github.com/goccy/go-yaml"
-	"github.com/goccy/go-yaml/ast"
 
 	"restate-lint/analyze"
 	"restate-lint/internal/committed"
@@ -144,218 +139,71 @@ func (g *Golden) fact(name string) string { return g.Facts[analyze.WholeCluster]
 // cluster tells clusters apart; empty if the report does not say which one it is about.
 func (g *Golden) cluster() string { return cmp.Or(g.fact("fingerprint"), g.fact("name")) }
 
-func (s Store) read(file string, most int64) ([]byte, error) {
-	root, err := s.open()
-	if err != nil {
-		return nil, committed.Reason(err)
-	}
-	defer func() { _ = root.Close() }()
-	text, err := committed.Read(root, file, most)
-	return text, committed.Reason(err)
+func (s Store) read(file string, most int64) (text []byte, err error) {
+	err = s.within(func(root *os.Root) error {
+		text, err = committed.Read(root, file, most)
+		return err
+	})
+	return text, err
 }
 
-// open opens the directory: the one that the paths of the goldens name, also where .. follows a link.
-func (s Store) open() (*os.Root, error) { return os.OpenRoot(filepath.Clean(s.Dir)) }
+// within does something in the directory: the one that the paths of the goldens name, also where .. follows a link. The error names no path.
+func (s Store) within(do func(*os.Root) error) error {
+	root, err := os.OpenRoot(filepath.Clean(s.Dir))
+	if err == nil {
+		err = cmp.Or(do(root), root.Close())
+	}
+	return committed.Reason(err)
+}
 
 // List returns the names of all captures that have a golden, sorted. A store that does not exist has none.
-func (s Store) List() ([]string, error) {
-	root, err := s.open()
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", s.Dir, committed.Reason(err))
-	}
-	defer func() { _ = root.Close() }()
-	var names []string
-	err = fs.WalkDir(root.FS(), ".", func(file string, entry fs.DirEntry, err error) error {
-		if err != nil {
-			return fmt.Errorf("%s: %w", s.path(file), committed.Reason(err))
-		}
-		if name, ok := s.captureOf(file); ok && !entry.IsDir() && strings.HasSuffix(file, s.suffix()) {
-			names = append(names, name)
-		}
-		return nil
+func (s Store) List() (names []string, err error) {
+	at := "."
+	err = s.within(func(root *os.Root) error {
+		return fs.WalkDir(root.FS(), ".", func(file string, entry fs.DirEntry, err error) error {
+			if name, ok := s.captureOf(file); err == nil && ok && !entry.IsDir() {
+				names = append(names, name)
+			}
+			at = file
+			return err
+		})
 	})
+	if err != nil && (at != "." || !errors.Is(err, fs.ErrNotExist)) {
+		return nil, fmt.Errorf("%s: %w", s.path(at), err)
+	}
 	slices.SortFunc(names, natural)
-	return names, err
+	return names, nil
 }
 
 // Write makes a golden the accepted one of its capture. If that fails, the one before stays as it is.
 func (s Store) Write(g *Golden) error {
-	if err := s.write(s.file(g.Capture), g.Encode()); err != nil {
-		return fmt.Errorf("%s: %w", s.Path(g.Capture), committed.Reason(err))
+	file := s.file(g.Capture)
+	err := os.MkdirAll(filepath.Clean(s.Dir), 0o777) //nolint:gosec // as the umask wants it; goldens are no secret
+	if err == nil {
+		err = s.within(func(root *os.Root) error {
+			if err := root.MkdirAll(path.Dir(file), 0o777); err != nil {
+				return err
+			}
+			return committed.Write(root, file, g.Encode(), 0o666)
+		})
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", s.path(file), committed.Reason(err))
 	}
 	return nil
-}
-
-func (s Store) write(file string, text []byte) error {
-	if err := os.MkdirAll(filepath.Clean(s.Dir), 0o777); err != nil { //nolint:gosec // as the umask wants it; goldens are no secret
-		return err
-	}
-	root, err := s.open()
-	if err != nil {
-		return err
-	}
-	defer func() { _ = root.Close() }()
-	if err := root.MkdirAll(path.Dir(file), 0o777); err != nil {
-		return err
-	}
-	return committed.Write(root, file, text, 0o666)
 }
 
 // Remove removes the golden of a capture, if there is one, and the folders that are empty then.
 func (s Store) Remove(name string) error {
-	file := s.file(name)
-	root, err := s.open()
-	if err == nil {
-		defer func() { _ = root.Close() }()
-		err = root.Remove(file)
-	}
+	err := s.within(func(root *os.Root) error {
+		err := root.Remove(s.file(name))
+		for folder := path.Dir(s.file(name)); err == nil && folder != "." && root.Remove(folder) == nil; { // which fails for one that is not empty
+			folder = path.Dir(folder)
+		}
+		return err
+	})
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s: %w", s.path(file), committed.Reason(err))
-	}
-	for folder := path.Dir(file); err == nil && folder != "."; folder = path.Dir(folder) {
-		err = root.Remove(folder) // which fails for one that is not empty
-	}
-	return nil
-}
-
-// RedactionsFile has the redactions of a store. Goldens can only be compared with the redactions that they were made with.
-const RedactionsFile = "redactions.yaml"
-
-// A Redaction keeps something out of goldens that must not be committed, such as the names of nodes.
-type Redaction struct {
-	// Match is a regular expression for what is replaced, wherever it stands. Of a fingerprint, the part behind the @ is
-	// redacted, and gets a mark that is another one for another entity: "@part/[node name]~3f0c".
-	Match string
-	// Placeholder stands there instead, and says what it was: "[node name]".
-	Placeholder string
-	Reason      string
-
-	match        *regexp.Regexp // matches placeholders as well, which stay
-	placeholders []string       // of all redactions
-	used         atomic.Bool
-}
-
-// UnmarshalYAML reads a redaction as it is written.
-func (r *Redaction) UnmarshalYAML(node ast.Node) error {
-	type plain Redaction
-	return yaml.NodeToValue(committed.AsWritten(node), (*plain)(r), yaml.Strict())
-}
-
-// Redactions are applied to every report before it is compared or written. Applying them twice changes nothing.
-type Redactions []*Redaction
-
-// marks match what stands behind an entity: what tells entities apart that were redacted, and findings about one entity.
-var marks = regexp.MustCompile(`(~[0-9a-f]{4})?(#\d+)?$`)
-
-// Apply returns a copy of the report with placeholders.
-func (r Redactions) Apply(g *Golden) *Golden {
-	if len(r) == 0 {
-		return g
-	}
-	redacted := &Golden{g.Capture, g.With(make(map[analyze.Entity]analyze.Facts), slices.Clone(g.Findings))}
-	for name, facts := range g.Facts {
-		redacted.Facts[name] = make(analyze.Facts)
-		for fact, value := range facts {
-			if text := r.replace(value.Text); text != value.Text {
-				_ = value.UnmarshalText([]byte(text)) // as it will be read from the golden
-			}
-			redacted.Facts[name][fact] = value
-		}
-	}
-	taken := make(map[string]bool)
-	for i := range redacted.Findings {
-		f := &redacted.Findings[i]
-		f.Title = r.replace(f.Title)
-		_, entity, _ := strings.Cut(f.Fingerprint, "@")
-		entity = marks.ReplaceAllString(entity, "")
-		if now := r.replace(entity); now != entity {
-			marked := fmt.Sprintf("%s@%s~%.2x", f.Rule, now, sha256.Sum256([]byte(f.Fingerprint)))
-			f.Fingerprint = marked
-			for n := 2; taken[f.Fingerprint]; n++ {
-				f.Fingerprint = fmt.Sprintf("%s#%d", marked, n)
-			}
-		}
-		taken[f.Fingerprint] = true
-	}
-	return redacted
-}
-
-func (r Redactions) replace(text string) string {
-	for _, one := range r {
-		text = one.match.ReplaceAllStringFunc(text, func(found string) string {
-			if found != one.Placeholder && slices.Contains(one.placeholders, found) {
-				return found
-			}
-			one.used.Store(true)
-			return one.Placeholder
-		})
-	}
-	return text
-}
-
-// Useless are the redactions that matched nothing in all reports so far.
-func (r Redactions) Useless() Redactions {
-	return slices.DeleteFunc(slices.Clone(r), func(one *Redaction) bool { return one.used.Load() })
-}
-
-// Redactions reads the redactions of the store; none if it has no such file. The error says where.
-func (s Store) Redactions() (Redactions, error) {
-	text, err := s.read(RedactionsFile, 8<<10) // the library needs time that grows with the square of the size
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	var r Redactions
-	if err == nil {
-		r, err = DecodeRedactions(text)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", s.path(RedactionsFile), err)
-	}
-	return r, nil
-}
-
-// DecodeRedactions reads the text of a RedactionsFile: "redactions:" and a list.
-func DecodeRedactions(text []byte) (r Redactions, err error) {
-	defer func() {
-		if recover() != nil { // the library panics on some wrong files
-			err = errors.New("cannot be read as YAML")
-		}
-	}()
-	var file struct{ Redactions Redactions }
-	if err := yaml.UnmarshalWithOptions(text, &file, yaml.Strict()); err != nil {
-		return nil, err
-	}
-	var placeholders, quoted []string
-	for i, one := range file.Redactions {
-		if err := one.check(); err != nil {
-			return nil, fmt.Errorf("redaction %d: %w", i+1, err)
-		}
-		placeholders, quoted = append(placeholders, one.Placeholder), append(quoted, regexp.QuoteMeta(one.Placeholder))
-	}
-	for _, one := range file.Redactions {
-		one.placeholders = placeholders
-		one.match = regexp.MustCompile(strings.Join(quoted, "|") + "|(?:" + one.Match + ")")
-	}
-	return file.Redactions, nil
-}
-
-func (r *Redaction) check() error {
-	if r == nil {
-		return errors.New("it is empty")
-	}
-	match, err := regexp.Compile(r.Match)
-	switch {
-	case err != nil:
-		return fmt.Errorf("match: %w", err)
-	case match.MatchString(""):
-		return fmt.Errorf("match: %q matches the empty text", r.Match)
-	case strings.TrimSpace(r.Reason) == "":
-		return errors.New("it has no reason: say why the text must not be committed")
-	case strings.TrimSpace(r.Placeholder) == "":
-		return errors.New("it has no placeholder, such as \"[node name]\"")
+		return fmt.Errorf("%s: %w", s.Path(name), err)
 	}
 	return nil
 }

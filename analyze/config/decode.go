@@ -45,10 +45,10 @@ func (p *Problem) Error() string {
 
 func problemOf(file string, err error) *Problem {
 	p := &Problem{File: file, Message: err.Error()}
-	if at := yaml.Error(nil); errors.As(err, &at) {
+	if at, ok := errors.AsType[yaml.Error](err); ok {
 		p.Position, p.Message = positionOf(at.GetToken()), at.GetMessage()
 	}
-	if of := (*yaml.TypeError)(nil); errors.As(err, &of) {
+	if of, ok := errors.AsType[*yaml.TypeError](err); ok {
 		p.Message = fmt.Sprintf("a value of type %v is expected here", of.DstType.Kind())
 	}
 	return p
@@ -88,9 +88,7 @@ func decode(text []byte, into any) (err error) {
 
 // bounded refuses what would take long to parse, and aliases: mostly they are patterns that lack quotes.
 func bounded(tokens token.Tokens) error {
-	open := 0
-	line := 0
-	onLine := 0
+	var open, line, onLine int
 	for _, t := range tokens {
 		if t.Position.Line != line {
 			line, onLine = t.Position.Line, 0

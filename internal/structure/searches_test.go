@@ -28,7 +28,7 @@ var searchers = map[string]string{
 		commands.selectionOf commands.share commands.timesStdin commands.today commands.unknownCommand commands.unknownFlag commands.viewOf commands.wishesOf`,
 	"it comes from a file": `
 		analyze.DecodeReport analyze.UnmarshalText analyze.identify analyze.outermost analyze.restore analyze.unpack config.oneLine config.validPattern
-		golden.Apply golden.List golden.captureOf golden.check format.excerpt format.newHTMLProblem commands.appendListed commands.helpOf`,
+		golden.Apply golden.captureOf golden.check format.excerpt format.newHTMLProblem commands.appendListed commands.helpOf`,
 	"it is escaped, or laid out, whatever it says": `
 		format.Clean format.EscapeJSON format.MarshalJSON format.isCommand format.markdown format.markdownCode format.fenced format.sarifMessage
 		format.Wrap format.soft format.withStep format.explain format.ticks commands.complain`,
