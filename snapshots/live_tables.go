@@ -150,24 +150,17 @@ func (l *Live) addSetting(c *cells) bool {
 		return false
 	}
 	value := cmp.Or(c.Cell("value").Str, "null")
-	written := text.Shorten(c.Cell("key").Str, 1024)
-	key, known := l.keys[written]
-	if !known {
-		key = newSettingKey(written)
-		l.keys[strings.Clone(written)] = key
-	}
+	key := l.key(c.Cell("key").Str)
 	setting := Setting{row: c.row, Node: node.ID, Key: key.name, Hash: hashOf(value)}
 	if !key.hides(value) {
-		setting.Value = strings.Clone(text.Shorten(WithoutLogin(value), 1024))
+		setting.Value = string(text.Kept(WithoutLogin(value)))
 	}
-	if l.Settings == nil {
-		l.Settings = make([]Setting, 0, 512) // each node has some 130
-	}
-	l.Settings = append(l.Settings, setting)
+	key.said = append(key.said, setting)
+	l.remembered++
 	return true
 }
 
 // rows counts what is kept.
 func (l *Live) rows() int {
-	return len(l.Nodes) + len(l.sights) + len(l.Processors) + len(l.Loglets) + len(l.Settings) + l.remembered
+	return len(l.Nodes) + len(l.sights) + len(l.Processors) + len(l.Loglets) + l.remembered
 }

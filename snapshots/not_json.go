@@ -22,12 +22,7 @@ func notADocument(f *file) string {
 	if f.key != "" {
 		return notJSON
 	}
-	content, err := f.Open(0)
-	if err != nil {
-		return notJSON
-	}
-	defer content.Close()
-	start, _ := io.ReadAll(io.LimitReader(content, 512))
+	start := f.Head(512)
 	kind, _ := f.label()
 	switch base := path.Base(string(f.Name)); {
 	case bytes.HasPrefix(start, []byte("\xff\xfe")) || bytes.HasPrefix(start, []byte("\xfe\xff")):
@@ -49,10 +44,8 @@ func notADocument(f *file) string {
 // captureInstead ends what is said of a text that people have at hand and that is too little for an answer.
 const captureInstead = ". A capture has the rest: restate-lint capture | sh > capture.tar"
 
-var (
-	// printed begins the tables that restatectl prints for people; a prompt and colours may stand before it.
-	printed = text.Pattern(`Node [Cc]onfiguration \(?v|Logs v\d|Log Id: \d|Alive partition processors|Cluster Configuration|Metadata service\n`)
-)
+// printed begins the tables that restatectl prints for people; a prompt and colours may stand before it.
+var printed = text.Pattern(`Node [Cc]onfiguration \(?v|Logs v\d|Log Id: \d|Alive partition processors|Cluster Configuration|Metadata service\n`)
 
 // notJSON is what is wrong with a file that does not even begin like a document.
 const notJSON = "not JSON"

@@ -423,11 +423,10 @@ func (r *Reader) SourceOf(store *stores.Store, problem stores.Problem) Untrusted
 func (r *Reader) Value(source *Source, key string, kept cluster.Version) {
 	s := r.snapshot
 	r.File(source, key, false)
-	i := slices.IndexFunc(s.Documents, func(d *Document) bool { return d.Source == source })
-	if i < 0 {
+	d := s.first(func(d *Document) bool { return d.Source == source })
+	if d == nil {
 		return // it is a gap, or another document is newer
 	}
-	d := s.Documents[i]
 	if key != "" && d.Key() != key {
 		r.Gap(Gap{Key: key, Kind: documents.KindOf(key), Source: source.Name, Reason: "the value is a " + d.Key()})
 	}

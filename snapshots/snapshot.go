@@ -364,20 +364,18 @@ func (s *Snapshot) Epoch(id cluster.PartitionID) *Epoch {
 
 // Document returns the document of a kind, or nil; for EpochMetadata, the first one.
 func (s *Snapshot) Document(kind Kind) *Document {
-	for _, d := range s.Documents {
-		if d.Kind == kind {
-			return d
-		}
-	}
-	return nil
+	return s.first(func(d *Document) bool { return d.Kind == kind })
 }
 
 // DocumentOf returns the document of a metadata key, or nil.
 func (s *Snapshot) DocumentOf(key string) *Document {
-	for _, d := range s.Documents {
-		if d.Kind.Stored() && d.Key() == key {
-			return d
-		}
+	return s.first(func(d *Document) bool { return d.Kind.Stored() && d.Key() == key })
+}
+
+// first returns the first wanted document, or nil.
+func (s *Snapshot) first(wanted func(*Document) bool) *Document {
+	if i := slices.IndexFunc(s.Documents, wanted); i >= 0 {
+		return s.Documents[i]
 	}
 	return nil
 }
@@ -388,19 +386,13 @@ func (s *Snapshot) Captured(kind Kind) bool {
 	if remembered := s.remembered[kind]; remembered != nil {
 		return remembered.Complete
 	}
-	found := kind == ServerConfigs && len(s.Configs) > 0 || kind == SnapshotRepository && s.Manifest != nil && s.Manifest.NoSnapshots
-	for _, d := range s.Documents {
-		if d.Kind == kind {
-			if !d.Complete {
-				return false
-			}
-			found = true
-		}
-	}
-	if kind == SnapshotRepository && slices.ContainsFunc(s.Gaps, func(g Gap) bool { return g.Kind == SnapshotRepository }) {
+	switch {
+	case s.first(func(d *Document) bool { return d.Kind == kind && !d.Complete }) != nil, kind == EpochMetadata && len(s.withoutEpoch()) > 0:
+		return false
+	case kind == SnapshotRepository && slices.ContainsFunc(s.Gaps, func(g Gap) bool { return g.Kind == SnapshotRepository }):
 		return false
 	}
-	return found && (kind != EpochMetadata || len(s.withoutEpoch()) == 0)
+	return s.Document(kind) != nil || kind == ServerConfigs && len(s.Configs) > 0 || kind == SnapshotRepository && s.Manifest != nil && s.Manifest.NoSnapshots
 }
 
 // withoutEpoch are the partitions whose epoch metadata is not there.

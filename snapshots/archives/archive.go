@@ -14,6 +14,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"restate-lint/snapshots/text"
 )
 
 const (
@@ -71,17 +73,17 @@ func (a *archive) unpack(budget *budget, wanted map[int]bool, visit func(h heade
 		n := &node{mode: h.mode, index: index, size: h.size}
 		var damage error
 		if h.mode.IsRegular() && h.target == "" {
-			var text []byte
+			var kept []byte
 			room := (maxHeld - size) / 4 // a large member never takes the room of all small ones behind it
 			if wanted[index] {
 				room = maxHeld
 			} else if wanted != nil {
 				room = -1
 			}
-			text, n.size, damage = take(&buffer, h, content, room)
-			if text != nil {
-				members[index] = text
-				size += int64(len(text))
+			kept, n.size, damage = take(&buffer, h, content, room)
+			if kept != nil {
+				members[index] = kept
+				size += int64(len(kept))
 			}
 		}
 		if err := visit(h, n, damage); err != nil {
@@ -118,26 +120,23 @@ func (a *archive) add(h header, n *node, damage error) error {
 	name := clean(h.name)
 	switch {
 	case len(h.name) > maxName:
-		a.problem(".", fmt.Sprintf("a member has a name of more than %d bytes, and is left out: %q", maxName, shorten(h.name)))
+		a.problem(".", fmt.Sprintf("a member has a name of more than %d bytes, and is left out: %q", maxName, text.Shorten(h.name, 80)))
 		return nil
 	case n.mode.IsDir():
 		_, err := a.directory(name)
 		return err
 	case name == ".":
-		a.problem(".", fmt.Sprintf("a member has no name, and is left out: %q", shorten(h.name)))
+		a.problem(".", fmt.Sprintf("a member has no name, and is left out: %q", text.Shorten(h.name, 80)))
 		return nil
 	case h.target != "":
 		target := a.nodes[clean(h.target)]
 		if target == nil || !target.mode.IsRegular() {
-			a.problem(".", fmt.Sprintf("%q is a link to %q, which is not in the archive before it", shorten(h.name), shorten(h.target)))
+			a.problem(".", fmt.Sprintf("%q is a link to %q, which is not in the archive before it", text.Shorten(h.name, 80), text.Shorten(h.target, 80)))
 			return nil
 		}
 		n.index, n.size = target.index, target.size
 	}
-	parent, err := a.directory(path.Dir(name))
-	if err == nil {
-		err = a.budget.member()
-	}
+	parent, err := a.parent(name)
 	if err != nil {
 		return err
 	}
@@ -158,16 +157,19 @@ func (a *archive) add(h header, n *node, damage error) error {
 	return nil
 }
 
+// parent counts a new name, and returns the directory that it is in.
+func (a *archive) parent(name string) (*node, error) {
+	parent, err := a.directory(path.Dir(name))
+	return parent, cmp.Or(err, a.budget.member())
+}
+
 // directory returns a directory, which need not have been mentioned.
 func (a *archive) directory(name string) (*node, error) {
 	n := a.nodes[name]
 	if n != nil && n.mode.IsDir() {
 		return n, nil
 	}
-	parent, err := a.directory(path.Dir(name))
-	if err == nil {
-		err = a.budget.member()
-	}
+	parent, err := a.parent(name)
 	if err != nil {
 		return nil, err
 	}
@@ -183,13 +185,6 @@ func (a *archive) directory(name string) (*node, error) {
 func clean(label string) string {
 	name := strings.ReplaceAll(strings.ToValidUTF8(label, "\uFFFD"), `\`, "/")
 	return cmp.Or(strings.TrimPrefix(path.Clean("/"+name), "/"), ".")
-}
-
-func shorten(label string) string {
-	if len(label) > 80 {
-		return label[:80] + "…"
-	}
-	return label
 }
 
 // Open opens a member, or a directory. Links are not followed.

@@ -17,30 +17,35 @@ import (
 
 // A format is how an archive is made. The zero value stands for what is no archive.
 type format struct {
-	container   container
-	compression compression
-	foreign     string // the name of a format that is not read
+	container, compression string
+	foreign                string // the name of a format that is not read
 }
 
-type container uint8
-
 const (
-	noContainer container = iota // one file, without a name
-	tarContainer
-	zipContainer
+	noContainer  = "" // one file, without a name
+	tarContainer = "tar"
+	zipContainer = "zip"
+	gzipped      = "gzip"
+	zstandard    = "zstd"
 )
 
-type compression uint8
+// magic has formats by their first bytes.
+var magic = map[string]format{
+	"\x1f\x8b\x08": {compression: gzipped}, "\x28\xb5\x2f\xfd": {compression: zstandard},
+	"PK\x03\x04": {container: zipContainer}, "PK\x05\x06": {container: zipContainer},
+	"\xfd7zXZ\x00": {foreign: "xz"}, "BZh": {foreign: "bzip2"}, "\x04\x22\x4d\x18": {foreign: "lz4"},
+	"7z\xbc\xaf\x27\x1c": {foreign: "7-Zip"}, "Rar!\x1a\x07": {foreign: "RAR"},
+}
 
-const (
-	notCompressed compression = iota
-	gzipped
-	zstandard
-)
-
-// foreignMagic are the first bytes of formats that are not read.
-var foreignMagic = []struct{ magic, name string }{
-	{"\xfd7zXZ\x00", "xz"}, {"BZh", "bzip2"}, {"\x04\x22\x4d\x18", "lz4"}, {"7z\xbc\xaf\x27\x1c", "7-Zip"}, {"Rar!\x1a\x07", "RAR"},
+// byMagic tells a format from the first bytes of a file.
+func byMagic(head []byte) (found format) {
+	for n := 3; n <= min(len(head), 6) && found == (format{}); n++ {
+		found = magic[string(head[:n])]
+	}
+	if len(head) > 3 && head[0]&0xf0 == 0x50 && string(head[1:4]) == "\x2a\x4d\x18" { // a frame to be skipped
+		found.compression = zstandard
+	}
+	return found
 }
 
 const blockSize = 512 // of a tar
@@ -52,57 +57,27 @@ func formatOf(fsys fs.FS, name string, budget *budget) (format, error) {
 		return format{}, err
 	}
 	defer f.Close()
-	head, err := headOf(f)
-	found := format{compression: compressionOf(head)}
-	switch {
-	case err != nil:
+	head, err := io.ReadAll(io.LimitReader(f, blockSize))
+	if err != nil {
 		return format{}, err
-	case found.compression != notCompressed:
+	}
+	found := byMagic(head)
+	if found.compression != "" {
 		unpacked, err := decompress(found.compression, io.MultiReader(bytes.NewReader(head), f), budget)
 		if err != nil {
-			break // opening it says why
+			return found, nil //nolint:nilerr // opening it says why
 		}
 		defer unpacked.Close()
-		if head, _ := headOf(unpacked); isTar(head) {
-			found.container = tarContainer
-		}
-	case bytes.HasPrefix(head, []byte("PK\x03\x04")), bytes.HasPrefix(head, []byte("PK\x05\x06")):
-		found.container = zipContainer
-	case isTar(head):
-		found.container = tarContainer
-	default:
-		for _, other := range foreignMagic {
-			if bytes.HasPrefix(head, []byte(other.magic)) {
-				found.foreign = other.name
-			}
-		}
+		head, _ = io.ReadAll(io.LimitReader(unpacked, blockSize))
+	}
+	if found.container == noContainer && isTar(head) {
+		found.container, found.foreign = tarContainer, ""
 	}
 	return found, nil
 }
 
 // IsPacked reports whether a file that starts like this is compressed.
-func IsPacked(head []byte) bool { return compressionOf(head) != notCompressed }
-
-func compressionOf(head []byte) compression {
-	switch {
-	case bytes.HasPrefix(head, []byte("\x1f\x8b\x08")):
-		return gzipped
-	case bytes.HasPrefix(head, []byte("\x28\xb5\x2f\xfd")), // a frame, or one to be skipped
-		len(head) > 3 && head[0]&0xf0 == 0x50 && bytes.HasPrefix(head[1:], []byte("\x2a\x4d\x18")):
-		return zstandard
-	}
-	return notCompressed
-}
-
-// headOf returns the first block, or less where there is no more.
-func headOf(r io.Reader) ([]byte, error) {
-	head := make([]byte, blockSize)
-	n, err := io.ReadFull(r, head)
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		err = nil
-	}
-	return head[:n], err
-}
+func IsPacked(head []byte) bool { return byMagic(head).compression != "" }
 
 // isTar reports whether a block is the header of a tar: its checksum is right.
 func isTar(block []byte) bool {
@@ -114,7 +89,7 @@ func isTar(block []byte) bool {
 }
 
 // decompress unpacks a stream within a budget.
-func decompress(how compression, packed io.Reader, budget *budget) (io.ReadCloser, error) {
+func decompress(how string, packed io.Reader, budget *budget) (io.ReadCloser, error) {
 	var unpacked io.ReadCloser
 	var err error
 	if how == gzipped {

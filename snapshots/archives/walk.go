@@ -32,7 +32,7 @@ func walk(fsys fs.FS, name string, f format, budget *budget, visit visitor) erro
 		return err
 	}
 	defer file.Close()
-	if f.compression != notCompressed {
+	if f.compression != "" {
 		unpacked, err := decompress(f.compression, file, budget)
 		if err != nil {
 			unpacked = failing{err}

@@ -22,7 +22,7 @@ const usualName = "restate.toml"
 
 // ReadFile reads the configuration file of a server; nil for any other text. What has the usual name needs no known setting to be one.
 func ReadFile(source *text.Source, content []byte) *Server {
-	if !tomlBegins().Match(content) { // which is much quicker than the decoder
+	if !tomlBegins(content) { // which is much quicker than the decoder
 		return nil
 	}
 	table, err := decode(content)
@@ -30,6 +30,16 @@ func ReadFile(source *text.Source, content []byte) *Server {
 		return nil
 	}
 	return readFile(source, content, table)
+}
+
+// tomlBegins reports whether the first line that is no comment may be a table or a setting, if there is one.
+func tomlBegins(content []byte) bool {
+	for line := range bytes.Lines(bytes.TrimPrefix(content, []byte("\ufeff"))) {
+		if line := bytes.TrimSpace(line); len(line) > 0 && line[0] != '#' {
+			return line[0] == '[' || bytes.IndexByte(line, '=') > 0
+		}
+	}
+	return bytes.ContainsAny(content, "[=")
 }
 
 // readFile reads a file that is known to be the configuration of a server. The table is nil unless it was decoded before.
@@ -124,9 +134,8 @@ func (s *Server) add(prefix string, table map[string]any, from entry) {
 }
 
 var (
-	tomlBegins = text.Pattern(`\A(?:\x{FEFF})?(?:[ \t\r\n]|#.*)*(?:\[|[^\n=]+=)`)
-	tomlTable  = text.Pattern(`^[ \t]*\[{1,2}[ \t]*([A-Za-z0-9_.-]+)[ \t]*\]`)
-	tomlKey    = text.Pattern(`^[ \t]*([A-Za-z0-9_.-]+)[ \t]*=`)
+	tomlTable = text.Pattern(`^[ \t]*\[{1,2}[ \t]*([A-Za-z0-9_.-]+)[ \t]*\]`)
+	tomlKey   = text.Pattern(`^[ \t]*([A-Za-z0-9_.-]+)[ \t]*=`)
 )
 
 // tomlLines finds the lines where settings and tables stand first. It may be wrong within texts of several lines; only positions depend on it.

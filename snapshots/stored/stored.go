@@ -39,29 +39,25 @@ func IsStore(name string, head []byte, size int64) bool {
 
 // Holds reports whether a file is a store, or shows that its directory is one.
 func Holds(fsys fs.FS, name string) bool {
-	r := &reader{fsys: fsys}
 	if rocksdb.IsFile(path.Base(name)) {
-		return r.isDatabase(name)
+		return isDatabase(fsys, name)
 	}
-	f, head, size := r.open(name, HeadSize)
-	if f == nil {
-		return false
-	}
-	defer f.Close()
-	return IsStore(name, head, size)
+	source := text.NewSource(fsys, name)
+	head := source.Head(HeadSize)
+	return IsStore(name, head, source.Size)
 }
 
 // Read reads the stores among some files. The RocksDB databases of metadata servers are one store, and so are the objects
 // in one directory.
 func Read(fsys fs.FS, files ...string) Found {
 	r := &reader{fsys: fsys}
-	if len(files) == 1 && rocksdb.IsFile(path.Base(files[0])) && path.Ext(files[0]) != ".log" && r.isDatabase(files[0]) {
+	if len(files) == 1 && rocksdb.IsFile(path.Base(files[0])) && path.Ext(files[0]) != ".log" && isDatabase(fsys, files[0]) {
 		r.Unread = []stores.Problem{{Source: files[0], Reason: "one file of a RocksDB database: name the directory that all of its files are in"}}
 		return r.Found
 	}
 	databases := make(map[string]bool) // their directories
 	for _, file := range files {
-		if rocksdb.IsFile(path.Base(file)) && r.isDatabase(file) {
+		if rocksdb.IsFile(path.Base(file)) && isDatabase(fsys, file) {
 			databases[path.Dir(file)] = true
 		}
 	}
@@ -102,33 +98,19 @@ func (r *reader) guard(name string, read func()) {
 	read()
 }
 
-// open opens a file and reads its head. It returns nil where that cannot be done.
-func (r *reader) open(name string, headSize int64) (f fs.File, head []byte, size int64) {
-	f, size, err := stores.Open(r.fsys, name)
-	if err != nil {
-		return nil, nil, 0
-	}
-	head, _ = io.ReadAll(io.LimitReader(f, headSize)) // what is wrong comes up again
-	return f, head, size
-}
-
 // How the write-ahead logs of Restate's databases start, behind a checksum: with a record of 4 bytes which says that the
 // others are packed with Zstandard. All that a young server has may be in there.
 const logHead = "\x04\x00\x09\x07\x00\x00\x00"
 
 // isDatabase reports whether a file with a name of RocksDB's shows that its directory is a database. The tables beside a
 // metadata.json are a snapshot of a partition.
-func (r *reader) isDatabase(file string) bool {
+func isDatabase(fsys fs.FS, file string) bool {
 	name := path.Base(file)
 	if path.Ext(name) == ".sst" {
-		_, err := fs.Stat(r.fsys, path.Join(path.Dir(file), "metadata.json"))
+		_, err := fs.Stat(fsys, path.Join(path.Dir(file), "metadata.json"))
 		return err != nil
 	}
-	f, head, _ := r.open(file, 128)
-	if f == nil {
-		return false
-	}
-	defer f.Close()
+	head := text.NewSource(fsys, file).Head(128)
 	return name == "CURRENT" && bytes.HasPrefix(head, []byte("MANIFEST-")) ||
 		strings.HasPrefix(name, "MANIFEST-") && bytes.Contains(head, []byte("leveldb.BytewiseComparator")) ||
 		path.Ext(name) == ".log" && len(head) > 4 && bytes.HasPrefix(head[4:], []byte(logHead))
@@ -143,14 +125,14 @@ func isDynamo(head []byte) bool {
 
 // file reads a file that is a store, or an object of one.
 func (r *reader) file(name string) {
-	f, head, size := r.open(name, HeadSize)
-	if f == nil { // whoever reads it says why
+	f, size, err := stores.Open(r.fsys, name)
+	if err != nil { // whoever reads it says why
 		r.Others = append(r.Others, name)
 		return
 	}
 	defer f.Close()
 	var store *stores.Store
-	var err error
+	head, _ := io.ReadAll(io.LimitReader(f, HeadSize)) // what is wrong comes up again
 	whole := io.MultiReader(bytes.NewReader(head), f)
 	switch form := objects.FormOf(name, head, size); {
 	case etcd.IsDatabase(head):

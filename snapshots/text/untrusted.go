@@ -32,8 +32,8 @@ func (u Untrusted) String() string {
 
 // unusual reports whether a character has no place in names, addresses and paths, of any language.
 func unusual(r rune) bool {
-	if r < utf8.RuneSelf { // most are
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-._:/@+=%~#[]", r)
+	if r < utf8.RuneSelf { // most are, and small letters
+		return (r < 'a' || r > 'z') && !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-._:/@+=%~#[]", r)
 	}
 	return !unicode.In(r, unicode.L, unicode.M, unicode.N) || Invisible(r)
 }

@@ -80,9 +80,7 @@ func readReplica(dir directory) *replica {
 		index := binary.BigEndian.Uint64(entry.Key[1:])
 		switch {
 		case index <= m.Snapshot.Index: // included in the snapshot
-		case behind > 0 || index != m.Last.Index+1:
-			behind++
-		case !m.apply(index, entry.Value):
+		case behind > 0 || index != m.Last.Index+1 || !m.apply(index, entry.Value):
 			behind++
 		}
 	}

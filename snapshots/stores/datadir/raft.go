@@ -108,24 +108,16 @@ func settle(r *stores.Raft, used *replica, replicas []*replica) {
 
 // voterReplicas returns one replica of each voter that has one: the most advanced.
 func voterReplicas(replicas []*replica, voters []uint64) []*replica {
-	byNode := make(map[uint32]*replica)
+	byNode := make(map[uint64]*replica)
 	var anonymous []*replica
 	for _, m := range replicas {
-		if m.NodeID == 0 {
+		if id := uint64(m.NodeID); id == 0 {
 			anonymous = append(anonymous, m)
-			continue
-		}
-		if other := byNode[m.NodeID]; other == nil || m.Last.Compare(other.Last) > 0 {
-			byNode[m.NodeID] = m
+		} else if slices.Contains(voters, id) && (byNode[id] == nil || m.Last.Compare(byNode[id].Last) > 0) {
+			byNode[id] = m
 		}
 	}
-	var known []*replica
-	for _, voter := range voters {
-		if m := byNode[uint32(voter)]; m != nil && uint64(m.NodeID) == voter {
-			known = append(known, m)
-		}
-	}
-	known = append(known, anonymous...)
+	known := append(slices.Collect(maps.Values(byNode)), anonymous...)
 	return known[:min(len(known), len(voters))]
 }
 

@@ -36,33 +36,24 @@ const maxProblems = 100
 // ReadDatabase reads a database file of the given size. The error says why nothing of it could be read.
 func ReadDatabase(name string, r io.ReaderAt, size int64) (*stores.Store, error) {
 	s := &stores.Store{Kind: stores.EtcdSnapshot, Name: name, Size: size}
-	problem := func(offset int64, reason string) {
-		if len(s.Problems) < maxProblems {
-			s.Problems = append(s.Problems, stores.Problem{Source: name, Offset: offset, Reason: reason})
-		}
-	}
-	f, err := openFile(r, size, problem)
+	h := newHistory(s)
+	f, err := openFile(r, size, h.problem)
 	if err != nil {
 		return nil, err
 	}
 	s.Unsure = size%512 != sha256.Size
 	if !s.Unsure {
 		if err := checkSum(r, size-sha256.Size); err != nil {
-			problem(size-sha256.Size, err.Error())
+			h.problem(size-sha256.Size, err.Error())
 		}
 	}
-	var keys, meta []byte
+	buckets := make(map[string][]byte)
 	f.each(f.root, 0, func(key, value []byte, flags uint32) {
-		if flags&bucketLeaf == 0 {
-			return
-		}
-		switch string(key) {
-		case "key":
-			keys = slices.Clone(value)
-		case "meta":
-			meta = slices.Clone(value)
+		if name := string(key); flags&bucketLeaf != 0 && (name == "key" || name == "meta") {
+			buckets[name] = value
 		}
 	})
+	keys, meta := buckets["key"], buckets["meta"]
 	if keys == nil {
 		if len(s.Problems) > 0 {
 			return nil, errors.New(s.Problems[len(s.Problems)-1].Reason)
@@ -77,7 +68,6 @@ func ReadDatabase(name string, r io.ReaderAt, size int64) (*stores.Store, error)
 			}
 		})
 	}
-	h := newHistory(s, problem)
 	f.bucket(keys, h.write)
 	h.settle()
 	s.Format = fmt.Sprintf("bbolt, page size %d, revision %d%s", f.pageSize, h.revision, storage)
@@ -108,11 +98,16 @@ type history struct {
 	states   map[string]*state // of the metadata keys
 	others   map[string]bool
 	revision uint64
-	problem  func(offset int64, reason string)
 }
 
-func newHistory(s *stores.Store, problem func(offset int64, reason string)) *history {
-	return &history{store: s, states: make(map[string]*state), others: make(map[string]bool), problem: problem}
+func newHistory(s *stores.Store) *history {
+	return &history{store: s, states: make(map[string]*state), others: make(map[string]bool)}
+}
+
+func (h *history) problem(offset int64, reason string) {
+	if s := h.store; len(s.Problems) < maxProblems {
+		s.Problems = append(s.Problems, stores.Problem{Source: s.Name, Offset: offset, Reason: reason})
+	}
 }
 
 // A state is what a metadata key has at some revision.
@@ -137,15 +132,17 @@ func (h *history) write(key, value []byte, _ uint32) {
 		h.problem(0, fmt.Sprintf("revision %d stands behind revision %d", revision, h.revision))
 		return
 	}
-	name, payload, count, err := keyValue(value)
-	if err != nil {
-		h.problem(0, fmt.Sprintf("the value of revision %d: %v", revision, err))
-		return
+	m := wire.Protobuf(value) // field 1 is the key, 4 the count of its writes, 5 the value
+	switch {
+	case m.Err() != nil:
+		h.problem(0, fmt.Sprintf("the value of revision %d: %v", revision, m.Err()))
+	case m.Content(1) == nil:
+		h.problem(0, fmt.Sprintf("the value of revision %d: it has no key", revision))
+	case len(key) == 18:
+		h.add(revision, m.Content(1), nil, int64(m.Number(4)))
+	default:
+		h.add(revision, m.Content(1), append([]byte{}, m.Content(5)...), int64(m.Number(4)))
 	}
-	if len(key) == 18 {
-		payload = nil
-	}
-	h.add(revision, name, payload, count)
 }
 
 // add takes over a write, which must not be older than those before. The payload is nil for a deletion.
@@ -178,15 +175,6 @@ func (h *history) add(revision uint64, name, payload []byte, count int64) {
 	if payload == nil {
 		h.store.Deleted = append(h.store.Deleted, st.value)
 	}
-}
-
-// keyValue reads an mvccpb.KeyValue: field 1 is the key, 4 the count of its writes, 5 the value.
-func keyValue(b []byte) (key, value []byte, count int64, err error) {
-	m := wire.Protobuf(b)
-	if key, err = m.Content(1), m.Err(); err == nil && key == nil {
-		err = errors.New("it has no key")
-	}
-	return key, append([]byte{}, m.Content(5)...), int64(m.Number(4)), err
 }
 
 // settle makes the last state of every key a value of the store.

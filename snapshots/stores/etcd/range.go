@@ -42,11 +42,7 @@ func (k *keyText) revision() uint64 {
 // ReadRange reads what `etcdctl get --prefix "" -w json` printed. The error says why it cannot be read.
 func ReadRange(name string, r io.Reader, size int64) (*stores.Store, error) {
 	s := &stores.Store{Kind: stores.EtcdRange, Name: name, Size: size}
-	problem := func(_ int64, reason string) {
-		if len(s.Problems) < maxProblems {
-			s.Problems = append(s.Problems, stores.Problem{Source: name, Reason: reason})
-		}
-	}
+	h := newHistory(s)
 	var output struct {
 		Header struct{ Revision json.Number }
 		Count  json.Number
@@ -56,7 +52,7 @@ func ReadRange(name string, r io.Reader, size int64) (*stores.Store, error) {
 	wrongType, notBase64 := (*json.UnmarshalTypeError)(nil), base64.CorruptInputError(0)
 	switch {
 	case errors.As(err, &wrongType), errors.As(err, &notBase64): // everything else was read
-		problem(0, "a key that is not as etcdctl prints it")
+		h.problem(0, "a key that is not as etcdctl prints it")
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return nil, errors.New("the output of etcdctl is damaged: it ends in the middle")
 	case err != nil:
@@ -65,14 +61,14 @@ func ReadRange(name string, r io.Reader, size int64) (*stores.Store, error) {
 		return nil, errors.New("the output of etcdctl has no keys")
 	}
 	slices.SortStableFunc(output.Kvs, func(a, b keyText) int { return cmp.Compare(a.revision(), b.revision()) })
-	h, read := newHistory(s, problem), int64(0)
+	read := int64(0)
 	for _, k := range output.Kvs {
 		if len(k.Key) == 0 { // which was said
 			continue
 		}
 		read++
 		if k.revision() == 0 {
-			problem(0, fmt.Sprintf("%.40q has no revision", k.Key))
+			h.problem(0, fmt.Sprintf("%.40q has no revision", k.Key))
 			continue
 		}
 		count, _ := k.Version.Int64()
@@ -80,7 +76,7 @@ func ReadRange(name string, r io.Reader, size int64) (*stores.Store, error) {
 	}
 	h.settle()
 	if count, _ := output.Count.Int64(); count > read {
-		problem(0, fmt.Sprintf("etcdctl printed %d of %d keys: print them all, with --prefix and without --limit", read, count))
+		h.problem(0, fmt.Sprintf("etcdctl printed %d of %d keys: print them all, with --prefix and without --limit", read, count))
 	}
 	s.Format = "output of etcdctl, revision " + cmp.Or(output.Header.Revision.String(), "0")
 	return s, nil
