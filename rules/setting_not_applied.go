@@ -83,6 +83,9 @@ func runsAs(running *snapshots.Setting, value any) (same, known bool) {
 		known = running.Key == snapshots.MetadataAddresses
 		return known && maps.Equal(endpointSet(value), endpointSet(running.Texts())), known
 	case string:
+		if running.Is(value) {
+			return true, true
+		}
 		forms := []string{value} // 5m may be five minutes or five megabytes
 		if bytes, ok := settings.ParseSize(value); ok {
 			forms = append(forms, settings.FormatSize(bytes))

@@ -77,7 +77,8 @@ func hasPlaceholder(pass *Pass, config *settings.Server, setting string) bool {
 			reportSetting(pass, config, setting, f)
 			return true
 		}
-		if found := exampleHost.FindString(text); found != "" {
+		if strings.Contains(text, "example.") && exampleHost.MatchString(text) { // the first is much quicker
+			found := exampleHost.FindString(text)
 			reportSetting(pass, config, setting, Finding{Severity: Warning, Says: "leads to " + found + ", which stands for nobody", Expected: "the real value", Why: unreached})
 			return true
 		}

@@ -77,9 +77,9 @@ func (r *resultReader) array() (ok bool, err error) {
 		if !rows {
 			return r.w.Skip()
 		}
-		raw, at, err := r.w.Value()
+		err := r.read(n)
 		if err == nil {
-			of, rows = r.row(of, raw, at, n, start)
+			of, rows = r.row(of, start)
 			next = n + 1
 		}
 		return err
@@ -97,32 +97,40 @@ func (r *resultReader) line() (kept, ok bool) {
 	if len(r.results) > 0 {
 		last = r.results[len(r.results)-1]
 	}
-	raw, at, err := r.w.Value()
-	if err != nil {
-		raw = nil  // which is no row
+	at := r.w.Offset()
+	if err := r.read(r.lines); err != nil {
 		r.w.Line() // the damage ends with the line
-	} else if gjson.GetBytes(raw, "version").Exists() { // no table has it, and every document
-		r.w.Advance(-len(raw))
+	} else if r.cells.Cell("version").Exists() { // no table has it, and every document
+		r.w.Advance(int(at - r.w.Offset()))
 		return false, false
 	}
-	of, _ := r.row(last, raw, at, r.lines, at)
+	of, _ := r.row(last, at)
 	r.lines++
 	return of != nil, true
 }
 
-// row adds a row to its result, and returns that. known is false for a row of a table that nobody needs.
-func (r *resultReader) row(of *result, raw []byte, at int64, number int, start int64) (now *result, known bool) {
-	wrong := func(reason string) string { return fmt.Sprintf("row %d (byte %d): %s", number, at, reason) }
-	if len(raw) == 0 || raw[0] != '{' || !gjson.ValidBytes(raw) {
+// read makes the value that comes next the row at hand.
+func (r *resultReader) read(number int) error {
+	same, err := r.cells.Read(r.w, r.source, number)
+	r.cells.row = row{offset: int64(r.cells.Index), number: number}
+	if !same {
+		r.table = tableOf(&r.cells)
+	}
+	return err
+}
+
+// row adds the row at hand to its result, and returns that. known is false for a row of a table that nobody needs.
+func (r *resultReader) row(of *result, start int64) (now *result, known bool) {
+	wrong := func(reason string) string {
+		return fmt.Sprintf("row %d (byte %d): %s", r.cells.number, r.cells.offset, reason)
+	}
+	if !r.cells.Found {
 		if of != nil {
 			of.damage(wrong(text.ErrNotJSON.Error()))
 		} else if len(r.unknown) < damagedShown {
 			r.unknown = append(r.unknown, wrong(text.ErrNotJSON.Error()))
 		}
 		return of, true
-	}
-	if same := r.cells.Read(raw, r.source, at, number); !same {
-		r.table = tableOf(&r.cells)
 	}
 	t := r.table
 	if t == nil {
@@ -131,7 +139,7 @@ func (r *resultReader) row(of *result, raw []byte, at int64, number int, start i
 	if of == nil || of.table != t {
 		of = r.result(t, start)
 	}
-	r.cells.row, r.cells.Columns = row{document: of.Document, offset: at, number: number}, t.columns
+	r.cells.document, r.cells.Columns = of.Document, t.columns
 	if r.live.rows() >= maxRows {
 		r.cells.problem(fmt.Sprintf("the tables have more than %d rows", maxRows))
 	} else if !t.add(r.live, &r.cells) {

@@ -313,18 +313,32 @@ type Row struct {
 	number int
 }
 
-// Read takes over a valid JSON object, which is the row of this number. It reports whether the row before had the same columns, as most have.
-func (r *Row) Read(raw []byte, source *Source, offset int64, number int) (same bool) {
+// maxColumns bounds those of a row.
+const maxColumns = 1000
+
+// Read consumes the value that comes next as the row of this number. Found is false if it is no valid object. It reports whether the row before had
+// the same columns, as most have.
+func (r *Row) Read(w *Window, source *Source, number int) (same bool, err error) {
+	w.Peek()
 	before := r.fields
-	r.Object = Object{Value: Value{Result: gjson.ParseBytes(raw), optional: true, source: source, row: r}, Found: true, fields: before[:0]}
-	r.Index, r.number = int(offset), number
-	r.Problems, same = nil, true
-	r.ForEach(func(name, value gjson.Result) bool {
-		same = same && len(r.fields) < len(before) && before[len(r.fields)].name == name.Str
-		r.Set(name.Str, value)
-		return len(r.fields) < 1000
-	})
-	return same && len(r.fields) == len(before)
+	r.Object = Object{Value: Value{Result: gjson.Result{Index: int(w.Offset())}, source: source, row: r}, Found: true, fields: before[:0]}
+	r.number, r.Problems = number, nil
+	same = true
+	add := func(name string, value gjson.Result) bool {
+		same = same && len(r.fields) < len(before) && before[len(r.fields)].name == name
+		r.Set(name, value)
+		return len(r.fields) < maxColumns
+	}
+	if length := plainRow(w.Ahead(1), add); length > 0 {
+		w.Advance(length)
+	} else {
+		var raw []byte
+		raw, _, err = w.Value()
+		row := gjson.ParseBytes(raw)
+		r.fields, r.Found = r.fields[:0], row.IsObject() && gjson.Valid(row.Raw)
+		row.ForEach(func(name, value gjson.Result) bool { return add(name.Str, value) })
+	}
+	return same && len(r.fields) == len(before), err
 }
 
 // Cell returns the value of a column.
