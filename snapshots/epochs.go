@@ -105,18 +105,17 @@ func decodeEpoch(d *documents.Draft) (e *Epoch, ok bool) {
 
 // decode reads the epoch metadata of a partition: its document, or its row of the table partitions.
 func (e *Epoch) decode(fields *text.Object) {
-	object := func(name, what string) *text.Object { return fields.Optional(name, what, nil).Object() }
 	if epoch := fields.Get("epoch", "leader epoch"); !epoch.IsNull() {
 		e.Epoch = leaderEpoch(epoch)
 	}
-	node := object("leader_metadata", "leader").Get("node_id", "leader")
+	node := fields.Optional("leader_metadata", "leader", nil).Object().Get("node_id", "leader")
 	if id, ok := generationalNodeID(node); ok {
 		e.Leader = &Leader{Node: id, At: node.At()}
 	}
-	e.Current = decodeConfiguration(object("current", "current configuration"))
-	e.Next = decodeConfiguration(object("next", "next configuration"))
-	e.PlacementFreeze = decodeFreeze(object("placement_policy", "placement policy").Get("freeze", "placement freeze"))
-	leadership := object("leadership_policy", "leadership policy")
+	e.Current = decodeConfiguration(fields.Optional("current", "current configuration", nil).Object())
+	e.Next = decodeConfiguration(fields.Optional("next", "next configuration", nil).Object())
+	e.PlacementFreeze = decodeFreeze(fields.Optional("placement_policy", "placement policy", nil).Object().Get("freeze", "placement freeze"))
+	leadership := fields.Optional("leadership_policy", "leadership policy", nil).Object()
 	e.LeadershipFreeze = decodeFreeze(leadership.Get("freeze", "leadership freeze"))
 	e.Affinity = decodeAffinity(leadership.Optional("affinity", "leadership affinity", nil).Object())
 }

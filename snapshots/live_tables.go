@@ -16,7 +16,7 @@ type table struct {
 	// keys must all be in a row, and one of the marks, but none of without.
 	keys, marks, without []string
 	// columns are not called like the fields of the document that the table repeats.
-	columns map[string]string
+	columns text.Columns
 	// add takes over a row. It reports whether the row says what it is about.
 	add func(*Live, *cells) bool
 }

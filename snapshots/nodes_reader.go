@@ -86,9 +86,9 @@ func decodeNode(entry text.Value) (node *Node, ok bool) {
 }
 
 // nodeColumns are those of the table nodes.
-var nodeColumns = map[string]string{
-	"/current_generation": "gen_node_id", "roles/http-ingress": "has_ingress_role", "roles/admin": "has_admin_role", "roles/worker": "has_worker_role",
-	"roles/log-server": "has_log_server_role", "roles/metadata-server": "has_metadata_server_role",
+var nodeColumns = text.Columns{
+	{"", "current_generation"}: "gen_node_id", {"roles", "http-ingress"}: "has_ingress_role", {"roles", "admin"}: "has_admin_role", {"roles", "worker"}: "has_worker_role",
+	{"roles", "log-server"}: "has_log_server_role", {"roles", "metadata-server"}: "has_metadata_server_role",
 }
 
 // decode reads a registered node: its entry of the nodes configuration, or its row of the table nodes.

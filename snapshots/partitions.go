@@ -142,10 +142,10 @@ func decodePartitions(d *documents.Draft) *Partitions {
 }
 
 // partitionColumns are those of the table partitions, which has a part of the epoch metadata as well.
-var partitionColumns = map[string]string{
-	"key_range/start": "start_key", "key_range/end": "end_key", "/epoch": "leader_epoch", "leader_metadata/node_id": "leader_gen_node_id",
-	"/current": "current_replica_set", "current/replica_set": "current_replica_set", "current/version": "v_current",
-	"/next": "next_replica_set", "next/replica_set": "next_replica_set", "next/version": "v_next",
+var partitionColumns = text.Columns{
+	{"key_range", "start"}: "start_key", {"key_range", "end"}: "end_key", {"", "epoch"}: "leader_epoch", {"leader_metadata", "node_id"}: "leader_gen_node_id",
+	{"", "current"}: "current_replica_set", {"current", "replica_set"}: "current_replica_set", {"current", "version"}: "v_current",
+	{"", "next"}: "next_replica_set", {"next", "replica_set"}: "next_replica_set", {"next", "version"}: "v_next",
 }
 
 // decodePartition reads a partition: its entry of the partition table, or its row of the table partitions. It also returns its last key.

@@ -41,7 +41,17 @@ func BenchmarkCaptures(b *testing.B) {
 		}
 	}
 	hundred := filepath.Join(fleet, "0")
-	b.Run("cores=1", func(b *testing.B) { compare(b, hundred, 1, 4.5) })
+	b.Run("cores=1", func(b *testing.B) { compare(b, hundred, 1, 4) })
+	// Commit f901497 takes 5.5 times as long as validation. A check may take 0.65 of that.
+	b.Run("healthy", func(b *testing.B) {
+		healthy, dir := os.DirFS(filepath.Join(hundred, "0", "healthy")), b.TempDir()
+		for i := range 300 {
+			if err := os.CopyFS(filepath.Join(dir, fmt.Sprint(i)), healthy); err != nil {
+				b.Fatal(err)
+			}
+		}
+		compare(b, dir, 1, 0.65*5.5)
+	})
 	b.Run("cores=2", func(b *testing.B) {
 		if runtime.NumCPU() < 2 {
 			b.Skip("there is one core")

@@ -22,11 +22,11 @@ type dirFS interface {
 	fs.ReadDirFS
 }
 
-func newDisk(path string) disk { return disk{os.DirFS(path).(dirFS), path} }
+func newDisk(path string) disk { return disk{os.DirFS(path).(dirFS), filepath.Clean(path)} }
 
 // Open opens a file. It says that nobody waits for the content, so that Go does not spend four system calls to find out.
 func (d disk) Open(name string) (fs.File, error) {
-	return os.OpenFile(filepath.Join(d.path, filepath.FromSlash(name)), os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	return os.OpenFile(d.path+filepath.FromSlash("/"+name), os.O_RDONLY|syscall.O_NONBLOCK, 0)
 }
 
 // standardInput is how standard input is asked for, and stdinName what a snapshot from there is called.

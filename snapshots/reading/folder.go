@@ -140,7 +140,7 @@ type below struct {
 func (b below) Open(name string) (fs.File, error) { return b.fsys.Open(path.Join(b.dir, name)) }
 
 func (b below) OpenRegular(name string) (fs.File, int64, error) {
-	return text.OpenRegular(b.fsys, path.Join(b.dir, name))
+	return text.OpenRegular(b.fsys, b.dir+"/"+name)
 }
 
 func (b below) Stat(name string) (fs.FileInfo, error) { return fs.Stat(b.fsys, path.Join(b.dir, name)) }

@@ -256,6 +256,9 @@ func NewObject(source *Source, offset int64, pointer, what string, oddities *[]O
 
 // Set adds a field.
 func (o *Object) Set(name string, value gjson.Result) {
+	if o.fields == nil {
+		o.fields = make([]field, 0, 8)
+	}
 	o.fields = append(o.fields, field{name, value})
 }
 
@@ -283,7 +286,7 @@ func (o *Object) find(name string) gjson.Result {
 // Get returns the named field under a name in Restate's words. Of a row, it is the column that stands for the field.
 func (o *Object) Get(name, what string) Value {
 	if o.InRow() {
-		v := o.row.Cell(cmp.Or(o.row.Columns[o.step+"/"+name], name))
+		v := o.row.Cell(cmp.Or(o.row.Columns[[2]string{o.step, name}], name))
 		v.step = name
 		return v
 	}
@@ -303,11 +306,14 @@ func (o *Object) Optional(name, what string, at *Position) Value {
 	return v
 }
 
+// Columns has the columns of a table for fields of a document.
+type Columns map[[2]string]string
+
 // A Row of a table is read like the entry of a document that it repeats. Every column may be left out, and a wrong value is no oddity but a problem.
 type Row struct {
 	Object
-	// Columns are those that are not called like their fields, by the object and the field: "key_range/start", or "/epoch" at the top.
-	Columns  map[string]string
+	// Columns are those that are not called like their fields, by the object and the field. The row itself has no name.
+	Columns  Columns
 	Problems []string
 
 	number int

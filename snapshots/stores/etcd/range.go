@@ -21,7 +21,7 @@ var rangeKey = text.Pattern(`"(?:create_revision|mod_revision)"\s*:`)
 
 // IsRange reports whether a file with this head is what `etcdctl get -w json` prints.
 func IsRange(head []byte) bool {
-	return bytes.Contains(head, []byte("_revision\"")) && rangeHead().Match(head) && rangeKey().Match(head)
+	return bytes.HasPrefix(bytes.TrimSpace(head), []byte("{")) && bytes.Contains(head, []byte("vision\"")) && rangeHead().Match(head) && rangeKey().Match(head)
 }
 
 // maxOutput bounds the output of etcdctl, in bytes.
