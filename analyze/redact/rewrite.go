@@ -341,7 +341,7 @@ func (r *rewriter) log(source *text.Source, logs []*serverlog.Log) (out []byte, 
 			}
 		}
 	}
-	err = serverlog.Each(source, func(line serverlog.Line) {
+	_, err = serverlog.Each(source, func(line serverlog.Line) {
 		if !r.spend(10) {
 			return
 		}

@@ -20,60 +20,70 @@ import (
 	"restate-lint/snapshots/timeline"
 )
 
-// noise is what a server with many services writes all day.
-var noise = []string{
-	"  INFO run: restate_partition_store::memory: Rebalancing the memory budget over 3 open partitions. Budget per partition changed from 26.7 MiB -> 35.5 MiB",
-	"  INFO restate_partition_store::snapshots: Uploaded the files of a snapshot path=/var/lib/restate/pp-snapshots/snap_122oOZ7iVd20ucNXPzyyM9z partition_id=3",
-	"  WARN restate_invoker_impl: Invocation error, retrying in 1s 200ms restate.invocation.id=inv_1b8YcN0uP2Jh restate.error.code=RT0007 error=[500] the service failed",
-	" DEBUG restate_bifrost::providers::replicated_loglet::sequencer: Appended a batch of records log_id=7 loglet_id=7_31 first_offset=182734 to_offset=182741",
+// noise is what a server with many services writes all day: a level, a module, a text and two fields. One in four is a known message.
+var noise = [][]any{
+	{"INFO", "restate_partition_store::memory", "Rebalancing the memory budget over 3 open partitions. Budget per partition changed from 26.7 MiB -> 35.5 MiB", "db", "data", "partition_id", "2"},
+	{"INFO", "restate_partition_store::snapshots", "Uploaded the files of a snapshot", "path", "/var/lib/restate/pp-snapshots/snap_122oOZ7iVd20ucNXPzyyM9z", "partition_id", "3"},
+	{"WARN", "restate_invoker_impl", "Invocation error, retrying in 1s 200ms", "restate.invocation.id", "inv_1b8YcN0uP2Jh", "error", "[500] the service failed"},
+	{"DEBUG", "restate_bifrost::providers::replicated_loglet::sequencer", "Appended a batch of records", "loglet_id", "7_31", "first_offset", "182734"},
 }
 
-// moved matches what is new each time that an incident repeats: its minutes, and the epochs of its leaders.
-var moved = regexp.MustCompile(`2026-12-22T07:\d\d|epoch e\d+`)
+// formats have the log of an incident in that format, and say how it writes a time and noise.
+var formats = map[string]struct{ incident, noise string }{
+	"pretty": {"n1.log", "\x1b[2m%s\x1b[0m \x1b[32m%s\x1b[0m \x1b[1;3;32m%s\x1b[0m\x1b[32m\x1b[32m\n  \x1b[1;32m%s\x1b[0m\x1b[32m\n" +
+		"    %s: %s\n    %s: %s\x1b[0m\x1b[32m\x1b[0m\n\x1b[2;3mon\x1b[0m rs:worker-0\n"},
+	"json":    {"n2.log", `{"timestamp":"%s","level":"%s","fields":{"message":"%[4]s","%s":"%s","%s":"%s"},"target":"%[3]s"}` + "\n"},
+	"compact": {"n3.log", "%s %5s %s: %s %s=%s %s=%s\n"},
+}
 
-// writeLogs makes 96 MB of logs in so many files: noise with an incident behind every so many lines of it. A tool may wrap each line.
-func writeLogs(b *testing.B, dir string, incident []byte, between, files int, wrap func(i int, line string) string) (names []string) {
+var epochs = regexp.MustCompile(`epoch e\d+`)
+
+// writeLogs makes so many bytes of logs in so many files. Each hour has so many messages of noise, and an incident. A tool may wrap each line.
+func writeLogs(b *testing.B, dir, format, tool string, perHour, size, files int) (names []string) {
 	b.Helper()
-	const size = 96 << 20
-	var content bytes.Buffer
-	write := func(line string) {
-		if wrap != nil {
-			line = wrap(0, line)
+	wrapped := func(text string) []byte {
+		if tool == "" {
+			return []byte(text)
 		}
-		content.WriteString(line + "\n")
-		if content.Len() >= size/files && len(names) < files {
-			names = append(names, filepath.Join(dir, fmt.Sprintf("server.log.%d", files-len(names))))
-			if err := os.WriteFile(names[len(names)-1], content.Bytes(), 0o600); err != nil {
-				b.Fatal(err)
-			}
-			content.Reset()
+		var all []byte
+		for line := range strings.Lines(text) {
+			all = append(all, serverlog.Wraps[tool](1, strings.TrimSuffix(line, "\n"))+"\n"...)
 		}
+		return all
 	}
-	random, at := rand.New(rand.NewPCG(1, 2)), time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
-	for round := 0; len(names) < files; round++ {
-		for range between {
-			at = at.Add(time.Duration(random.IntN(100)) * time.Millisecond)
-			write(at.Format("2006-01-02T15:04:05.000000Z") + noise[random.IntN(len(noise))])
-		}
-		again := moved.ReplaceAllStringFunc(string(incident), func(text string) string {
-			if epoch, found := strings.CutPrefix(text, "epoch e"); found {
-				n, _ := strconv.Atoi(epoch)
-				return fmt.Sprint("epoch e", n+100*round)
+	var quiet strings.Builder
+	random, start := rand.New(rand.NewPCG(1, 2)), time.Date(2026, 12, 22, 7, 0, 0, 0, time.UTC)
+	for i := range perHour {
+		at := start.Add(time.Duration(i) * 51 * time.Millisecond).Format("2006-01-02T15:04:05.000000Z")
+		fmt.Fprintf(&quiet, formats[format].noise, append([]any{at}, noise[random.IntN(len(noise))]...)...)
+	}
+	before, incident := wrapped(quiet.String()), wrapped(string(serverlog.LogsOf(b, "orders")[formats[format].incident]))
+	var hour []byte
+	for round := 0; len(names) < files; {
+		names = append(names, filepath.Join(dir, fmt.Sprintf("server.log.%d", files-len(names))))
+		f, err := os.Create(names[len(names)-1])
+		for left := size / files; err == nil && left > 0; {
+			if len(hour) == 0 {
+				hour = append(bytes.Clone(before), epochs.ReplaceAllFunc(incident, func(epoch []byte) []byte {
+					n, _ := strconv.Atoi(string(epoch[len("epoch e"):]))
+					return fmt.Append(nil, "epoch e", n+100*round)
+				})...)
+				hour = bytes.ReplaceAll(hour, []byte("2026-12-22T07"), []byte(start.Add(time.Duration(round)*time.Hour).Format("2006-01-02T15")))
+				round++
 			}
-			minute, _ := strconv.Atoi(text[len(text)-2:])
-			return at.Add(time.Duration(minute-18) * time.Minute).Format("2006-01-02T15:04")
-		})
-		for line := range strings.Lines(again) {
-			write(strings.TrimSuffix(line, "\n"))
+			end := min(left, len(hour)) - 1
+			end += bytes.IndexByte(hour[end:], '\n') + 1
+			_, err = f.Write(hour[:end])
+			hour, left = hour[end:], left-end
 		}
-		at = at.Add(8 * time.Minute)
+		if err != nil || f.Close() != nil {
+			b.Fatal("cannot write the logs: ", err)
+		}
 	}
 	return names
 }
 
-// BenchmarkTimeline tells the story of logs on one core, in one file and in 200. That takes at most twice the processor time that grep takes to find
-// the same messages; small files have a fixed cost. It takes more where a tool wrapped each line in JSON, and for logs that are one incident after
-// another, where more than half of all messages are known. The bounds are half as much again as was measured, since processors differ.
+// BenchmarkTimeline tells the story of 1 GB of logs, or of 100 MB with -short, and compares with grep, which only finds the same messages.
 func BenchmarkTimeline(b *testing.B) {
 	grep, err := exec.LookPath("grep")
 	if err != nil {
@@ -86,57 +96,64 @@ func BenchmarkTimeline(b *testing.B) {
 	if err := os.WriteFile(list, []byte(strings.Join(serverlog.Known(), "\n")+"\n"), 0o600); err != nil {
 		b.Fatal(err)
 	}
+	size := map[bool]int{false: 1e9, true: 1e8}[testing.Short()]
+	const usual, docker = 20_000, "docker's file"
 	for _, logs := range []struct {
-		name, incident, tool string
-		between, files       int
-		most                 float64
+		name, format, tool string
+		perHour, files     int
+		most               [2]float64 // on one core and on two
 	}{
-		{"pretty", "n1.log", "", 20_000, 1, 2},
-		{"json", "n2.log", "", 20_000, 1, 2},
-		{"compact", "n3.log", "", 20_000, 1, 2},
-		{"200 files", "n3.log", "", 20_000, 200, 2.5},
-		{"docker", "n2.log", "docker's file", 20_000, 1, 4},
-		{"only incidents, pretty", "n1.log", "", 0, 1, 6},
-		{"only incidents, json", "n2.log", "", 0, 1, 9},
-		{"only incidents, compact", "n3.log", "", 0, 1, 6},
-		{"only incidents, docker", "n2.log", "docker's file", 0, 1, 14},
+		{"pretty", "pretty", "", usual, 1, [2]float64{2, 1.2}},
+		{"json", "json", "", usual, 1, [2]float64{2, 1.2}},
+		{"compact", "compact", "", usual, 1, [2]float64{2, 1.2}},
+		{"200 files", "compact", "", usual, 200, [2]float64{2, 1.2}},
+		{"docker, pretty", "pretty", docker, usual, 1, [2]float64{2, 1.2}},
+		{"docker, json", "json", docker, usual, 1, [2]float64{2, 1.2}},
+		{"kubectl, json", "json", "kubectl --prefix --timestamps", usual, 1, [2]float64{2, 1.2}},
+		{"only incidents", "json", "", 0, 1, [2]float64{6, 6}},
 	} {
 		b.Run(logs.name, func(b *testing.B) {
 			dir := b.TempDir()
-			files := writeLogs(b, dir, serverlog.LogsOf(b, "orders")[logs.incident], logs.between, logs.files, serverlog.Wraps[logs.tool])
-			told, searched, peak := time.Hour, time.Hour, 0.0
+			files := writeLogs(b, dir, logs.format, logs.tool, logs.perHour, size, logs.files)
+			searched, peak := time.Hour, 0.0
 			for b.Loop() {
-				// Whatever else runs only ever adds to a time: the fastest runs count, and there are more where the bound is not met.
-				for round := 0; round < 3 || round < 15 && float64(told) > logs.most*float64(searched); round++ {
-					took, _ := alone(b, grep, append([]string{"-c", "-F", "-f", list}, files...)...)
-					searched = min(searched, took)
-					took, memory := alone(b, os.Args[0], dir)
-					told, peak = min(told, took), max(peak, memory)
+				for i, most := range logs.most {
+					// Whatever else runs only ever adds to a time: the fastest runs count, and there are more where the bound is not met.
+					told := time.Hour
+					for round := 0; round < 2 || round < 10 && float64(told) > most*float64(searched); round++ {
+						took, _ := run(b, 1, grep, append([]string{"-c", "-F", "-f", list}, files...)...)
+						searched = min(searched, took)
+						took, memory := run(b, i+1, os.Args[0], dir)
+						told, peak = min(told, took), max(peak, memory)
+					}
+					ratio := float64(told) / float64(searched)
+					b.ReportMetric(ratio, fmt.Sprintf("x-grep-%d-cores", i+1))
+					if ratio > most || peak > 100 {
+						b.Errorf("on %d cores it takes %.2f times as long as grep, and %.0f MB", i+1, ratio, peak)
+					}
 				}
 			}
-			ratio := float64(told) / float64(searched)
-			b.ReportMetric(ratio, "x-grep")
 			b.ReportMetric(peak, "peak-MB")
-			if ratio > logs.most || peak > 100 {
-				b.Errorf("it takes %.1f times as long as grep, and %.0f MB", ratio, peak)
-			}
 		})
 	}
 }
 
 const fileToRead = "RESTATE_LINT_READS"
 
-// alone runs a program on one core. It returns the processor time that this takes, and the MB at which its memory peaks if it says so.
-func alone(b *testing.B, program string, arguments ...string) (took time.Duration, peak float64) {
+// run runs a program on so many cores. It returns how long that takes, and the MB at which its memory peaks if it says so. On a busy machine
+// the clock says too much. The processor time counts then: a program that waits for nothing cannot take longer.
+func run(b *testing.B, cores int, program string, arguments ...string) (took time.Duration, peak float64) {
 	b.Helper()
 	process := exec.Command(program, arguments...)
-	process.Env = append(os.Environ(), "LC_ALL=C", "GOMAXPROCS=1", fileToRead+"="+arguments[len(arguments)-1])
+	process.Env = append(os.Environ(), "LC_ALL=C", fmt.Sprint("GOMAXPROCS=", cores), fileToRead+"="+arguments[len(arguments)-1])
+	start := time.Now()
 	said, err := process.Output() // grep stops early if nobody listens
 	if err != nil {
 		b.Fatalf("%s: %v", program, err)
 	}
+	took = min(time.Since(start), process.ProcessState.UserTime()+process.ProcessState.SystemTime())
 	_, _ = fmt.Sscanf(string(said), "VmHWM: %f kB", &peak) // only Linux tells
-	return process.ProcessState.UserTime() + process.ProcessState.SystemTime(), peak / 1024
+	return took, peak / 1024
 }
 
 func init() {

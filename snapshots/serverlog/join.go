@@ -14,18 +14,13 @@ import (
 
 // Join puts together what each server wrote: into rotated files, standard output and standard error, or what a tool split up. All logs are of
 // one cluster. Logs that were joined before stay as they are.
-func Join(logs []*Log) []*Log {
-	var joined, fresh []*Log
-	for _, log := range logs {
+func Join(logs []*Log) (joined []*Log) {
+	servers := make(map[string]*Log)
+	for _, log := range slices.SortedStableFunc(slices.Values(logs), func(a, b *Log) int { return cmp.Compare(a.turn(), b.turn()) }) {
 		if log.Processes != nil {
 			joined = append(joined, log)
-		} else {
-			fresh = append(fresh, log)
+			continue
 		}
-	}
-	slices.SortStableFunc(fresh, func(a, b *Log) int { return cmp.Compare(a.turn(), b.turn()) })
-	servers := make(map[string]*Log)
-	for _, log := range fresh {
 		key := log.server()
 		for s := servers[key]; s != nil && s.isOther(log); s = servers[key] {
 			key += "+"
@@ -40,9 +35,7 @@ func Join(logs []*Log) []*Log {
 		log.findProcesses()
 	}
 	identify(joined)
-	if len(servers) > 1 {
-		compareClocks(joined)
-	}
+	compareClocks(joined)
 	return joined
 }
 
@@ -66,28 +59,17 @@ func (l *Log) server() string {
 
 // isOther reports whether another server wrote a log that has the same names. A server writes one file at a time, but may have a copy.
 func (l *Log) isOther(log *Log) bool {
-	a, b := l.joinedAs(), log.joinedAs()
-	if a != 0 && b != 0 {
-		return a != b && l.overlaps(log)
+	if l.node != 0 && log.node != 0 {
+		return l.node != log.node && l.overlaps(log)
 	}
 	return l.Source != log.Source && l.overlaps(log)
-}
-
-// joinedAs is the node that a log names last as its own, before Join; 0 if it names none.
-func (l *Log) joinedAs() cluster.NodeID {
-	for i := len(l.Messages) - 1; i >= 0; i-- {
-		if l.Messages[i].Kind == Joined {
-			return l.Messages[i].By.Node.ID
-		}
-	}
-	return 0
 }
 
 // take adds what the same server wrote elsewhere.
 func (l *Log) take(other *Log) {
 	l.Lines, l.Warnings = l.Lines+other.Lines, l.Warnings+other.Warnings
 	l.First, l.Last = min(l.First, other.First), max(l.Last, other.Last)
-	l.Exact = l.Exact || other.Exact
+	l.Exact, l.node = l.Exact || other.Exact, cmp.Or(other.node, l.node)
 	l.Since, l.Fingerprint = max(l.Since, other.Since), cmp.Or(l.Fingerprint, other.Fingerprint)
 	l.Messages = append(l.Messages, other.Messages...)
 }
@@ -98,9 +80,9 @@ func (l *Log) findProcesses() {
 	process := &Process{First: l.First}
 	l.Processes = []*Process{process}
 	attempts := make(map[uint32]Time) // since when a log needs a new segment
-	last, ending := Time(0), false
-	begin := func(at, ended Time) {
-		process.Last = ended
+	ending := false
+	begin := func(at Time) {
+		process.Last = min(max(process.First, process.Last), at)
 		process = &Process{First: at}
 		l.Processes = append(l.Processes, process)
 	}
@@ -109,21 +91,19 @@ func (l *Log) findProcesses() {
 		switch m.Kind {
 		case Starting:
 			l.Mixed = l.Mixed || !ending && process.Name != "" && m.By.Name != "" && process.Name != m.By.Name
-			if m.Last < m.At {
-				last = max(last, m.Last)
-			}
-			if last != 0 {
-				begin(m.At, min(last, m.At))
+			if process.Begins || ending || m.At > l.First+2*Second {
+				begin(m.At)
 			}
 			*process = *m.By
 			process.First, process.Begins = m.At, true
-			m.Last, ending = m.At, false
+			ending = false
 			clear(attempts)
 		case Joined:
 			if process.Node.ID != 0 && process.Node != m.By.Node { // the log does not have its start
-				begin(m.At, last)
+				begin(m.At)
 			}
 			process.Node, process.Cluster = m.By.Node, m.By.Cluster
+			l.node = m.By.Node.ID
 			process.Name, process.looks = cmp.Or(m.By.Name, process.Name), false
 		case Up:
 			process.works, process.looks = true, false
@@ -139,55 +119,53 @@ func (l *Log) findProcesses() {
 				delete(attempts, m.ID)
 			}
 		}
-		last, m.By = max(last, m.At), process
+		process.Last, m.By = max(process.Last, m.Last), process
 	}
 	process.Last = l.Last
 	l.Messages = slices.DeleteFunc(l.Messages, func(m Message) bool { return m.Kind == Died && m.Peer == m.By.Node }) // it says so when it starts
-	for _, p := range l.Processes {
+	l.name(l.node)
+}
+
+// name gives processes without a node that of the next one, and the last ones this one: a server keeps its node, but for a lost disk.
+func (l *Log) name(id cluster.NodeID) {
+	for _, p := range slices.Backward(l.Processes) {
+		id = cmp.Or(p.Node.ID, id)
+		p.Node.ID = id
 		if l.Mixed {
 			*p = Process{First: p.First, Last: p.Last, Cluster: p.Cluster}
 		}
 	}
 }
 
+// Node is the one that a log begins with, after Join; 0 if it is not known.
+func (l *Log) Node() cluster.NodeID { return l.Processes[0].Node.ID }
+
 // identify finds out which nodes wrote logs that begin in the middle of a process. Only the first lines of a process name its node.
 func identify(logs []*Log) {
 	known := make(map[cluster.NodeID]bool) // all that any log mentions
-	written := make(map[cluster.NodeID][]*Log)
 	for _, log := range logs {
-		log.identify()
-		for _, p := range log.Processes {
-			known[p.Node.ID] = true
-		}
-		for i := range log.Messages {
-			known[log.Messages[i].Peer.ID] = true
-			for _, id := range log.Messages[i].Nodes {
+		for _, m := range log.Messages {
+			for _, id := range append([]cluster.NodeID{m.By.Node.ID, m.Peer.ID}, m.Nodes...) {
 				known[id] = true
 			}
 		}
-		written[log.Processes[0].Node.ID] = append(written[log.Processes[0].Node.ID], log)
 	}
 	delete(known, 0)
-	delete(written, 0)
-	for _, log := range logs {
-		if log.Processes[0].Node.ID != 0 || log.Mixed {
-			continue
-		}
+	for _, log := range slices.DeleteFunc(slices.Clone(logs), func(l *Log) bool { return l.Node() != 0 }) {
 		// It speaks of others, but never of itself once it runs, and a server writes one log at a time.
 		others := maps.Clone(known)
-		for i := range log.Messages {
-			if m := &log.Messages[i]; m.Kind != Returned {
+		for _, m := range log.Messages {
+			if m.Kind != Returned {
 				delete(others, m.Peer.ID)
 			}
 		}
-		for id, own := range written {
-			if slices.ContainsFunc(own, log.overlaps) {
-				delete(others, id)
+		for _, other := range logs {
+			if other.node != 0 && log.overlaps(other) {
+				delete(others, other.Node())
 			}
 		}
 		if len(known) > 1 && len(others) == 1 {
-			log.Processes[0].Node.ID = slices.Collect(maps.Keys(others))[0]
-			log.identify()
+			log.name(slices.Collect(maps.Keys(others))[0])
 		}
 	}
 }
@@ -197,15 +175,80 @@ func (l *Log) overlaps(other *Log) bool {
 	return !l.OnlyWarns() && !other.OnlyWarns() && l.First+Second < other.Last && other.First+Second < l.Last
 }
 
-// identify gives processes the node of their neighbours: a server keeps its node, but for a lost disk.
-func (l *Log) identify() {
-	id := cluster.NodeID(0)
-	for _, p := range slices.Backward(l.Processes) {
-		id = cmp.Or(p.Node.ID, id)
-		p.Node.ID = id
+// sameClock is how far apart two logs may say the same thing although their clocks agree.
+const sameClock = 700 * Millisecond
+
+// A landmark stands in several logs: a node says that it works or stops, and others that they heard of it.
+type landmark struct {
+	node  cluster.GenerationalNodeID
+	stops bool
+}
+
+// compareClocks finds out how far the clock of each log is ahead of the others, and corrects its times. Each is compared with all before it.
+// The one in the middle is taken to be right.
+func compareClocks(logs []*Log) {
+	agreed, ahead := make(map[landmark]Time), make(map[*Log]Time)
+	for _, log := range logs {
+		var differences []Time
+		said := log.landmarks()
+		for mark, at := range said {
+			if there, known := agreed[mark]; known && mark.stops { // nothing else can be taken for it
+				differences = append(differences, at-there, at-there)
+			} else if known {
+				differences = append(differences, at-there)
+			}
+		}
+		most := middle(differences)
+		near := slices.DeleteFunc(slices.Clone(differences), func(d Time) bool { return (d - most).Abs() >= sameClock })
+		if len(said) == 0 || len(agreed) > 0 && (len(near) < 2 || 2*len(near) <= len(differences)) {
+			continue
+		}
+		ahead[log] = most
+		for mark, at := range said {
+			agreed[mark] = cmp.Or(agreed[mark], at-most)
+		}
 	}
+	right := middle(slices.Collect(maps.Values(ahead)))
+	for log, by := range ahead {
+		if (by - right).Abs() >= sameClock {
+			log.correct(by - right)
+		}
+	}
+}
+
+// landmarks are when a log has each first.
+func (l *Log) landmarks() map[landmark]Time {
+	first := make(map[landmark]Time)
+	for _, m := range l.Messages {
+		mark := landmark{m.Peer, m.Kind == Stopping || m.Kind == PeerStopping}
+		if m.Kind == Up || m.Kind == Stopping {
+			mark.node = m.By.Node
+		}
+		// Without the start of its writer, a node may have returned before.
+		if (mark.stops || m.Kind == Up || m.Kind == Returned && l.Processes[0].Begins) && mark.node.Generation != 0 {
+			first[mark] = cmp.Or(first[mark], m.At-m.Wait)
+		}
+	}
+	return first
+}
+
+// middle is the median; of two values in the middle the smaller one, and 0 of none.
+func middle(all []Time) Time {
+	if len(all) == 0 {
+		return 0
+	}
+	slices.Sort(all)
+	return slices.MinFunc(all[(len(all)-1)/2:len(all)/2+1], func(a, b Time) int { return cmp.Compare(a.Abs(), b.Abs()) })
+}
+
+func (l *Log) correct(ahead Time) {
+	l.Ahead += ahead
+	l.First, l.Last = l.First-ahead, l.Last-ahead
 	for _, p := range l.Processes {
-		id = cmp.Or(p.Node.ID, id)
-		p.Node.ID = id
+		p.First, p.Last = p.First-ahead, p.Last-ahead
+	}
+	for i := range l.Messages {
+		l.Messages[i].At -= ahead
+		l.Messages[i].Last -= ahead
 	}
 }

@@ -2,164 +2,146 @@ package serverlog
 
 import (
 	"bytes"
-	"strconv"
+	"cmp"
+	"slices"
 	"strings"
-	"unicode/utf8"
+	"time"
 )
 
-// recordStart begins each message of the format json.
-const recordStart = `{"timestamp":"`
+const (
+	longestName = 200 // also of the lines that hold little more than one
+	digits      = "0123456789."
+	separators  = "\t \"',;:|()[]{}<>=" // end a word in what stands before a message
+	recordStart = `{"timestamp":"`      // begins each message of the format json
+)
 
-// level returns how grave a message is, if a text starts with that; else it is empty.
-func level(text []byte) string {
-	for _, level := range [...]string{"INFO", "WARN", "ERROR", "DEBUG", "TRACE"} {
-		if len(text) > 0 && text[0] == level[0] && hasPrefix(text, level) && (len(text) == len(level) || separators[text[len(level)]]) {
-			return level
-		}
+// only reports whether a text has nothing but some characters.
+func only(text, characters string) bool { return strings.TrimLeft(text, characters) == "" }
+
+// upTo is a text up to the first of some characters.
+func upTo(text, ends string) string {
+	if end := strings.IndexAny(text, ends); end >= 0 {
+		return text[:end]
 	}
-	return ""
+	return text
 }
 
-// header takes apart how a message starts with the formats pretty and compact. The rest begins with spans or the module. Where no message
-// starts, grave is empty.
-func header(text []byte) (grave string, rest []byte) {
-	length := timeLength(text)
-	if length == 0 {
-		return "", nil
-	}
-	rest = bytes.TrimLeft(text[length:], " ")
-	grave = level(rest)
-	if len(rest) > len(grave) && rest[len(grave)] != ' ' {
-		return "", nil
-	}
-	return grave, rest[min(len(grave)+1, len(rest)):]
-}
+// escapes are how tools write the character that begins a colour.
+var escapes = []string{"\x1b[", `\u001b[`, "#033[", "^[[", `\u001B[`, `\x1b[`, `\033[`}
 
-// messageAt is where a message begins in a line; -1 if there is none. A tool may have put a time and a level of its own before it.
-func messageAt(line []byte) int {
-	for from := 0; ; {
-		i := bytes.IndexByte(line[from:], ':')
-		if i < 0 {
-			return -1
-		}
-		from += i + 1
-		if at := from - len(`{"timestamp":`); at >= 0 && hasPrefix(line[at:], recordStart) {
-			return at
-		}
-		if at := from - len("2026-12-22T07:"); at >= 0 {
-			grave, rest := header(line[at:])
-			if again, _ := header(rest); grave != "" && again == "" && !hasPrefix(rest, recordStart) {
-				return at
-			}
+// plain takes the colours out of a line. It writes over the line.
+func plain(line []byte) string {
+	kept := line[:0]
+	for at := bytes.IndexByte(line, '['); at >= 0; at = bytes.IndexByte(line, '[') {
+		kept, line = append(kept, line[:at+1]...), line[at+1:]
+		if i := slices.IndexFunc(escapes, func(escape string) bool { return bytes.HasSuffix(kept, []byte(escape)) }); i >= 0 {
+			kept = bytes.TrimRight(kept[:len(kept)-len(escapes[i])], `\`) // JSON in JSON has more of them
+			line = bytes.TrimLeft(line, "0123456789;")
+			line = line[min(1, len(line)):]
 		}
 	}
-}
-
-// behindModule is the message behind spans and the module; nil if there is only a module, as with the format pretty.
-func behindModule(rest []byte) []byte {
-	for first := true; ; first = false {
-		end := bytes.IndexByte(rest, ' ')
-		switch {
-		case end < 0 && first:
-			return nil
-		case end < 1 || rest[end-1] != ':':
-			return rest
-		}
-		rest = rest[end+1:]
-	}
-}
-
-// escapeBefore is how long the escape character is that a text ends with, however a tool wrote it; 0 if there is none.
-func escapeBefore(text []byte) int {
-	if len(text) > 0 && text[len(text)-1] == '\x1b' {
-		return 1
-	}
-	for _, escape := range [...]string{`\u001b`, "#033", "^[", `\u001B`, `\x1b`, `\033`} {
-		if at := len(text) - len(escape); at >= 0 && text[at] == escape[0] && string(text[at:]) == escape {
-			return len(text) - len(bytes.TrimRight(text[:at], `\`)) // JSON in JSON has more of them
-		}
-	}
-	return 0
-}
-
-// plain takes the colours out of a line, in place.
-func plain(line []byte) []byte {
-	kept, begin := line[:0], 0
-	for at := 0; ; {
-		next := bytes.IndexByte(line[at:], '[')
-		if next < 0 && begin == 0 {
-			return line
-		} else if next < 0 {
-			return append(kept, line[begin:]...)
-		}
-		at += next + 1
-		if escape := escapeBefore(line[begin : at-1]); escape > 0 {
-			kept = append(kept, line[begin:at-1-escape]...)
-			at = min(at+ofColour.span(line[at:])+1, len(line))
-			begin = at
-		}
-	}
-}
-
-// word returns the first word of a text, and what follows it.
-func word(text []byte) (word, rest []byte) {
-	text = text[separators.span(text):]
-	end := 0
-	for end < len(text) && !separators[text[end]] {
-		end++
-	}
-	return text[:end], text[end:]
+	return string(append(kept, line...))
 }
 
 // fillers are words before a message that do not say who wrote it.
-var fillers = func() map[string]bool {
-	words := make(map[string]bool)
-	for word := range strings.FieldsSeq(`mon tue wed thu fri sat sun jan feb mar apr may jun jul aug sep oct nov dec utc gmt cet cest est edt cst cdt pst pdt
-		stdout stderr out err f p i w e info warn warning error debug trace notice crit emerg alert unknown`) {
-		words[word] = true
-		words[strings.ToUpper(word)] = true
-		words[strings.ToUpper(word[:1])+word[1:]] = true
-	}
-	return words
-}()
+var fillers = strings.Fields(`stdout stderr out err f p i w e info warn warning error debug trace notice crit emerg alert unknown
+	mon tue wed thu fri sat sun jan feb mar apr may jun jul aug sep oct nov dec utc gmt cet cest est edt cst cdt pst pdt`)
 
-// addNames adds the words of a text that may say who wrote a message: no times, no numbers, no fillers. It also counts all words.
-func addNames(names, text []byte) (_ []byte, words int) {
-	for name, rest := word(text); len(name) > 0; name, rest = word(rest) {
-		words++
-		isNumber := ofStamp.span(name) == len(name) && bytes.Count(name, []byte(".")) != 3 // else it is an address
-		if isTime := name[0] == '@' && len(name) == 25; !isTime && !isNumber && !fillers[string(name)] && len(names)+len(name) < 5*longestName {
-			names = append(append(names, name...), ' ')
+// addNames adds those of the first words of a text that may say who wrote a message: no times, no numbers, no fillers. It returns how many words
+// there were, and what follows them.
+func addNames(names, text string, most int) (_ string, words int, rest string) {
+	for ; words < most && !only(text, separators); words++ {
+		text = strings.TrimLeft(text, separators)
+		word := upTo(text, separators)
+		isNumber := only(word, "0123456789.+-_/TZ") && strings.Count(word, ".") != 3 || word[0] == '@' && len(word) == 25 // and no address
+		if !isNumber && len(names)+len(word) < 5*longestName && !slices.Contains(fillers, strings.ToLower(word)) {
+			names += word + " "
 		}
+		text = text[len(word):]
 	}
-	return names, words
+	return names, words, text
 }
 
-// escaped has what JSON means with a character behind a backslash.
-var escaped = [256]byte{'"': '"', '\\': '\\', '/': '/', 'n': '\n', 't': '\t', 'r': '\r', 'b': '\b', 'f': '\f'}
+// mostWords is how many words may say who wrote a line.
+const mostWords = 256
 
-// unquoted takes a text out of the quotes that it stands in, as JSON or CSV have them, and returns what follows. It writes over the text.
-func unquoted(text []byte) (inner, rest []byte) {
-	n := max(bytes.IndexByte(text, '"'), 0) // up to there, all stays as it is
-	if escape := bytes.IndexByte(text[:n], '\\'); escape >= 0 {
-		n = escape
+// timeIn reads the time that a text starts with, such as 2026-12-22T07:19:37.307692Z, and returns what follows; 0 if there is none. A time
+// without a zone is in UTC.
+func timeIn(text string) (at Time, rest string) {
+	if len(text) < 20 || text[4] != '-' || text[7] != '-' || text[13] != ':' || text[16] != ':' {
+		return 0, ""
 	}
-	for at := n; at < len(text); at++ {
-		c := text[at]
-		switch {
-		case !special[c]:
-		case at+1 == len(text) || c == '"' && text[at+1] != '"':
-			return text[:n], text[at+1:]
-		case text[at+1] == 'u' && at+5 < len(text):
-			r, _ := strconv.ParseUint(string(text[at+2:at+6]), 16, 32)
-			n, at = n+utf8.EncodeRune(text[n:], rune(r)), at+5
-			continue
-		default:
-			at++
-			c = escaped[text[at]]
+	rest = strings.TrimLeft(text[19:], "0123456789.,:+-Z")
+	stamp := strings.Replace(strings.TrimRight(text[:len(text)-len(rest)], ",:"), " ", "T", 1)
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05"} {
+		if t, err := time.Parse(layout, stamp); err == nil && t.Unix() > 1e8 && t.Unix() < 4e9 {
+			return Time(t.UnixNano()), rest
 		}
-		text[n] = c
-		n++
 	}
-	return text[:n], nil
+	return 0, ""
+}
+
+var levels = []string{"INFO", "WARN", "ERROR", "DEBUG", "TRACE", "WARNING"}
+
+// A start is how a message begins, in any of the three formats of Restate.
+type start struct {
+	at     Time   // 0 where no message begins
+	level  string // empty if a tool dropped it
+	text   string // with its fields
+	goesOn bool   // the text follows in lines of its own, as with the format pretty
+	ours   bool   // its module is one of Restate
+	offset int64
+}
+
+func (s start) warns() bool { return s.level == "ERROR" || strings.HasPrefix(s.level, "WARN") }
+
+// findStart looks for the first message in a line, and returns what stands before it: the whole line if there is none, or if it is an object.
+func findStart(line string) (_ start, prefix string) {
+	for at, next := 0, 0; next >= 0 && at < 4<<10; at += 1 + next {
+		if s := startOf(line[at:]); s.at != 0 {
+			return s, line[:at]
+		} else if len(line) == 0 || strings.HasPrefix(line, `{"`) {
+			break
+		}
+		next = strings.IndexAny(line[at+1:], "2{")
+	}
+	return start{}, line
+}
+
+// startOf reads the start of a line: a time, a level, spans and a module. Without a level, the module has to be one of Restate.
+func startOf(line string) (s start) {
+	if record, found := strings.CutPrefix(line, recordStart); found {
+		return recordOf(record)
+	}
+	s.at, line = timeIn(line)
+	if !strings.HasPrefix(line, " ") && !strings.HasPrefix(line, "\t") {
+		return start{}
+	}
+	s.text = strings.TrimLeft(line, " \t")
+	if i := slices.Index(levels, upTo(s.text, " \t")); i >= 0 {
+		s.level, s.text = levels[i], strings.TrimLeft(s.text[len(levels[i]):], " \t")
+	}
+	word, rest, more := strings.Cut(s.text, " ")
+	s.goesOn = !more
+	s.ours = s.goesOn && strings.HasPrefix(word, "restate_")
+	for spans := 0; more && strings.HasSuffix(word, ":") && spans < 8; spans++ {
+		s.ours, s.text = s.ours || strings.HasPrefix(word, "restate_"), rest
+		word, rest, more = strings.Cut(rest, " ")
+	}
+	if again, _ := timeIn(s.text); !s.ours && s.level == "" || again != 0 || s.text == "" || strings.HasPrefix(s.text, `{"`) { // all this was of a tool
+		return start{}
+	}
+	return s
+}
+
+// recordOf reads a message of the format json from its time on, if it is as the server wrote it. It ends with its module or its spans then.
+func recordOf(record string) start {
+	at, record := timeIn(record)
+	level, fields, _ := strings.Cut(strings.TrimPrefix(record, `","level":"`), `","fields":{"`)
+	body := strings.TrimSuffix(fields, `"}`)
+	if !slices.Contains(levels, level) || !strings.HasSuffix(body, "]}") && !strings.HasSuffix(body[:strings.LastIndexByte(body, '"')+1], `"target":"`) {
+		return start{}
+	}
+	_, text, _ := strings.Cut(fields, `message":"`)
+	return start{at: at, level: level, text: cmp.Or(text, fields), ours: true}
 }

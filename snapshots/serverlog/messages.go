@@ -2,9 +2,14 @@ package serverlog
 
 import (
 	"bytes"
+	"cmp"
+	"encoding/binary"
 	"maps"
 	"slices"
 	"strings"
+	"sync"
+
+	"restate-lint/snapshots/text"
 )
 
 // A Kind is what a message tells.
@@ -64,9 +69,10 @@ const (
 
 // A form is what is known of a message. Its values stand behind a part of its text or, where that is one word, in a field.
 type form struct {
-	kind               Kind
-	peer, wait, number string
-	begins, has        string // its key, in two parts
+	kind                      Kind
+	peer, wait, number, nodes string
+	begins, has               string // its key, in two parts
+	clue                      string // what it contains if it tells something, where most do not
 }
 
 // forms are all known messages, by how they begin; "…" stands for a value. Of two that fit, the longer one counts. A comment names the releases
@@ -90,8 +96,8 @@ var forms = map[string]form{
 	"Gossip received is too far in the future": {kind: ClockAhead, peer: "peer"},
 
 	"Won metadata cluster leadership":                 {kind: MajorityWon},
-	"Applied new configuration":                       {kind: MembersChanged},
-	"Run as member of the metadata cluster":           {kind: MembersChanged},
+	"Applied new configuration":                       {kind: MembersChanged, nodes: "new_configuration"},
+	"Run as member of the metadata cluster":           {kind: MembersChanged, nodes: "configuration"},
 	"N…registered before with a different storage id": {kind: DiskReplaced, peer: "Node '"},
 	"w…registered before with a different storage id": {kind: DiskReplaced, peer: "Node '"},
 
@@ -108,8 +114,8 @@ var forms = map[string]form{
 	"A log trim gap was encountered":               {kind: ProcessorFailed},
 	"Local partition store for partition":          {kind: ProcessorFailed}, // from 1.7.4 on
 	"Encountered a data-loss gap in the log":       {kind: ProcessorFailed},
-	"Partition configuration transitions: [":       {kind: Moved}, // from 1.7.4 on
-	"Transitioned from partition configuration v":  {kind: Moved}, // up to 1.7.2
+	"Partition configuration transitions: [":       {kind: Moved},                           // from 1.7.4 on
+	"Transitioned from partition configuration v":  {kind: Moved, nodes: "old_replica_set"}, // up to 1.7.2
 	"Create snapshot command received":             {kind: SnapshotAsked},
 	"Got partition snapshot":                       {kind: SnapshotMade, number: "latest_snapshot_lsn"},
 
@@ -128,8 +134,8 @@ var forms = map[string]form{
 	"Log-store is in failsafe mode":                    {kind: StoreClosed}, // up to 1.7.12
 
 	"A panic occurred":           {kind: Panicked},
-	"Invocation error, retrying": {kind: ServiceFailed},
-	"[…] Invocation error":       {kind: ServiceFailed}, // behind the attempt
+	"Invocation error, retrying": {kind: ServiceFailed, clue: "error when calling"},
+	"[…] Invocation error":       {kind: ServiceFailed, clue: "error when calling"}, // behind the attempt
 	"'…guarantees an OOM":        {kind: MemoryExceeded},
 }
 
@@ -144,14 +150,148 @@ var byStart = func() (table [256][]*form) {
 }()
 
 // formOf finds the form of a message; nil if it is not known.
-func formOf(message []byte) *form {
-	if len(message) == 0 {
+func formOf(message string) *form {
+	if message == "" {
 		return nil
 	}
 	for _, f := range byStart[message[0]] {
-		if hasPrefix(message, f.begins) && bytes.Contains(message[:min(len(message), 200)], []byte(f.has)) {
+		if strings.HasPrefix(message, f.begins) && strings.Contains(message[:min(len(message), 200)], f.has) {
 			return f
 		}
 	}
 	return nil
+}
+
+// A Reason is why something failed, in words that fit behind a colon; empty if it is not known.
+type Reason string
+
+// The reasons that mean more than their words.
+const (
+	// OtherWasQuicker says that the log got its new segment from another node.
+	OtherWasQuicker Reason = "another node was quicker"
+	// Continues is no trouble: the partition goes on from a snapshot.
+	Continues Reason = "the log was trimmed, and it continues from a snapshot"
+	// NoLog is an effect: whatever keeps the log from being created is the cause.
+	NoLog Reason = "its log does not exist yet"
+	// Replaced says that a second process was started as the same node. Restate ends the first one then.
+	Replaced Reason = "a second process was started as the same node"
+	// People can repair these.
+	DiskFull         Reason = "the disk is full"
+	ForeignSnapshots Reason = "the snapshots belong to another cluster"
+	NewerMetadata    Reason = "this release cannot read metadata that a newer one wrote"
+)
+
+// reasons are what error messages contain. The first one that fits counts, so causes stand before their effects.
+var reasons = []struct {
+	contains string
+	reason   Reason
+}{
+	{"does not match expected", OtherWasQuicker},
+	{"No space left on device", DiskFull},
+	{"Read-only file system", "the disk can only be read"},
+	{"Input/output error", "the disk is broken"},
+	{"fingerprint mismatch", ForeignSnapshots},
+	{"reusing a snapshot repository", ForeignSnapshots},
+	{"unknown discriminant", NewerMetadata},
+	{"failed to decode Bilrost", NewerMetadata},
+	{"node has been preempted", Replaced},
+	{"has lost its data", "its log server lost its data"},
+	{"failed binding to address", "its address is already in use"},
+	{"Address already in use", "its address is already in use"},
+	{"lock hold by current process", "another process uses its data directory"},
+	{"Resource temporarily unavailable", "another process uses its data directory"},
+	{"Permission denied", "it may not open its files"},
+	{"Too many open files", "it has too many open files"},
+	{"Corruption:", "its files are damaged"},
+	{"no snapshot repository is configured", "the log was trimmed, and there is no snapshot repository"},
+	{"but no snapshot", "the log was trimmed, and no snapshot has the missing records"},
+	{"will attempt to fast-forward", Continues},
+	{"snapshot-related error", "the snapshot repository does not answer, or has no usable snapshot"},
+	{"data-loss gap", "records of its log are lost"},
+	{"store for partition", "its local store is ahead of the log, and has to be replaced"},
+	{"not enough candidate nodes", "there are too few log servers for the configured replication"},
+	{"cannot find the tail", "too few log servers answer"},
+	{"no log exists", NoLog},
+}
+
+// reasonOf finds the reason in an error message.
+func reasonOf(message string) Reason {
+	for i := range reasons {
+		if strings.Contains(message, reasons[i].contains) {
+			return reasons[i].reason
+		}
+	}
+	return ""
+}
+
+var (
+	behindReason = text.Pattern(`(?s)(?:(://)|\n|","|"}| restate\.error\.code|\\n).*`)
+	noReason     = text.Pattern("^(([^:]|:[^ ])*(failed|error): )+|[^ -~]|[`$\\\\<>#]")
+)
+
+// reasonIn is what an error message says itself behind the parts that only say what failed. Addresses and paths are left out.
+func reasonIn(message string) Reason {
+	message = noReason().ReplaceAllString(behindReason().ReplaceAllString(message, "$1"), "")
+	return Reason(strings.Replace(message[:min(len(message), 150)], "://", "://…", 1))
+}
+
+// Most of a large log tells nothing, and searching it takes a tenth of the time of reading it. So lines are read only around known texts, and
+// around the ends of each buffer. That is enough to know who wrote, when, and at which levels.
+const (
+	around = 16 << 10
+	stride = 7 // each text has at least ten bytes, so every seventh place has four of them
+)
+
+// A clue is a known text, and the place of four bytes in it.
+type clue struct {
+	text []byte
+	at   int
+	next *clue // with the same hash
+}
+
+func hashOfFour(text []byte) uint32 { return binary.LittleEndian.Uint32(text) * 2654435761 >> 18 }
+
+var clues = sync.OnceValue(func() *[1 << 14]*clue {
+	texts := []string{",27,91,48,109", " 27, 91, 48, 109"} // the end of a colour: journalctl writes such lines as numbers
+	for _, f := range slices.Concat(byStart[:]...) {
+		texts = append(texts, cmp.Or(f.clue, f.has, f.begins))
+	}
+	var table [1 << 14]*clue
+	for _, text := range texts {
+		for at := len(text) - 3 - stride; at <= len(text)-4; at++ {
+			hash := hashOfFour([]byte(text[at:]))
+			table[hash] = &clue{[]byte(text), at, table[hash]}
+		}
+	}
+	return &table
+})
+
+// A skimmer finds the lines that need not be read. Its places are offsets in the file.
+type skimmer struct {
+	next        int64 // the line that comes next
+	from, known int64 // nothing is known between them
+}
+
+// skip returns how many bytes of whole lines can be left out of a text that begins with the next line.
+func (s *skimmer) skip(text []byte) int {
+	if s.next > s.known {
+		s.from, s.known = s.next, s.next+int64(untilKnown(text))
+	}
+	if s.next < s.from+around || s.next >= s.known-around {
+		return 0
+	}
+	return bytes.LastIndexByte(text[:s.known-around-s.next], '\n') + 1
+}
+
+// untilKnown is about where a text has the first known one; its length if there is none.
+func untilKnown(text []byte) int {
+	table := clues()
+	for at := 0; at+4 <= len(text); at += stride {
+		for c := table[hashOfFour(text[at:at+4])]; c != nil; c = c.next {
+			if at >= c.at && bytes.HasPrefix(text[at-c.at:], c.text) {
+				return at
+			}
+		}
+	}
+	return len(text)
 }

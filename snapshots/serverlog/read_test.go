@@ -155,7 +155,7 @@ func TestNULsCostNoMessage(t *testing.T) {
 	content := logsOf(t, "orders")["n2.log"]
 	want := bare(read(t, content)[0])
 	for name, before := range map[string]string{
-		"some NULs": "\x00\x00", "many NULs": strings.Repeat("\x00", 3*fullPart+1),
+		"some NULs": "\x00\x00", "many NULs": strings.Repeat("\x00", 3*headLength+1),
 		"a line without its end": "2026-12-22T07" + strings.Repeat("\x00", 4096),
 	} {
 		got := read(t, slices.Concat([]byte(before), content))[0]
@@ -218,6 +218,24 @@ func TestMessagesThatRepeatAreKeptOnce(t *testing.T) {
 	}
 }
 
+// Each known text is found wherever it stands, though most lines around it are not read.
+func TestNoKnownMessageIsSkipped(t *testing.T) {
+	const start = "2026-12-22T07:19:38.364189Z  INFO restate_node: "
+	noise := strings.Repeat(start+"Rebalancing the memory budget\n", 2000)
+	for _, f := range slices.Concat(byStart[:]...) {
+		message := f.begins + "1 " + f.has + " " + f.clue
+		for shift := range stride {
+			if at := untilKnown([]byte(noise[:1000+shift] + message + noise[:1000])); at < 1000 || at > 1010+len(message) {
+				t.Errorf("%q is found at %d", message, at)
+			}
+		}
+	}
+	log := read(t, []byte(strings.Repeat(noise+start+"Won metadata cluster leadership\n", 100)+noise))[0]
+	if len(log.Messages) != 100 || log.Messages[99].Offset != int64(100*len(noise)+99*len(start+"Won metadata cluster leadership\n")) || log.Lines > 70_000 {
+		t.Errorf("read %d lines, and found %d messages", log.Lines, len(log.Messages))
+	}
+}
+
 // What is allocated on the way tells whether something is copied again and again.
 func TestWorkGrowsWithTheLog(t *testing.T) {
 	const message = `{"timestamp":"2026-12-23T02:39:15.123456Z","level":"INFO","fields":{"message":"Starting Restate Server"},"target":"restate_server"}` + "\n"
@@ -246,7 +264,7 @@ func TestWorkGrowsWithTheLog(t *testing.T) {
 func TestOtherFilesAreNoLogs(t *testing.T) {
 	for _, head := range []string{
 		"", "restate_", `{"version": 3, "cluster_name": "restate_orders"}`, "[worker]\nlog-filter = \"warn,restate_node=info\"\n",
-		"2026-12-22T07:19:37Z INFO starting another program\n", "2026-12-22 07:19:37 restate_node: text\n",
+		"2026-12-22T07:19:37Z INFO starting another program\n", "2026-12-22 07:19:37 starting restate_node: text\n",
 	} {
 		if IsLog([]byte(head)) {
 			t.Errorf("%q is taken for a log", head)

@@ -16,8 +16,11 @@ type record string
 
 // behind returns what follows a part of the message or, for one word, the name of a field; empty without it.
 func (r record) behind(part string) string {
+	if part == "" {
+		return ""
+	}
 	isField := !strings.ContainsAny(part, " ([=")
-	for before, rest, found := strings.Cut(string(r), part); found && part != ""; before, rest, found = strings.Cut(rest, part) {
+	for before, rest, found := strings.Cut(string(r), part); found; before, rest, found = strings.Cut(rest, part) {
 		value := rest[:min(len(rest), 4<<10)]
 		if !isField {
 			return value
@@ -34,14 +37,6 @@ func (r record) behind(part string) string {
 // name is the value of a field as it may be printed.
 func (r record) name(field string) string { return shown(upTo(r.behind(field), " \"\n")) }
 
-// upTo is a text up to the first of some characters.
-func upTo(text, ends string) string {
-	if end := strings.IndexAny(text, ends); end >= 0 {
-		return text[:end]
-	}
-	return text
-}
-
 // shown is a name as it may be printed.
 func shown(name string) string {
 	return strings.Clone(text.Untrusted(name[:min(len(name), longestName)]).String())
@@ -54,12 +49,15 @@ var invocation = text.Pattern(`\binv_[0-9A-Za-z]{1,64}\b`)
 func (r record) read(f *form, m Message, keep func(Message)) {
 	m.Kind, m.Peer = f.kind, nodeIn(r.behind(f.peer))
 	m.Wait, m.Number = waitIn(r.behind(f.wait)), number(r.behind(f.number))
-	if m.Kind >= Led && m.Kind <= SnapshotMade {
-		m.ID = uint32(number(r.behind("partition_id")))
-	} else if m.Kind >= WriteFailed && m.Kind <= FewServers {
-		m.ID = uint32(number(cmp.Or(r.behind("log_id"), r.behind("loglet_id")))) // 1_0 is of log 1
+	m.Nodes = nodesIn(r.behind(f.nodes), "")
+	tells := f.nodes == "" || m.Nodes != nil // else it does not know them yet
+	if m.Kind >= Led && m.Kind <= FewServers {
+		id := r.behind("partition_id")
+		if m.Kind >= WriteFailed {
+			id = cmp.Or(r.behind("log_id"), r.behind("loglet_id")) // 1_0 is of log 1
+		}
+		m.ID, tells = uint32(number(id)), tells && id != "" // else a tool dropped the fields
 	}
-	tells := true
 	switch m.Kind {
 	case Starting:
 		m.By = &Process{Name: r.name("node_name"), Config: r.name("config_source")}
@@ -83,18 +81,13 @@ func (r record) read(f *form, m Message, keep func(Message)) {
 		address = upTo(address, "/?#' \"")
 		m.About = shown(address[strings.LastIndexByte(address, '@')+1:])
 		tells = m.About != "" // else it answered
-	case MembersChanged:
-		m.Nodes = nodesIn(cmp.Or(r.behind("new_configuration"), r.behind("configuration")), "")
-		tells = m.Nodes != nil // else it does not know them yet
 	case ProcessorStarted:
 		if r.behind(f.wait) != "" {
 			m.Kind = CaughtUp
 		}
 	case WriteFailed:
 		m.Nodes = nodesIn(r.behind("Status is "), "(ERROR")
-	case Moved:
-		m.Nodes = nodesIn(r.behind("old_replica_set"), "")
-		tells = m.Nodes != nil
+	case Moved: // a message without fields lists several
 		for part := range strings.SplitSeq(r.behind("transitions: ["), "), ") {
 			if before, _, moved := strings.Cut(part, "-> v"); moved {
 				m.ID, m.Nodes = uint32(number(part)), nodesIn(before, "")
@@ -146,15 +139,11 @@ func number(text string) uint64 {
 
 // nodeIn reads the node that a text starts with, such as N2:1.
 func nodeIn(text string) cluster.GenerationalNodeID {
-	id, isNode := strings.CutPrefix(text, "N")
-	if !isNode {
+	if !strings.HasPrefix(text, "N") {
 		return cluster.GenerationalNodeID{}
 	}
-	node := cluster.GenerationalNodeID{ID: cluster.NodeID(number(id))}
-	if generation, found := strings.CutPrefix(strings.TrimLeft(id, "0123456789"), ":"); found {
-		node.Generation = uint32(number(generation))
-	}
-	return node
+	id, generation, _ := strings.Cut(upTo(text[1:], " \"\n"), ":")
+	return cluster.GenerationalNodeID{ID: cluster.NodeID(number(id)), Generation: uint32(number(generation))}
 }
 
 // mostNodes bounds the nodes that one message lists.

@@ -2,7 +2,9 @@
 package serverlog
 
 import (
+	"encoding/json"
 	"slices"
+	"time"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -35,8 +37,8 @@ type Log struct {
 	// Mixed is true if several servers wrote it, and nothing tells their lines apart. Join leaves their nodes unknown.
 	Mixed bool
 
+	node     cluster.NodeID     // that it names last as its own; 0 if it names none
 	repeated map[repetition]int // the place of the last message that may be repeated
-	start    int                // the place of the last message that begins a process
 }
 
 // A repetition is what messages have in common of which one stands for all.
@@ -56,21 +58,17 @@ const mostMessages = 40_000
 
 // Forget drops the oldest messages if logs have too many, but for what they say of the processes that go on. It is for logs before Join.
 func Forget(logs []*Log) {
-	total := 0
-	for _, log := range logs {
-		total += len(log.Messages)
-	}
-	if total < 2*mostMessages {
-		return
-	}
-	times := make([]Time, 0, total)
+	var times []Time
 	for _, log := range logs {
 		for i := range log.Messages {
 			times = append(times, log.Messages[i].At)
 		}
 	}
+	if len(times) < 2*mostMessages {
+		return
+	}
 	slices.Sort(times)
-	since := times[total-mostMessages] + 1
+	since := times[len(times)-mostMessages] + 1
 	for _, log := range logs {
 		last := make(map[Kind]Time)
 		for i := range log.Messages {
@@ -82,7 +80,7 @@ func Forget(logs []*Log) {
 		if len(log.Messages) < cap(log.Messages)/4 {
 			log.Messages = slices.Clone(log.Messages)
 		}
-		log.Since, log.start = max(log.Since, since), len(log.Messages)
+		log.Since = max(log.Since, since)
 		clear(log.repeated)
 	}
 }
@@ -96,7 +94,7 @@ type Process struct {
 	// Config is the path of the configuration file that the process read when it started; empty if the log does not have it.
 	Config  string
 	Release cluster.Release
-	// First and Last are when the log has its first and last message of the process.
+	// First and Last are when the log has its first and last message of the process. Before the next start, only known messages count.
 	First, Last Time
 	// Begins is true if the log has the process from its start on.
 	Begins bool
@@ -125,4 +123,29 @@ type Message struct {
 	// Reason is why something failed, and About the address or the invocation that it is about; empty if there is none.
 	Reason Reason
 	About  string
+}
+
+// A Time is a moment, as nanoseconds since 1970 in UTC, or the distance between two. A moment is 0 where it is not known, or has not come.
+type Time int64
+
+// Distances in time.
+const (
+	Millisecond = Time(time.Millisecond)
+	Second      = Time(time.Second)
+	Minute      = Time(time.Minute)
+	Hour        = Time(time.Hour)
+)
+
+// UTC returns the moment as one of the standard library.
+func (t Time) UTC() time.Time { return time.Unix(0, int64(t)).UTC() }
+
+// Abs is a distance without its sign.
+func (t Time) Abs() Time { return max(t, -t) }
+
+// MarshalJSON writes the moment as RFC 3339 has it, in milliseconds, and 0 as null.
+func (t Time) MarshalJSON() ([]byte, error) {
+	if t == 0 {
+		return []byte("null"), nil
+	}
+	return json.Marshal(t.UTC().Format("2006-01-02T15:04:05.000Z"))
 }

@@ -2,6 +2,7 @@ package serverlog
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"restate-lint/snapshots/cluster"
@@ -18,7 +19,6 @@ import (
 type Trouble struct {
 	Kind Kind
 	Node cluster.NodeID // 0 if it is not known
-	Name string         // of the node
 	ID   uint32
 	// Since and Last are when the logs have it first and last, and Count how often.
 	Since, Last Time
@@ -29,8 +29,7 @@ type Trouble struct {
 	// At is the last message about it.
 	At text.Position
 
-	over  bool // unless it comes back
-	until Time // the end of the log of its server
+	over bool // unless it comes back
 }
 
 // comesBack is how soon an invocation ends its partition again, at most: Restate starts the partition anew after up to half a minute.
@@ -38,74 +37,51 @@ const comesBack = 5 * Minute
 
 // Troubles lists what was wrong when the logs end, causes before their effects and then by time.
 func Troubles(logs []*Log) (troubles []Trouble) {
-	type key struct {
-		node cluster.NodeID
-		name string
-		kind Kind
-		id   uint32
-	}
-	keyOf := func(p *Process, kind Kind, id uint32) key {
-		if p.Node.ID != 0 {
-			return key{p.Node.ID, "", kind, id}
-		}
-		return key{0, p.Name, kind, id}
-	}
-	last := make(map[key]*Process)
 	for _, log := range logs {
-		for _, p := range log.Processes {
-			if known := last[keyOf(p, 0, 0)]; known == nil || known.First < p.First {
-				last[keyOf(p, 0, 0)] = p
-			}
+		final := log.Processes[len(log.Processes)-1]
+		goesOn := func(other *Log) bool {
+			p := other.Processes[len(other.Processes)-1]
+			return p.First > final.First && p.Node.ID == final.Node.ID && (p.Node.ID != 0 || p.Name == final.Name)
+		}
+		if !slices.ContainsFunc(logs, goesOn) {
+			troubles = append(troubles, log.troubles(final)...)
 		}
 	}
-	places := make(map[key]int)
-	for _, log := range logs {
-		for _, m := range log.Messages {
-			for _, over := range solves[m.Kind] {
-				if i, known := places[keyOf(m.By, over, m.ID)]; known {
-					troubles[i].over = true
-				}
-			}
-			final := last[keyOf(m.By, 0, 0)]
-			if !m.troubles(final) {
-				continue
-			}
-			i, known := places[keyOf(m.By, m.Kind, m.ID)]
-			if !known {
-				i, troubles = len(troubles), append(troubles, Trouble{over: true})
-				places[keyOf(m.By, m.Kind, m.ID)] = i
-			}
-			t := &troubles[i]
-			if t.over && (m.About == "" || m.About != t.Invocation) {
-				*t = Trouble{Kind: m.Kind, Node: m.By.Node.ID, Name: m.By.Name, ID: m.ID, Since: m.At, until: final.Last}
-			}
-			t.Since, t.Last = min(t.Since, m.At), max(t.Last, m.Last)
-			t.At, t.Count = m.Source.At(m.Offset, ""), t.Count+int(m.Count)
-			t.Invocation, t.over = cmp.Or(m.About, t.Invocation), false
-			if t.Reason == "" || t.Reason == NoLog {
-				t.Reason = m.Reason
-			}
-		}
-	}
-	troubles = slices.DeleteFunc(troubles, func(t Trouble) bool {
-		return t.over && (t.Invocation == "" || t.Count < 2 || t.until-t.Last > comesBack)
-	})
 	isEffect := map[Reason]int{NoLog: 1}
 	slices.SortStableFunc(troubles, func(a, b Trouble) int {
-		return cmp.Or(isEffect[a.Reason]-isEffect[b.Reason], cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Since, b.Since))
+		return cmp.Or(isEffect[a.Reason]-isEffect[b.Reason], cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Since, b.Since), cmp.Compare(a.ID, b.ID))
 	})
 	return troubles
 }
 
-// troubles reports whether a message tells of something that may still be wrong with the last process of its server.
-func (m *Message) troubles(final *Process) bool {
-	switch m.Kind {
-	case Failed:
-		return !m.By.works && !final.works
-	case NotJoined:
-		return m.By == final && final.Node.ID == 0
+// troubles lists what is wrong with the last process of a server, in any order.
+func (l *Log) troubles(final *Process) []Trouble {
+	all := make(map[repetition]Trouble)
+	for _, m := range l.Messages {
+		for _, kind := range solves[m.Kind] {
+			t := all[repetition{kind: kind, id: m.ID}]
+			t.over = true
+			all[repetition{kind: kind, id: m.ID}] = t
+		}
+		lasts := m.Kind == ProcessorFailed || m.Kind == NotExtended || m.Kind == StoreClosed || m.Kind == NotJoined && final.Node.ID == 0
+		if neverWorked := m.Kind == Failed && !m.By.works && !final.works; !neverWorked && !(lasts && m.By == final) {
+			continue
+		}
+		t := all[repetition{kind: m.Kind, id: m.ID}]
+		if t.Kind == 0 || t.over && (m.About == "" || m.About != t.Invocation) {
+			t = Trouble{Kind: m.Kind, Node: m.By.Node.ID, ID: m.ID, Since: m.At}
+		}
+		t.Last, t.Count = max(t.Last, m.Last), t.Count+int(m.Count)
+		t.At, t.over = m.Source.At(m.Offset, ""), false
+		t.Invocation = cmp.Or(m.About, t.Invocation)
+		if t.Reason == "" || t.Reason == NoLog {
+			t.Reason = m.Reason
+		}
+		all[repetition{kind: m.Kind, id: m.ID}] = t
 	}
-	return m.By == final && (m.Kind == ProcessorFailed || m.Kind == NotExtended || m.Kind == StoreClosed)
+	return slices.DeleteFunc(slices.Collect(maps.Values(all)), func(t Trouble) bool {
+		return t.over && (t.Invocation == "" || t.Count < 2 || final.Last-t.Last > comesBack)
+	})
 }
 
 // Alone are the names of the servers that look for a cluster and have not joined one; "The server" for one without a name.

@@ -25,7 +25,7 @@ func TestAnyLogHasATimeline(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		var logs []*serverlog.Log
 		for range rapid.IntRange(1, 4).Draw(r, "logs") {
-			log := &serverlog.Log{Source: text.Held("n1.log", nil), Lines: 100, Warnings: rapid.IntRange(0, 100).Draw(r, "warnings")}
+			log := &serverlog.Log{Source: text.Held("n1.log", nil), Last: timeline.Time(start) + serverlog.Hour, Lines: 100, Warnings: rapid.IntRange(0, 100).Draw(r, "warnings")}
 			for range rapid.IntRange(1, 3).Draw(r, "processes") {
 				first := at.Draw(r, "first")
 				last := min(first+wait.Draw(r, "length"), first+serverlog.Hour)

@@ -13,22 +13,28 @@ import (
 
 // event is something that happened once to a node, or to none.
 func (n *node) event(at Time, kind, format string, arguments ...any) Event {
-	return Event{Time: at, Last: at, Count: 1, Node: n.ID, Name: n.called, Kind: kind, What: fmt.Sprintf(format, arguments...)}.entitled()
+	what := fmt.Sprintf(format, arguments...)
+	return Event{Time: at, Last: at, Count: 1, Node: n.ID, Name: n.called, Kind: kind, What: what, Title: strings.TrimSpace(n.called + " " + what)}
 }
 
 // events tells what happened.
-func (v *view) events(partitions []Partition) []Event {
+func (v *view) events() []Event {
 	list := []Event{}
 	for _, n := range v.all {
 		list = append(list, v.eventsOf(n)...)
 	}
 	list = append(append(list, v.episodes()...), v.links()...)
-	waited := slices.DeleteFunc(silencesOf(partitions), func(s silence) bool { return s.Why != waits || !s.AtLeast })
+	waited := slices.DeleteFunc(silencesOf(v.Partitions), func(s silence) bool { return s.Why != waits || !s.AtLeast })
 	for _, group := range groups(waited, Interval.end, sameMoment) {
 		logs := idsOf(group)
 		e := new(node).event(group[0].To, written, "%s %s written again", wording.Numbered("log", logs), wording.Agree(len(logs), "is", "are"))
 		e.Partitions = logs
 		list = append(list, e)
+	}
+	for _, e := range v.Changes {
+		if id, _ := cluster.ParseNodeID(e.Node); e.Kind == removed && e.Time != 0 && v.From != 0 { // no log tells of removals
+			list = append(list, cmp.Or(v.nodes[id], &node{Node: Node{ID: e.Node}, called: e.Name}).event(e.Time, removed, "%s", e.What))
+		}
 	}
 	changed := v.kinds[serverlog.MembersChanged]
 	for i := 1; i < len(changed); i++ {
@@ -44,12 +50,12 @@ func (v *view) events(partitions []Partition) []Event {
 // eventsOf tells how a node came and went.
 func (v *view) eventsOf(n *node) (list []Event) {
 	for _, away := range n.Away {
-		what := verbs[away.Cause]
+		what, why := verbs[away.Cause], because(away.Reason)
 		switch {
 		case away.Starts > 0:
-			e := n.event(away.Failed, notStarting, "ended at %s start%s", wording.Agree(away.Starts, "its", "each"), because(away.Reason))
+			e := n.event(away.Failed, notStarting, "ended at %s start%s", wording.Agree(away.Starts, "its", "each"), why)
 			e.Last, e.Count = max(away.To, away.Failed), away.Starts
-			list = append(list, e)
+			list, why = append(list, e), ""
 		case away.Cause.Paused() && away.To != 0:
 			what += " for " + Length(away.length())
 		case away.AtLeast:
@@ -59,7 +65,7 @@ func (v *view) eventsOf(n *node) (list []Event) {
 		case away.length() <= briefly:
 			what += ", back after " + Length(away.length()) + n.changed(away.To)
 		}
-		list = append(list, n.event(away.From, string(away.Cause), "%s%s", what, away.because()))
+		list = append(list, n.event(away.From, string(away.Cause), "%s%s", what, why))
 		if away.To-away.From > briefly && !away.Cause.Paused() {
 			list = append(list, n.event(away.To, started, "started%s", n.changed(away.To)))
 		}
@@ -110,53 +116,46 @@ var tellings = map[serverlog.Kind]telling{
 // apart is how much time lies between episodes.
 const apart = 30 * second
 
+// A subject is what messages have in common that say the same.
+type subject struct {
+	serverlog.Kind
+	reason serverlog.Reason
+	node   cluster.NodeID
+	name   string // of what is no node
+}
+
+func subjectOf(m message) (subject, Interval) {
+	s := subject{Kind: m.Kind, reason: m.Reason}
+	switch node := cmp.Or(m.Peer.ID, m.By.Node.ID); {
+	case m.Kind == serverlog.ServiceFailed:
+		s.name = "service at " + m.About
+	case tellings[m.Kind].noun != "":
+	case node == 0:
+		s.name = cmp.Or(m.By.Name, "The server")
+	default:
+		s.node = node
+	}
+	return s, Interval{From: m.At, To: m.Last}
+}
+
 // episodes tells what happened to logs and partitions, and what somebody did to them. Messages that say the same at one time are one event.
 func (v *view) episodes() (list []Event) {
-	type subject struct {
-		serverlog.Kind
-		reason serverlog.Reason
-		node   cluster.NodeID
-		name   string // of what is no node
-	}
-	var subjects []subject
-	open := make(map[subject]int)
 	saved, sealed := make(map[uint32]uint64), make(map[uint32]uint64)
-	for _, m := range v.messages {
-		if !v.tells(m, saved, sealed) {
-			continue
-		}
-		s := subject{Kind: m.Kind, reason: m.Reason}
-		if m.Kind == serverlog.ServiceFailed {
-			s.name = "service at " + m.About
-		} else if tellings[m.Kind].noun == "" {
-			s.node = cmp.Or(m.Peer.ID, m.By.Node.ID)
-			if s.node == 0 {
-				s.name = cmp.Or(m.By.Name, "The server")
+	for _, run := range runs(slices.DeleteFunc(slices.Clone(v.messages), func(m message) bool { return !v.tells(m, saved, sealed) }), apart, subjectOf) {
+		var ids []cluster.PartitionID
+		s, span := subjectOf(run[0])
+		how, count := tellings[s.Kind], 0
+		for _, m := range run {
+			span.To, count = max(span.To, m.Last), count+int(m.Count)
+			if i, found := slices.BinarySearch(ids, cluster.PartitionID(m.ID)); !found && how.noun != "" {
+				ids = slices.Insert(ids, i, cluster.PartitionID(m.ID))
 			}
 		}
-		i, known := open[s]
-		if !known || m.At > list[i].Last+apart {
-			i, open[s] = len(list), len(list)
-			list, subjects = append(list, Event{Time: m.At}), append(subjects, s)
-		}
-		list[i].Last, list[i].Count = max(list[i].Last, m.Last), list[i].Count+int(m.Count)
-		list[i].Partitions = append(list[i].Partitions, cluster.PartitionID(m.ID))
-	}
-	for i, s := range subjects {
-		e := &list[i]
-		how := tellings[s.Kind]
-		n := v.node(s.node)
-		count := e.Count
-		slices.Sort(e.Partitions)
-		e.Partitions = slices.Compact(e.Partitions)
-		if how.noun == "" {
-			e.Partitions = nil
-		} else {
-			s.name, count = wording.Numbered(how.noun, e.Partitions), len(e.Partitions)
-		}
-		e.Node, e.Name = n.ID, n.called
-		e.Kind, e.What = how.kind, strings.TrimSpace(s.name+" "+wording.Agree(count, how.one, cmp.Or(how.several, how.one))+because(s.reason))
-		*e = e.entitled()
+		what := s.name + wording.Numbered(how.noun, ids) + " " + wording.Agree(cmp.Or(len(ids), count), how.one, cmp.Or(how.several, how.one))
+		e := v.node(s.node).event(span.From, how.kind, "%s%s", strings.TrimSpace(what), because(s.reason))
+		e.Last, e.Count = span.To, count
+		e.Partitions = ids
+		list = append(list, e)
 	}
 	return slices.DeleteFunc(list, func(e Event) bool { return e.Kind == serviceDown && e.Last-e.Time <= sameMoment })
 }
@@ -216,13 +215,12 @@ func (v *view) byHand(sealed message) bool {
 
 // links tells which nodes did not reach each other, though both ran: each says that the other one takes no records, or lost the connection.
 func (v *view) links() (list []Event) {
-	type cut struct {
+	type blame struct {
 		Interval
-		a, b            *node
-		byA, byB, harms bool
+		by, of cluster.NodeID
+		harms  bool
 	}
-	var cuts []*cut
-	open := make(map[[2]cluster.NodeID]*cut)
+	var blames []blame
 	for _, m := range v.messages {
 		blamed, from := m.Nodes, m.At-firstWave
 		if m.Kind == serverlog.Disconnected {
@@ -231,25 +229,25 @@ func (v *view) links() (list []Event) {
 			continue
 		}
 		for _, id := range blamed {
-			by, to := v.node(m.By.Node.ID), v.node(id)
-			if by.id == 0 || to.id == 0 || by == to || by.isAway(m.At, 0) || to.isAway(m.At+sameMoment, sameMoment+briefly) {
-				continue
+			by, of := v.node(m.By.Node.ID), v.node(id)
+			if by.id != 0 && of.id != 0 && !by.isAway(m.At, 0) && !of.isAway(m.At+sameMoment, sameMoment+briefly) {
+				blames = append(blames, blame{Interval{From: from, To: m.Last}, by.id, id, m.Kind == serverlog.WriteFailed})
 			}
-			ends := [2]cluster.NodeID{min(by.id, id), max(by.id, id)}
-			if open[ends] == nil || from > open[ends].To+2*apart {
-				open[ends] = &cut{Interval: Interval{From: from}, a: v.node(ends[0]), b: v.node(ends[1])}
-				cuts = append(cuts, open[ends])
-			}
-			c := open[ends]
-			c.From, c.To = min(c.From, from), max(c.To, m.Last)
-			c.byA, c.byB = c.byA || by == c.a, c.byB || by == c.b
-			c.harms = c.harms || m.Kind == serverlog.WriteFailed
 		}
 	}
-	for _, c := range cuts {
-		if c.byA && c.byB && c.harms {
-			e := new(node).event(c.From, cutLink, "%s and %s did not reach each other for %s", c.a.called, c.b.called, Length(c.length()))
-			e.Last = c.To
+	ends := func(b blame) ([2]cluster.NodeID, Interval) {
+		return [2]cluster.NodeID{min(b.by, b.of), max(b.by, b.of)}, b.Interval
+	}
+	for _, cut := range runs(blames, 2*apart, ends) {
+		nodes, span := ends(cut[0])
+		both, harms := false, false
+		for _, b := range cut {
+			span.From, span.To = min(span.From, b.From), max(span.To, b.To)
+			both, harms = both || b.by != cut[0].by, harms || b.harms
+		}
+		if both && harms {
+			e := new(node).event(span.From, cutLink, "%s and %s did not reach each other for %s", v.node(nodes[0]).called, v.node(nodes[1]).called, Length(span.length()))
+			e.Last = span.To
 			list = append(list, e)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"path"
 	"regexp"
 	"slices"
@@ -89,11 +90,36 @@ func TestTheStoryIsTheSameInAnyFormAndOrder(t *testing.T) {
 		"hits of a search":       eachLine(`{"hits":[{"_id":"x%[5]d","_source":{"log":%[2]s,"kubernetes":{"pod_name":"%[3]s"}}}]}`),
 		"pairs in lists":         eachLine(`{"records":[{"body":%[2]s}],"attributes":[{"key":"host.name","value":{"text":"%[3]s"}}]}`),
 		"indented":               eachLine("{\n  \"host\": \"%[3]s\",\n  \"message\": %[2]s\n}"),
-		"counted files":          rotated("%s/server.log.%d"),
-		"files with dates":       rotated("%s-2026122%d.log"),
-		"files with a number":    rotated("%s/restate/%d.log"),
-		"files with a stamp":     rotated("%s/@400000006%dabcdef.s"),
-		"newest first":           func(i int, _ said) (string, string) { return asWritten(i, messages[len(messages)-1-i]) },
+		"a time before all else": eachLine(`{"timestamp":"%[4]s","message":%[2]s,"host":"%[3]s"}`),
+		"labels before the line": eachLine(`%.19[4]sZ {detected_level="info", pod="%[3]s"}   %[1]s`),
+		"lines in a stream":      eachLine(`{"stream":{"pod":"%[3]s"},"values":[["1797923977307692101",%[2]s]]}`),
+		"a stream of a group":    eachLine(`%[4]s ecs/restate/%[3]s %[1]s`),
+		"events of a group":      eachLine("        {\n            \"logStreamName\": \"%[3]s\",\n            \"timestamp\": 1797923977307,\n            \"message\": %[2]s,\n            \"eventId\": \"%[5]d\"\n        },"),
+		"fields of a query":      eachLine(`[{"field":"@logStream","value":"%[3]s"},{"field":"@message","value":%[2]s},{"field":"@ptr","value":"x%[5]d"}]`),
+		"a file of a host":       eachLine(`{"file":"/var/log/restate.log","host":"%[3]s","message":%[2]s,"source_type":"file","timestamp":"%[4]s"}`),
+		"a tag and a list":       eachLine(`kube.%[3]s: [1797923977.307692101, {"log":%[2]s,"_p":"F"}]`),
+		"a level of the tool":    eachLine(`%[4]s INFO %[3]s: %[1]s`),
+		"a long journal":         eachLine("Tue 2026-12-22 07:19:37.307692 UTC [s=3f56;i=%[5]d]\n    PRIORITY=6\n    MESSAGE=%[1]s\n    _HOSTNAME=%[3]s"),
+		"an exported journal":    eachLine("__CURSOR=s=3f56;i=%[5]d\nMESSAGE=%[1]s\n_HOSTNAME=%[3]s\n"),
+		"lines in parts": func(i int, m said) (_, text string) {
+			for line := range strings.Lines(m.text) {
+				cut := i % len(line)
+				text += m.at + " stdout P " + line[:cut] + "\n" + m.at + " stdout F " + line[cut:]
+			}
+			return m.server + ".log", text
+		},
+		"fields behind the message": func(_ int, m said) (string, string) {
+			return m.server + ".log", strings.Replace(m.text, "}\n", `,"kubernetes":{"pod_name":"x"}}`+"\n", len(m.text)-len(strings.TrimPrefix(m.text, "{")))
+		},
+		"much noise": func(i int, m said) (string, string) {
+			noise := m.at + "  INFO restate_worker: Rebalancing the memory budget over 3 open partitions\n"
+			return m.server + ".log", m.text + strings.Repeat(noise, max(i%16-14, 0)*(500+i))
+		},
+		"counted files":       rotated("%s/server.log.%d"),
+		"files with dates":    rotated("%s-2026122%d.log"),
+		"files with a number": rotated("%s/restate/%d.log"),
+		"files with a stamp":  rotated("%s/@400000006%dabcdef.s"),
+		"newest first":        func(i int, _ said) (string, string) { return asWritten(i, messages[len(messages)-1-i]) },
 		"all lines newest first": func(i int, _ said) (string, string) {
 			m := messages[len(messages)-1-i]
 			lines := slices.Collect(strings.Lines(m.text))
@@ -144,6 +170,66 @@ func TestAGapIsNoOutage(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// Logs lack up to 95 seconds: one of them, or all. If servers name their leaders, no silence is made up, and one log that lacks lines hides none
+// without a word. A gap in all logs can take each trace of an outage with it, and so can any gap before Restate 1.7.4: those are counted.
+func TestRandomGapsAreNoOutages(t *testing.T) {
+	random := rand.New(rand.NewPCG(4, 0))
+	gaps, wrong := make(map[string]int), make(map[string]int)
+	eachIncident(t, func(t *testing.T, incident string) {
+		messages, truth := messagesOf(t, incident), truthOf(t, incident)
+		first, _ := time.Parse(time.RFC3339, messages[0].at)
+		last, _ := time.Parse(time.RFC3339, messages[len(messages)-1].at)
+		old := mustFind(incident) > mustFind("orders")
+		for i := range 60 {
+			length := 5*time.Second + time.Duration(random.Int64N(int64(90*time.Second)))
+			from := first.Add(time.Duration(random.Int64N(int64(last.Sub(first) - length))))
+			since, until := from.Format(time.RFC3339Nano), from.Add(length).Format(time.RFC3339Nano)
+			server, shared := messages[random.IntN(len(messages))].server, i%2 == 0
+			got := saved(t, slices.DeleteFunc(slices.Clone(messages), func(m said) bool {
+				return (shared || m.server == server) && m.at > since && m.at < until
+			}), asWritten)
+			if strings.HasPrefix(got.Headline, "Not known") {
+				got.Holes = append(got.Holes, got.Headline)
+			}
+			var faults complaints
+			truth.Check(&faults, got, false, mustFind(incident))
+			invents := strings.Contains(string(faults), "answered from")
+			if !old && (invents || !shared && faults != "") {
+				t.Errorf("without %s to %s of %s, or of all (%v): %s", since, until, server, shared, faults)
+			}
+			kind := fmt.Sprintf("old=%v shared=%v", old, shared)
+			gaps[kind]++
+			if faults != "" {
+				wrong[kind]++
+			}
+		}
+	})
+	for kind, percent := range map[string]int{"old=false shared=true": 6, "old=true shared=false": 5, "old=true shared=true": 25} {
+		t.Logf("%s: %d of %d", kind, wrong[kind], gaps[kind])
+		if 100*wrong[kind] > percent*gaps[kind] {
+			t.Errorf("%s: %d of %d gaps go wrong", kind, wrong[kind], gaps[kind])
+		}
+	}
+}
+
+// complaints are what a check would say to a test.
+type complaints string
+
+func (c *complaints) Helper() {}
+func (c *complaints) Errorf(format string, arguments ...any) {
+	*c += complaints(fmt.Sprintf(format+"\n", arguments...))
+}
+
+// Without levels the story is told, but nobody knows whether standard error is in the logs.
+func TestLogsWithoutLevelsSaySo(t *testing.T) {
+	level := regexp.MustCompile(` *(\x1b\[\d+m)?(INFO|WARN|ERROR)(\x1b\[0m)?|"level":"\w+",`)
+	got := saved(t, messagesOf(t, "orders"), func(_ int, m said) (string, string) { return m.server + ".log", level.ReplaceAllString(m.text, "") })
+	truthOf(t, "orders").Check(t, got, true, mustFind("orders"))
+	if len(got.Holes) != 1 || !strings.Contains(got.Holes[0], "n1, n2 and n3 have no warning at all. The levels were lost") {
+		t.Error(story(got))
 	}
 }
 

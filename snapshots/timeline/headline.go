@@ -5,13 +5,15 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"restate-lint/internal/wording"
+	"restate-lint/snapshots/cluster"
 )
 
 // conclude says in sentences what the worst outage was, and why it happened. One that lasts counts more than any that is over.
 func (t *Timeline) conclude() {
-	all := groups(longSilences(t.Partitions), Interval.begins, briefly)
+	all := groups(slices.DeleteFunc(silencesOf(t.Partitions), func(s silence) bool { return s.minor }), Interval.begins, briefly)
 	weight := func(o outage) (sum Time) {
 		for _, s := range o {
 			sum += cmp.Or(s.To, t.To) - s.From
@@ -90,18 +92,6 @@ func (t *Timeline) others(all []outage, worst outage) string {
 		more = append(more[:mostOthers], fmt.Sprintf("%d more", rest))
 	}
 	return wording.Agree(len(more), " Another outage was ", " Other outages were ") + wording.And(more) + "."
-}
-
-// longSilences leaves out a silence if the same partition has a longer one just before or after it. They are one outage.
-func longSilences(partitions []Partition) (long []silence) {
-	for _, p := range partitions {
-		for _, s := range p.Silent {
-			if !slices.ContainsFunc(within(p.Silent, s.From-briefly, s.From+briefly+1), func(o Interval) bool { return o.length() > s.length() }) {
-				long = append(long, silence{s, p.ID})
-			}
-		}
-	}
-	return long
 }
 
 // sentence says which partitions did not answer, since when and for how long.
@@ -193,11 +183,165 @@ func (t *Timeline) leaving(near []Absence, at Time) string {
 		}
 	}
 	if len(names) == 1 {
-		return last.name + " " + verbs[cause] + meanwhile + last.because()
+		if last.Starts > 0 { // the reason is that of its starts
+			last.Reason = ""
+		}
+		return last.name + " " + verbs[cause] + meanwhile + because(last.Reason)
 	}
 	until := last.From
 	if cause == Stopped && last.To != 0 {
 		verb, until = "were restarted", last.To
 	}
 	return wording.And(names) + " " + verb + " one after the other within " + Length(until-first.From)
+}
+
+// A silence is a time in which one partition did not answer.
+type silence struct {
+	Interval
+	id    cluster.PartitionID
+	minor bool // the partition has a longer one just before or after it
+}
+
+func silencesOf(partitions []Partition) (all []silence) {
+	for _, p := range partitions {
+		for _, s := range p.Silent {
+			longer := func(o Interval) bool { return o.length() > s.length() }
+			all = append(all, silence{s, p.ID, slices.ContainsFunc(within(p.Silent, s.From-briefly, s.From+briefly+1), longer)})
+		}
+	}
+	return all
+}
+
+// An outage is silences of different partitions that belong together.
+type outage []silence
+
+// groups puts silences together that are about the same by some measure, in the order of that.
+func groups(silences []silence, by func(Interval) Time, about Time) (all []outage) {
+	in := make(map[cluster.PartitionID]int) // the last group of each, counted from 1
+	for _, s := range slices.SortedStableFunc(slices.Values(silences), func(a, b silence) int { return cmp.Compare(by(a.Interval), by(b.Interval)) }) {
+		if n := len(all); n == 0 || in[s.id] == n || by(s.Interval)-by(all[n-1][0].Interval) > about {
+			all = append(all, nil)
+		}
+		all[len(all)-1], in[s.id] = append(all[len(all)-1], s), len(all)
+	}
+	return all
+}
+
+func idsOf(o outage) (ids []cluster.PartitionID) {
+	for _, s := range o {
+		ids = append(ids, s.id)
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// span is from the begin of the first silence to the end of the last one. AtLeast is true if any may have lasted longer.
+func (o outage) span() Interval {
+	span := o[0].Interval
+	for _, s := range o {
+		span.extend(s.Interval)
+	}
+	span.AtLeast = slices.ContainsFunc(o, func(s silence) bool { return s.AtLeast })
+	return span
+}
+
+// lengths are those of the shortest and the longest silence. One that lasts counts up to the end of the logs.
+func (o outage) lengths(end Time) (least, most Time) {
+	least = never
+	for _, s := range o {
+		least, most = min(least, cmp.Or(s.To, end)-s.From), max(most, cmp.Or(s.To, end)-s.From)
+	}
+	return least, most
+}
+
+// subject names the partitions: "partitions 1-3", "41 of 128 partitions".
+func (o outage) subject(total int) string {
+	if len(o) == 2 {
+		return "partitions " + wording.And(idsOf(o))
+	}
+	if name := wording.Numbered("partition", idsOf(o)); strings.Count(name, ",") < 4 {
+		return name
+	}
+	return fmt.Sprintf("%d of %s", len(o), wording.Count(total, "partition"))
+}
+
+// effects says with each event which partitions stopped answering, or answered again.
+func (t *Timeline) effects() {
+	for i := range t.Events {
+		t.Events[i].Effect, t.Events[i].Harm = "", false
+	}
+	for _, lost := range t.NoMajority {
+		if e := t.closest(lost.From); e != nil && lost.length() > sameMoment {
+			e.Effect = "no metadata majority"
+		}
+	}
+	for _, o := range groups(silencesOf(t.Partitions), Interval.begins, sameMoment) {
+		least, most := o.lengths(t.To)
+		told := most > briefly && t.answers(o)
+		what := o.subject(t.total) + " did not answer for " + between(least, most)
+		if lasts := o.span().To == 0 || told; lasts && t.whole && len(o) == t.total {
+			what = "no partition answers"
+		} else if lasts {
+			what = o.subject(t.total) + " " + wording.Agree(len(o), "stops", "stop")
+		}
+		if e := t.closest(o[0].From); e != nil {
+			e.Effect, e.Harm = listed(e.Effect, "; ", what), true
+		}
+	}
+}
+
+// listed adds those parts to a list that it does not have yet.
+func listed(list, separator, more string) string {
+	for part := range strings.SplitSeq(more, separator) {
+		if !strings.Contains(separator+list+separator, separator+part+separator) && part != "" {
+			list = strings.TrimPrefix(list+separator+part, separator)
+		}
+	}
+	return list
+}
+
+// closest returns the event that a silence began with; nil if there is none.
+func (t *Timeline) closest(at Time) (best *Event) {
+	near := within(t.Events, at-sameMoment, at+sameMoment+1)
+	for i := range near {
+		if near[i].Kind != serviceDown && (best == nil || (near[i].Time-at).Abs() < (best.Time-at).Abs()) {
+			best = &near[i]
+		}
+	}
+	return best
+}
+
+// answers says with the events before which partitions answer again, and when. It reports whether there are such events.
+func (t *Timeline) answers(o outage) bool {
+	again := make(map[*Event][]silence) // the silences that ended after an event
+	for _, s := range o {
+		during := within(t.Events, s.From+1, s.To+1)
+		for i := range slices.Backward(during) {
+			if during[i].Kind == started || during[i].Kind == written {
+				again[&during[i]] = append(again[&during[i]], s)
+				break
+			}
+		}
+	}
+	for e, ended := range again {
+		var parts []string
+		all := groups(ended, Interval.end, second)
+		for i, group := range all {
+			who := group.subject(t.total) + " " + wording.Agree(len(group), "answers", "answer")
+			switch {
+			case len(all) > 3 && i == len(all)-1:
+				who = "the last"
+			case len(all) > 3 && i > 1:
+				continue
+			case i > 0 && len(group) <= 4:
+				who = wording.And(idsOf(group))
+			}
+			parts = append(parts, who+" at "+group[0].To.UTC().Format(time.TimeOnly))
+			if group.span().AtLeast {
+				parts[len(parts)-1] += " or soon after"
+			}
+		}
+		e.Effect = listed(e.Effect, "; ", strings.Join(parts, ", "))
+	}
+	return len(again) > 0
 }

@@ -2,7 +2,6 @@ package timeline
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -16,35 +15,12 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A historian compares each version of a document with the one before.
-type historian struct {
-	known   map[string]*snapshots.Snapshot // the newest version of each document, by key
-	logged  map[version]Time
-	changes []Event
-}
-
-// A version is one that log lines name.
-type version struct {
-	kind   serverlog.Kind
-	id     uint32
-	number uint64
-}
-
 // history tells what changed between captures, and what metadata stores remember: each change of nodes, segments and replicas in its order. A
 // change has a time if the metadata says it, or a log line that names the same version.
-func (v *view) history(captures []*snapshots.Snapshot) []Event {
-	h := &historian{known: make(map[string]*snapshots.Snapshot), logged: make(map[version]Time)}
-	for _, m := range v.messages {
-		switch {
-		case m.Kind == serverlog.Extended && m.Reason == "": // else it names the version before
-			h.logged[version{m.Kind, 0, m.Number}] = m.At
-		case m.Kind == serverlog.Led:
-			h.logged[version{m.Kind, m.ID, m.Number}] = m.At
-		}
-	}
-	var series []*snapshots.Snapshot
+func (v *view) history(captures []*snapshots.Snapshot) (changes []Event) {
+	var series []*snapshots.Snapshot // each has one document
 	var values []stores.Value
-	for _, capture := range slices.SortedStableFunc(slices.Values(captures), compareAges) {
+	for _, capture := range slices.SortedStableFunc(slices.Values(captures), func(a, b *snapshots.Snapshot) int { return cmp.Compare(age(a), age(b)) }) {
 		series = append(series, split(capture)...)
 		for _, store := range capture.Stores {
 			values = slices.Concat(values, store.History.Values, store.Values)
@@ -52,33 +28,32 @@ func (v *view) history(captures []*snapshots.Snapshot) []Event {
 	}
 	// All members of a cluster count writes alike. Buckets do not count them.
 	slices.SortStableFunc(values, func(a, b stores.Value) int { return cmp.Compare(a.Revision, b.Revision) })
-	oldest := make(map[string]cluster.Version)
-	for _, value := range slices.Backward(values) {
-		oldest[value.Key] = cluster.Version(value.Version)
-	}
-	for _, s := range series {
-		if first, stored := oldest[s.Documents[0].Key()]; !stored || s.Documents[0].Version < first {
-			h.add(s)
+	known := make(map[string]*snapshots.Snapshot) // the newest version of each document, by key
+	add := func(all []*snapshots.Snapshot) {
+		for _, now := range all {
+			d, before := now.Documents[0], known[now.Documents[0].Key()]
+			if d.Complete && (before == nil || d.Version > before.Documents[0].Version) {
+				known[d.Key()], changes = now, append(changes, v.changes(cmp.Or(before, now), now)...)
+			}
 		}
 	}
+	add(slices.DeleteFunc(slices.Clone(series), func(s *snapshots.Snapshot) bool { // those that are older than the stores
+		d := s.Documents[0]
+		return slices.ContainsFunc(values, func(v stores.Value) bool { return v.Key == d.Key() && cluster.Version(v.Version) <= d.Version })
+	}))
 	for _, value := range values {
-		h.add(read(value))
+		add(read(value))
 	}
-	for _, s := range series { // the rest is newer than the stores
-		h.add(s)
-	}
-	return h.changes
+	add(series)
+	return changes
 }
 
-// compareAges puts the older one of two captures of a cluster first.
-func compareAges(a, b *snapshots.Snapshot) int {
-	age := func(s *snapshots.Snapshot) (sum cluster.Version) {
-		for _, one := range split(s) {
-			sum += one.Documents[0].Version
-		}
-		return sum
+// age is larger for the newer one of two captures of a cluster.
+func age(s *snapshots.Snapshot) (sum cluster.Version) {
+	for _, one := range split(s) {
+		sum += one.Documents[0].Version
 	}
-	return cmp.Compare(age(a), age(b))
+	return sum
 }
 
 // split returns a snapshot for each document that changes are told of.
@@ -95,59 +70,41 @@ func split(s *snapshots.Snapshot) (list []*snapshots.Snapshot) {
 	return list
 }
 
-// read returns a snapshot that has nothing but one value; nil if it cannot be read.
-func read(value stores.Value) *snapshots.Snapshot {
+// read returns a snapshot with a value, if changes are told of it and it can be read.
+func read(value stores.Value) []*snapshots.Snapshot {
 	if value.Payload == nil || documents.KindOf(value.Key) == snapshots.SchemaRegistry {
 		return nil
 	}
-	printed, err := restatectl.New(value.Key, value.Payload)
-	if err != nil {
-		return nil
-	}
 	r := snapshots.NewReader(value.Key)
-	r.Value(text.Held(value.Key, printed.Text), value.Key, 0)
-	return r.Snapshot()
+	if printed, err := restatectl.New(value.Key, value.Payload); err == nil {
+		r.Value(text.Held(value.Key, printed.Text), value.Key, 0)
+	}
+	return split(r.Snapshot())
 }
 
-// add tells what is new in a document, unless a newer version is known.
-func (h *historian) add(now *snapshots.Snapshot) {
-	if now == nil || len(now.Documents) != 1 || !now.Documents[0].Complete {
-		return
-	}
-	d := now.Documents[0]
-	before := h.known[d.Key()]
-	if before != nil && d.Version <= before.Documents[0].Version {
-		return
-	}
-	h.known[d.Key()] = now
-	for _, e := range changesOf(before, now) {
-		switch {
-		case e.Time != 0:
-		case now.Logs != nil:
-			e.Time = h.logged[version{serverlog.Extended, 0, uint64(d.Version)}]
-		case len(now.Epochs) == 1:
-			e.Time = h.logged[version{serverlog.Led, uint32(now.Epochs[0].Partition), uint64(now.Epochs[0].Epoch)}]
+// logged is when a line names a version of the logs, or the epoch of a partition; 0 if none does. One with a reason names the version before.
+func (v *view) logged(kind serverlog.Kind, id cluster.PartitionID, number uint64) Time {
+	for _, m := range slices.Backward(v.kinds[kind]) {
+		if m.Number == number && m.Reason == "" && (kind != serverlog.Led || m.ID == uint32(id)) {
+			return m.At
 		}
-		e.Last, e.Count = e.Time, 1
-		h.changes = append(h.changes, e.entitled())
 	}
+	return 0
 }
 
-// changesOf says what a write changed, and when if the value tells it. The first value of a key changes nothing.
-func changesOf(before, now *snapshots.Snapshot) (list []Event) {
-	if before == nil {
-		return nil
-	}
-	var at time.Time
-	add := func(node *snapshots.Node, kind, format string, arguments ...any) {
-		e := Event{Kind: kind, What: fmt.Sprintf(format, arguments...)}
+// changes says what a write changed, and when.
+func (v *view) changes(before, now *snapshots.Snapshot) (list []Event) {
+	var at time.Time // as the value says it
+	var logged Time
+	add := func(of *snapshots.Node, kind, format string, arguments ...any) {
+		n, when := new(node), logged
 		if !at.IsZero() {
-			e.Time = Time(at.UnixNano())
+			when = Time(at.UnixNano())
 		}
-		if node != nil {
-			e.Node, e.Name = node.ID.String(), node.String()
+		if of != nil {
+			n.ID, n.called = of.ID.String(), of.String()
 		}
-		list = append(list, e)
+		list = append(list, n.event(when, kind, format, arguments...))
 	}
 	switch {
 	case now.Nodes != nil && before.Nodes != nil:
@@ -167,6 +124,7 @@ func changesOf(before, now *snapshots.Snapshot) (list []Event) {
 		}
 	case len(now.Epochs) == 1 && len(before.Epochs) == 1:
 		epoch, was := now.Epochs[0], before.Epochs[0]
+		logged = v.logged(serverlog.Led, epoch.Partition, uint64(epoch.Epoch))
 		if epoch.Current != nil && was.Current != nil && !slices.Equal(was.Current.ReplicaSet, epoch.Current.ReplicaSet) {
 			at = epoch.Current.ModifiedAt
 			add(nil, "moved", "partition %d runs on %s, before on %s", epoch.Partition, wording.And(epoch.Current.ReplicaSet), wording.And(was.Current.ReplicaSet))
@@ -176,12 +134,12 @@ func changesOf(before, now *snapshots.Snapshot) (list []Event) {
 			add(nil, "leader", "partition %d led by %v", epoch.Partition, epoch.Leader.Node.ID)
 		}
 	case now.Logs != nil && before.Logs != nil:
+		logged = v.logged(serverlog.Extended, 0, uint64(now.Documents[0].Version))
 		for log := range now.Logs.All() {
 			was, tail := before.Logs.Get(log.ID), log.Tail()
-			if was == nil || was.Tail() == nil || tail == nil || tail.Index <= was.Tail().Index || tail.Placement == nil {
-				continue
+			if was != nil && was.Tail() != nil && tail != nil && tail.Index > was.Tail().Index && tail.Placement != nil {
+				add(nil, "segment", "log %d continues in segment %d on %s", log.ID, tail.Index, wording.And(tail.Placement.Nodeset))
 			}
-			add(nil, "segment", "log %d continues in segment %d on %s", log.ID, tail.Index, wording.And(tail.Placement.Nodeset))
 		}
 	}
 	return list

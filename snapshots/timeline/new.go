@@ -2,61 +2,41 @@ package timeline
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 	"time"
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverlog"
 )
 
 // New judges by logs, and adds what the metadata stores of captures remember.
 func New(logs []*serverlog.Log, captures ...*snapshots.Snapshot) *Timeline {
 	logs = serverlog.Join(logs)
-	v := newView(logs, captures)
+	t := &Timeline{Nodes: []Node{}, Partitions: []Partition{}, alone: serverlog.Alone(logs)}
+	v := newView(t, logs, captures)
 	v.findAbsences()
-	t := &Timeline{Cluster: v.cluster, From: v.From, To: v.To, Nodes: []Node{}, Partitions: []Partition{}, Changes: v.history(captures)}
-	for _, n := range v.all {
-		n.Since = v.From
-		if n.Log && n.processes[0].Begins {
-			n.Since = n.processes[0].First
-		}
-		for _, away := range n.Away {
-			away.name = n.called
-			t.away = append(t.away, away)
-		}
-		t.Nodes = append(t.Nodes, n.Node)
-	}
-	slices.SortStableFunc(t.away, byBegin)
 	v.findGaps()
+	t.NoMajority, t.Changes = v.lostMajority(), v.history(captures)
 	for _, id := range slices.Sorted(maps.Keys(v.about)) {
 		t.Partitions = append(t.Partitions, v.partition(id))
 	}
-	t.NoMajority, t.Events = v.noMajority(t.away), v.events(t.Partitions)
-	t.total, t.whole = len(t.Partitions), v.whole()
-	t.alone, t.Holes = serverlog.Alone(logs), v.holes(logs, t.Clock)
-	for _, e := range t.Changes {
-		if i := slices.IndexFunc(v.all, func(n *node) bool { return n.ID == e.Node }); i >= 0 {
-			e.Name = v.all[i].called
-		}
-		if e.Kind == removed && e.Time != 0 && t.From != 0 { // no log tells of removals
-			t.Events = append(t.Events, e.entitled())
-		}
-	}
+	t.total, t.Holes = len(t.Partitions), v.holes(logs)
+	t.Events = v.events()
 	slices.SortStableFunc(t.Events, byBegin)
-	for _, capture := range captures {
-		t.Cluster = cmp.Or(t.Cluster, capture.ClusterName().String())
-	}
 	t.effects()
 	t.conclude()
 	return t
 }
 
 // holes says what is missing in the logs.
-func (v *view) holes(logs []*serverlog.Log, clock func(Time) string) []string {
-	holes := []string{}
+func (v *view) holes(logs []*serverlog.Log) []string {
+	holes, clock := []string{}, v.Clock
 	say := func(applies bool, parts ...string) {
 		if applies {
 			holes = append(holes, strings.Join(parts, ""))
@@ -87,7 +67,6 @@ func (v *view) holes(logs []*serverlog.Log, clock func(Time) string) []string {
 	mixed := slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Mixed })
 	say(len(gaps) > 0, "Lines are missing between ", wording.And(gaps), mayMiss)
 	say(len(early) > 0, wording.Agree(len(early), "A log ends", "Logs end"), " early, at ", wording.And(early), mayMiss)
-	say(len(v.gaps) == 0 && v.hides, "Some logs end before others", mayMiss)
 	say(len(late) > 0, wording.Agree(len(late), "A log begins", "Logs begin"), " late, at ", wording.And(late), mayMiss)
 	say(mixed, "Several servers wrote into one log, and nothing tells their lines apart", mayMiss, " Save a file for each server.")
 	say(v.strangers > 0 && !mixed, wording.Counted(v.strangers, "log", "does not say which node wrote it", "do not say which nodes wrote them"), mayMiss, " More lines may tell it.")
@@ -95,9 +74,70 @@ func (v *view) holes(logs []*serverlog.Log, clock func(Time) string) []string {
 	say(v.since != 0, "There are too many events: those before ", v.since.UTC().Format(time.DateTime), " are left out. Cut the logs to see them.")
 	say(v.crowded, "The logs name more than ", wording.Count(mostNodes, "node"), ": the others are left out.")
 	say(len(rough) > 0, "The ", wording.Agree(len(rough), "log of ", "logs of "), wording.Say(rough, "has", "have"), " times in whole seconds: outages under 3 s may be missing.")
-	say(len(quiet) > 0, "The ", wording.Agree(len(quiet), "log", "logs"), " of ", wording.Say(quiet, "has", "have"), " no warning at all: standard error is missing, and with it some outages.")
+	say(len(quiet) > 0, "The ", wording.Agree(len(quiet), "log", "logs"), " of ", wording.Say(quiet, "has", "have"), " no warning at all. The levels were lost, or standard error is missing", mayMiss)
+	for _, p := range v.Partitions {
+		if len(p.Unknown) > 0 {
+			say(len(holes) == 0, "No line says who led partition ", fmt.Sprint(p.ID), " after ", clock(p.Unknown[0].From), mayMiss)
+		}
+	}
 	return holes
 }
 
 // linesWithWarning is how long a log is that has a warning, unless somebody left them out.
 const linesWithWarning = 50
+
+// Each makes a timeline for each cluster that logs and captures are of, in the order of their names. Captures of one that
+// tell of no change have none.
+func Each(logs []*serverlog.Log, captures ...*snapshots.Snapshot) (timelines []*Timeline) {
+	known := make(folders)
+	for _, log := range logs {
+		known.add(folderOf(log), log.Fingerprint)
+	}
+	for _, capture := range captures {
+		known.add("/", capture.Fingerprint())
+	}
+	logsOf, capturesOf := make(map[cluster.Fingerprint][]*serverlog.Log), make(map[cluster.Fingerprint][]*snapshots.Snapshot)
+	for _, log := range logs {
+		of := cmp.Or(log.Fingerprint, known.cluster(folderOf(log)))
+		logsOf[of] = append(logsOf[of], log)
+	}
+	for _, capture := range captures {
+		of := cmp.Or(capture.Fingerprint(), known.cluster("/"))
+		capturesOf[of] = append(capturesOf[of], capture)
+	}
+	all := slices.AppendSeq(slices.Collect(maps.Keys(logsOf)), maps.Keys(capturesOf))
+	for _, of := range slices.Compact(slices.Sorted(slices.Values(all))) {
+		if t := New(logsOf[of], capturesOf[of]...); len(logsOf[of]) > 0 || len(t.Changes) > 0 {
+			timelines = append(timelines, t)
+		}
+	}
+	slices.SortStableFunc(timelines, func(a, b *Timeline) int {
+		return cmp.Or(cmp.Compare(a.Cluster, b.Cluster), cmp.Compare(a.From, b.From))
+	})
+	return timelines
+}
+
+func folderOf(log *serverlog.Log) string {
+	return path.Join("/", log.Folder, path.Dir(string(log.Source.Name)))
+}
+
+// Folders have the cluster that everything in them and below is of; 0 if there are several.
+type folders map[string]cluster.Fingerprint
+
+func (f folders) add(dir string, of cluster.Fingerprint) {
+	for below := ""; of != 0 && dir != below; below, dir = dir, path.Dir(dir) {
+		if known, found := f[dir]; found && known != of {
+			f[dir] = 0
+		} else {
+			f[dir] = of
+		}
+	}
+}
+
+// cluster is that of the closest folder that has one.
+func (f folders) cluster(dir string) cluster.Fingerprint {
+	for f[dir] == 0 && dir != path.Dir(dir) {
+		dir = path.Dir(dir)
+	}
+	return f[dir]
+}

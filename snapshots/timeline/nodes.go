@@ -13,16 +13,12 @@ const late, overdue = 1600 * millisecond, 2500 * millisecond
 
 // findAbsences finds out when nodes did not work. A node says best itself when it stops and starts; the others say when it died.
 func (v *view) findAbsences() {
-	lagged, ending := make(map[cluster.NodeID]Time), make(map[*serverlog.Process]bool)
+	ending := make(map[*serverlog.Process]bool)
 	for _, m := range v.messages {
 		by, peer := v.node(m.By.Node.ID), v.node(m.Peer.ID)
 		switch m.Kind {
-		case serverlog.Stopping:
-			by.leaves(m.At, Stopped)
-		case serverlog.PeerStopping:
-			if peer != by {
-				peer.leaves(m.At, Stopped)
-			}
+		case serverlog.Stopping, serverlog.PeerStopping:
+			v.node(cmp.Or(m.Peer.ID, by.id)).leaves(m.At, Stopped)
 		case serverlog.Ending, serverlog.Failed:
 			ending[m.By] = ending[m.By] || m.Kind == serverlog.Ending
 			away := by.leaves(m.At, Ended)
@@ -31,18 +27,18 @@ func (v *view) findAbsences() {
 				away.To = min(m.By.Last, m.At+sameMoment) + 1
 				away.Up = away.To
 			}
-		case serverlog.Lagged, serverlog.Died:
-			if m.Kind == serverlog.Died && (m.At-lagged[m.By.Node.ID] < sameMoment || ending[m.By]) {
-				continue // it stood still, or stops: the others live
-			}
-			if m.Kind == serverlog.Lagged || m.Wait > overdue {
-				lagged[m.By.Node.ID] = m.At
+		case serverlog.Lagged:
+			by.froze(m)
+		case serverlog.Died:
+			switch {
+			case m.At-by.woke < sameMoment || ending[m.By]: // it stood still, or stops: the others live
+			case m.Wait > overdue:
 				by.froze(m)
-				continue
+			default:
+				v.died(m, by, peer)
+				by.wasSlow(m, m.Wait > late)
+				peer.wasSlow(m, false)
 			}
-			v.died(m, by, peer)
-			by.wasSlow(m, m.Wait > late)
-			peer.wasSlow(m, false)
 		case serverlog.Starting:
 			v.starts(by, m.At)
 		case serverlog.Up:
@@ -50,12 +46,20 @@ func (v *view) findAbsences() {
 				away.Up = cmp.Or(away.Up, m.At)
 			}
 		case serverlog.Returned: // for a node without a log of its start
-			if away := peer.lastAway(never); away != nil && away.To == 0 && away.From <= m.At-m.Wait+sameMoment {
-				away.To = max(m.At-m.Wait, away.From+1)
-				away.Up = away.To
+			if away := peer.lastAway(never); away != nil && away.From <= m.At-m.Wait+sameMoment {
+				away.To = cmp.Or(away.To, max(m.At-m.Wait, away.From+1))
+				away.Up = cmp.Or(away.Up, away.To)
 			}
 		}
 	}
+	for _, n := range v.all {
+		for _, away := range n.Away {
+			away.node, away.name = n.id, n.called
+			v.away = append(v.away, away)
+		}
+		v.Nodes = append(v.Nodes, n.Node)
+	}
+	slices.SortStableFunc(v.away, byBegin)
 }
 
 // leaves begins an absence, unless the node is away already, and returns it. One that never did its work again is still away.
@@ -82,7 +86,7 @@ func (n *node) froze(m message) {
 			away.From = min(away.From, last.From)
 		}
 	}
-	n.Away = append(n.Away, away)
+	n.Away, n.woke = append(n.Away, away), m.At
 }
 
 // wasSlow finds out that a node was not cut off: it is late itself, or was heard of in between. At first that proves nothing, since others pass on
@@ -101,8 +105,7 @@ func (v *view) starts(n *node, at Time) {
 		return
 	}
 	i := before(n.processes, at)
-	isReplaced := func(m message) bool { return m.Reason == serverlog.Replaced }
-	if i == 0 || slices.ContainsFunc(some(n.wrote[serverlog.Ending], at, at+minute), isReplaced) || slices.ContainsFunc(some(n.wrote[serverlog.Failed], at, at+minute), isReplaced) {
+	if i == 0 || slices.ContainsFunc(within(n.messages, at, at+minute), func(m message) bool { return m.Reason == serverlog.Replaced }) {
 		return // the first start, or a second process while the first one runs
 	}
 	away, p := Absence{Interval: Interval{From: at, To: at, AtLeast: true}, Cause: Crashed}, n.processes[i-1].Process
@@ -126,11 +129,9 @@ func some(messages []message, from, to Time) []message {
 
 // pairs counts how many different nodes wrote messages about one node, or the other way round.
 func pairs(messages []message) int {
-	var seen [][2]cluster.NodeID
+	seen := make(map[[2]cluster.NodeID]bool)
 	for _, m := range messages {
-		if pair := [2]cluster.NodeID{m.By.Node.ID, m.Peer.ID}; !slices.Contains(seen, pair) {
-			seen = append(seen, pair)
-		}
+		seen[[2]cluster.NodeID{m.By.Node.ID, m.Peer.ID}] = true
 	}
 	return len(seen)
 }
@@ -159,14 +160,8 @@ func (v *view) died(m message, by, peer *node) {
 	if last := peer.lastAway(never); peer.id == 0 || last != nil && last.To == 0 && last.Up == 0 && !last.AtLeast {
 		return // it is away already
 	}
-	var back message // when the writer heard of it again
-	restarted, returns := false, some(peer.heard[serverlog.Returned], m.At, never)
-	if i := slices.IndexFunc(returns, func(r message) bool { return r.By == m.By }); i >= 0 {
-		back = returns[i]
-	}
-	if len(returns) > 0 {
-		restarted = returns[0].Peer.Generation > m.Peer.Generation
-	}
+	returns := some(peer.heard[serverlog.Returned], m.At, never)
+	restarted := len(returns) > 0 && returns[0].Peer.Generation > m.Peer.Generation
 	runs := peer.processAt(m.At) != nil
 	complains := len(some(peer.wrote[serverlog.Died], m.At-sameMoment, m.At+minute))+len(some(peer.wrote[serverlog.Lagged], m.At-sameMoment, m.At+minute)) > 0
 	witnesses, unheard := v.witnesses(peer, m.At)
@@ -175,15 +170,18 @@ func (v *view) died(m message, by, peer *node) {
 	if !crashed && 2*max(pairs(some(peer.heard[serverlog.Died], m.At, m.At+sameMoment)), 1) <= witnesses {
 		return
 	}
+	knows := func(own message) bool {
+		return own.At < m.At+sameMoment || own.At-own.Wait < m.At && own.Kind <= serverlog.Lagged
+	}
 	cause, at := Crashed, m.At-m.Wait
 	switch more := by.lost(m.At) - peer.lost(m.At); {
 	case !peer.Log && !restarted:
 		cause = Unreached
 	case !runs || crashed:
-	case !complains: // the others stood still, or its log has a gap
-		peer.expect(Interval{From: m.At - sameMoment, To: m.At + minute})
+	case !slices.ContainsFunc(some(peer.messages, m.At-sameMoment, never), knows):
+		peer.lacks(m.At) // it says nothing of that time
 		return
-	case more > 0 || more == 0 && unheard:
+	case !complains || more > 0 || more == 0 && unheard: // the writer stood still, or was cut off itself
 		return
 	default: // others pass on for a while what they heard of it last
 		cause, at = CutOff, at-200*millisecond
@@ -191,74 +189,89 @@ func (v *view) died(m message, by, peer *node) {
 	if broke := within(peer.heard[serverlog.Disconnected], at-second, at); len(broke) > 0 { // a connection that breaks tells it more exactly
 		at = broke[0].At
 	}
-	if 2*by.lost(m.At) <= len(v.all) || back.Message == nil || back.Peer != m.Peer {
+	back := slices.IndexFunc(returns, func(r message) bool { return r.By == m.By }) // when the writer heard of it again
+	if 2*by.lost(m.At) <= len(v.all) || back < 0 || returns[back].Peer != m.Peer {
 		peer.leaves(at, cause)
 	} else if away := by.leaves(at, CutOff); away.To == 0 { // it lost most, and they had never stopped
-		away.To, away.Up = back.At-back.Wait, back.At-back.Wait
+		away.To = returns[back].At - returns[back].Wait
+		away.Up = away.To
 	}
 }
 
-// expect notes a gap in the log of a node if it has no message in a time in which the node must have written one.
-func (n *node) expect(in Interval) {
-	i := before(n.messages, in.From)
-	if !n.Log || in.From < n.processes[0].First || i < len(n.messages) && (n.messages[i].At < in.To || n.messages[i].Kind == serverlog.Starting) {
+// lacks notes a gap in the log of a node, around a time at which it must have written something.
+func (n *node) lacks(at Time) {
+	if !n.Log || at < n.processes[0].First+sameMoment {
 		return
 	}
-	gap := Interval{From: n.processes[0].First}
-	if i > 0 {
+	gap, last := Interval{From: n.processes[0].First}, n.processes[len(n.processes)-1].Last
+	if i := before(n.messages, at-sameMoment); i > 0 {
 		gap.From = n.messages[i-1].At
 	}
-	if last := n.processes[len(n.processes)-1].Last; i < len(n.messages) {
-		gap.To = n.messages[i].At
-	} else if last > in.To {
+	if next := within(n.messages, at+sameMoment, never); len(next) > 0 {
+		gap.To = next[0].At
+	} else if last > at+2*sameMoment {
 		gap.To = last
 	} else {
 		gap.From = last
 	}
-	if len(n.gaps) == 0 || n.gaps[len(n.gaps)-1] != gap {
+	// It wrote nothing if it had crashed unseen.
+	if away := n.lastAway(gap.To); away == nil || !away.AtLeast || away.From != gap.To {
 		n.gaps = append(n.gaps, gap)
 	}
 }
 
-// findGaps finds out where logs lack lines, in the middle or at their end: a node that runs writes when one leaves, and when it is back.
+// findGaps finds out where logs lack lines, in the middle or at their end. For each process, another node is alive, dead, and alive again:
+// it skips no step, and it sees those that others see.
 func (v *view) findGaps() {
-	var noticed []Interval
-	for _, n := range v.all {
-		for _, a := range n.Away {
-			if a.Cause == Frozen && len(within(n.heard[serverlog.Died], a.From, a.To)) == 0 {
-				continue // nobody noticed
-			}
-			if !a.AtLeast {
-				noticed = append(noticed, Interval{From: a.From - sameMoment, To: a.From + 2*sameMoment})
-			}
-			if a.Up != 0 {
-				noticed = append(noticed, Interval{From: a.To - sameMoment, To: a.Up + briefly})
-			}
-			starts := within(n.wrote[serverlog.Starting], a.From, a.To+sameMoment)
-			if a.To != 0 && !a.Cause.Paused() && a.Reason != serverlog.Replaced && len(starts) == 0 { // only others tell of its start
-				n.expect(Interval{From: a.To, To: a.To})
+	last := make(map[[2]any]serverlog.Message)
+	for _, m := range v.messages {
+		if m.Kind < serverlog.Died || m.Kind > serverlog.Disconnected {
+			continue
+		}
+		was, dies := last[[2]any{m.By, m.Peer.ID}], m.Kind == serverlog.Died && m.Number == 0
+		if p := v.node(m.Peer.ID).processAt(m.By.First + second); was.Kind == 0 && m.By.Begins && p != nil && p.Node.Generation < m.Peer.Generation {
+			was = serverlog.Message{Kind: serverlog.Returned, At: m.By.First, Peer: p.Node} // it ran beside an earlier process
+		}
+		twice := was.Kind == m.Kind && (dies || m.Kind == serverlog.Returned) || dies && was.Kind == serverlog.Left
+		if by := v.node(m.By.Node.ID); (twice || dies && was.Kind == serverlog.Returned && was.Peer != m.Peer) && m.At > was.At+sameMoment {
+			by.gaps = append(by.gaps, Interval{From: was.At, To: m.At})
+		}
+		last[[2]any{m.By, m.Peer.ID}] = *m.Message
+	}
+	for _, a := range v.away {
+		n := v.node(a.node)
+		if a.To != 0 && !a.Cause.Paused() && a.Reason != serverlog.Replaced && len(within(n.wrote[serverlog.Starting], a.From, a.To+sameMoment)) == 0 {
+			n.lacks(a.To) // only others tell of its start
+		}
+		for _, kind := range []serverlog.Kind{serverlog.Died, serverlog.Left, serverlog.Returned} {
+			if heard := within(n.heard[kind], a.From, max(a.end(), a.Up)+briefly); len(heard) > 0 && a.Cause != Slow && a.Cause != CutOff {
+				v.expect(heard[0])
 			}
 		}
 	}
-	slices.SortFunc(noticed, byBegin)
-	noticed = slices.CompactFunc(noticed, func(a, b Interval) bool { return a.From/second == b.From/second })
 	for _, n := range v.all {
-		for _, in := range noticed {
-			if n.Log && in.From+2*sameMoment < v.To && !n.isAway(in.To, 0) && !n.isAway(in.From+sameMoment, 0) {
-				n.expect(in)
-			}
-		}
 		n.gaps = merged(n.gaps)
 		v.gaps = append(v.gaps, n.gaps...)
 	}
 	v.gaps = merged(v.gaps)
 }
 
-// noMajority finds out when too few metadata servers ran to change anything.
-func (v *view) noMajority(away []Absence) []Interval {
+// expect looks for what one node says of another in the logs of all that ran.
+func (v *view) expect(said message) {
+	same := func(m message) bool { return m.Peer.ID == said.Peer.ID && m.Kind != serverlog.Disconnected }
+	for _, n := range v.all {
+		runs := n.Log && n.id != said.Peer.ID && !n.isAway(said.At+2*sameMoment, briefly) && said.At+sameMoment < v.To
+		if runs && !slices.ContainsFunc(within(n.messages, said.At-sameMoment, said.At+2*sameMoment), same) {
+			n.lacks(said.At)
+		}
+	}
+}
+
+// lostMajority finds out when too few metadata servers ran to change anything.
+func (v *view) lostMajority() []Interval {
 	var lost []Interval
 	changed := v.kinds[serverlog.MembersChanged]
-	for _, a := range away {
+	for _, a := range v.away {
 		i := before(changed, a.From+1)
 		if i == 0 {
 			continue
@@ -271,14 +284,12 @@ func (v *view) noMajority(away []Absence) []Interval {
 		}
 		slices.Sort(returns)
 		if tooMany := len(returns) - (len(changed[i-1].Nodes)-1)/2; tooMany > 0 {
-			lost = append(lost, Interval{From: a.From, To: returns[tooMany-1] % never})
+			back := returns[tooMany-1]
+			if won := within(v.kinds[serverlog.MajorityWon], back, back+briefly); len(won) > 0 {
+				back = won[0].At
+			}
+			lost = append(lost, Interval{From: a.From, To: back % never})
 		}
 	}
-	lost = merged(lost)
-	for i, l := range lost {
-		if won := within(v.kinds[serverlog.MajorityWon], l.end(), l.end()+briefly); len(won) > 0 {
-			lost[i].To = won[0].At
-		}
-	}
-	return lost
+	return merged(lost)
 }

@@ -28,6 +28,9 @@ type reign struct {
 	heard bool   // only from the leader before
 }
 
+// follows reports whether nobody led between two reigns.
+func (r reign) follows(before reign) bool { return before.epoch != 0 && r.epoch == before.epoch+1 }
+
 // partition finds out when a partition did not answer.
 func (v *view) partition(id uint32) Partition {
 	p := Partition{ID: cluster.PartitionID(id)}
@@ -35,67 +38,96 @@ func (v *view) partition(id uint32) Partition {
 	reigns := v.namedReigns(about)
 	failed := slices.IndexFunc(about, func(m message) bool { return m.Kind == serverlog.ProcessorFailed && m.Reason != serverlog.Continues })
 	switch {
+	case len(reigns) > 0 && v.whole && before(v.away, reigns[0].From) > 0 && reigns[0].epoch > 2: // a node left before any is known to lead
+		p.Unknown = []Interval{{From: v.From, To: reigns[0].From}}
 	case len(reigns) > 0:
-	case failed >= 0 && v.whole() && len(v.gaps) == 0 && v.namesLeaders():
+	case failed >= 0 && v.whole && len(v.gaps) == 0 && !v.nameless:
 		p.Silent = []Interval{{From: about[failed].At, Why: "it does not start" + because(about[failed].Reason)}}
 		return p
 	default: // as with releases up to 1.7.2
-		if !v.whole() {
+		if !v.whole {
 			p.Unknown = []Interval{{From: v.From, To: v.complete % never}}
 		}
 		reigns = v.shownReigns(within(about, v.complete, never))
 	}
-	var silences []Interval
 	for i, r := range reigns {
 		var next reign
 		if i+1 < len(reigns) {
 			next = reigns[i+1]
 		}
-		r.To = next.From
-		p.Since = reigns[0].From
-		follows := r.epoch != 0 && next.epoch == r.epoch+1 // nobody led in between
-		known := never
-		if gap := firstOverlap(v.gaps, r.Interval); !follows && r.From < v.complete {
-			known = r.From
-		} else if !follows && gap != nil {
-			known = max(r.From, gap.From)
-		}
-		if known != never {
-			p.Unknown = append(p.Unknown, Interval{From: known, To: r.To})
-		}
-		for _, s := range v.leaderless(r, about) {
-			replaced := s.To == r.To && r.To != 0
-			exact := follows && replaced // by the word of the next leader
-			if replaced && next.heard || !exact && (!v.whole() && s.From < v.complete+sameMoment || v.mayHide(s, r.node)) {
-				p.Unknown = append(p.Unknown, Interval{From: s.From, To: r.To})
-			} else if s.From < known {
-				silences = append(silences, s)
+		r.To, p.Since = next.From, reigns[0].From
+		known := v.certain(r, next, about)
+		add := func(s Interval, sure bool) {
+			if sure {
+				p.Silent = append(p.Silent, s)
+			} else if s.length() >= shortest {
+				p.Unknown = append(p.Unknown, Interval{From: s.From, To: s.To})
 			}
+		}
+		add(Interval{From: known, To: r.To}, false)
+		for _, s := range v.leaderless(r, about) {
+			add(s, !(s.To == r.To && next.heard) && (next.follows(r) || s.From < known && !v.mayHide(s, r.node) && v.explains(s, r, next, about)))
 		}
 		for _, m := range within(about, r.From, r.end()) {
 			switch {
 			case r.id == 0 || r.id != m.By.Node.ID || r.isAway(m.At, 0): // others replace a node that is cut off
 			case m.Kind == serverlog.WriteFailed:
-				if s := v.unwritten(m, reigns); s.To == 0 && s.From < v.complete || v.mayHide(s, r.node) {
-					p.Unknown = append(p.Unknown, Interval{From: s.From, To: s.To})
-				} else {
-					silences = append(silences, s)
-				}
+				s := v.unwritten(m, reigns)
+				add(s, (s.To != 0 || s.From >= v.complete) && !v.mayHide(s, r.node) && (r.epoch == 0 || next.epoch <= r.epoch+2))
 			case (m.Kind == serverlog.Extended || m.Kind == serverlog.NotExtended) && m.Wait > slowExtension:
-				silences = append(silences, Interval{From: m.Last - m.Wait, To: m.Last, Why: "its log got no new segment"})
+				add(Interval{From: m.Last - m.Wait, To: m.Last, Why: "its log got no new segment"}, true)
 			}
 		}
 	}
-	p.Silent = slices.DeleteFunc(merged(silences), func(s Interval) bool { return s.length() < shortest })
+	p.Silent = slices.DeleteFunc(merged(p.Silent), func(s Interval) bool { return s.length() < shortest })
 	p.Unknown = merged(p.Unknown)
 	return p
 }
 
-// namesLeaders reports whether the servers write who leads a partition.
-func (v *view) namesLeaders() bool {
-	return !slices.ContainsFunc(v.all, func(n *node) bool {
-		return slices.ContainsFunc(n.processes, func(p process) bool { return !p.Release.AtLeast(1, 7, 4) })
-	})
+// certain is until when a node is known to lead; never if there is no doubt.
+func (v *view) certain(r, next reign, about []message) Time {
+	during := within(about, r.From+sameMoment, r.end())
+	ofOther := func(m message) bool {
+		return m.Kind == serverlog.Improving && (m.By.Node.ID != r.id || m.By.First > r.From)
+	}
+	// An election that fails uses up an epoch. Else somebody led unseen, and may have been the one that left.
+	skips := next.epoch > r.epoch+2 || next.epoch != 0 && len(within(r.Away, r.From, r.end())) == 0 && len(within(v.away, r.From, r.end())) > 0
+	leads := func(m message) bool { return m.fails() || m.Kind == serverlog.WriteFailed && m.By.Node.ID == r.id }
+	switch gap := firstOverlap(v.gaps, r.Interval); {
+	case next.follows(r):
+	case r.From < v.complete || skips && !slices.ContainsFunc(during, leads) || slices.ContainsFunc(during, ofOther):
+		return r.From
+	case gap != nil:
+		return max(r.From, gap.From)
+	}
+	return never
+}
+
+func (m message) fails() bool {
+	return m.Kind == serverlog.ProcessorFailed || m.Kind == serverlog.NotExtended
+}
+
+// explains reports whether the logs show why all of a silence took so long. Else the line that ends it may be missing.
+func (v *view) explains(s Interval, r, next reign, about []message) bool {
+	end := cmp.Or(s.To, v.To)
+	soon := briefly      // replacing a leader takes no longer
+	if next.epoch != 0 { // but an epoch is missing
+		soon = shortest
+	}
+	why := []Interval{{From: s.From, To: s.From + soon}}
+	for _, n := range v.all {
+		if away := n.lastAway(end); away != nil && away.end() > s.From && (away.To != 0 || away.Cause != CutOff) && (n != r.node || len(v.all) < 3) {
+			why = append(why, Interval{From: away.From, To: away.end() + soon})
+		}
+	}
+	for _, m := range within(about, s.From, end) {
+		if m.fails() {
+			why = append(why, Interval{From: m.At - briefly, To: m.Last + 2*briefly})
+		} else if m.Kind == serverlog.NotLed || m.Kind == serverlog.Extended {
+			why = append(why, Interval{From: m.At - briefly, To: m.Last + soon})
+		}
+	}
+	return merged(why)[0].To >= end && (v.whole || s.From >= v.complete+sameMoment)
 }
 
 // namedReigns are the leaders that logs name, each epoch once.
@@ -125,7 +157,7 @@ func (v *view) shownReigns(about []message) (reigns []reign) {
 	if i := slices.IndexFunc(about, func(m message) bool { return m.Kind == serverlog.Moved }); i >= 0 {
 		replicas = about[i].Nodes
 		leader := v.node(preferred(about[i]))
-		if away := leader.lastAway(about[i].At); away != nil && away.From >= v.complete { // it moved because its leader left
+		if away := leader.lastAway(about[i].At); leader.isAway(about[i].At, briefly) && away.From >= v.complete { // it moved because its leader left
 			add(v.From, leader)
 		}
 	}
@@ -142,17 +174,14 @@ func (v *view) shownReigns(about []message) (reigns []reign) {
 		}
 		replaces := m.Kind == serverlog.AppendFailed || m.Kind == serverlog.NotLed
 		if m.Kind == serverlog.Extended && leader == nil {
-			if n := v.lastToLeave(replicas, m.At); n != nil {
-				add(n.lastAway(m.At).From, n)
+			if away := v.lastToLeave(replicas, m.At); away != nil {
+				add(away.From, v.node(away.node))
 			} else {
 				replaces = m.Wait > 0
 			}
 		}
-		for _, n := range v.all { // the writer replaces the one that just left
-			if !replaces || leader != nil && leader.isAway(m.At, 0) {
-				break
-			}
-			if away := n.lastAway(m.At); away != nil && n != by && n != leader && m.At-away.From < sameMoment {
+		for _, away := range within(v.away, m.At-sameMoment, m.At+1) { // the writer replaces the one that just left
+			if n := v.node(away.node); replaces && (leader == nil || !leader.isAway(m.At, 0)) && n != by && n != leader {
 				add(away.From, n)
 			}
 		}
@@ -166,6 +195,7 @@ func (v *view) shownReigns(about []message) (reigns []reign) {
 			add(max(m.By.First, v.From), by)
 		case leader.id != by.id && !leader.isAway(m.At, 0):
 			add(m.At, by)
+			reigns[len(reigns)-1].heard = true
 		}
 	}
 	return reigns
@@ -184,33 +214,27 @@ func caughtUp(about []message, extended message) Time {
 // preferred is the replica that leads a partition while all of them run: up to Restate 1.6 the first one, then the last one. It is 0 if the
 // message does not tell it: servers newer than 1.7.2 write replicas in the order of their ids.
 func preferred(moved message) cluster.NodeID {
-	switch release, replicas := moved.By.Release, moved.Nodes; {
-	case len(replicas) == 0, release.IsZero(), release.AtLeast(1, 7, 3):
+	if release := moved.By.Release; len(moved.Nodes) == 0 || release.IsZero() || release.AtLeast(1, 7, 3) {
 		return 0
-	case release.AtLeast(1, 7, 0):
-		return replicas[len(replicas)-1]
-	default:
-		return replicas[0]
+	} else if release.AtLeast(1, 7, 0) {
+		return moved.Nodes[len(moved.Nodes)-1]
 	}
+	return moved.Nodes[0]
 }
 
 // lastToLeave returns which of some nodes left last before all of them were away, up to shortly before a time; nil if one of them ran.
-func (v *view) lastToLeave(nodes []cluster.NodeID, at Time) (last *node) {
-	from, until := Time(0), at
-	for _, id := range nodes {
-		away := v.node(id).lastAway(at)
-		if away == nil {
-			return nil
+func (v *view) lastToLeave(nodes []cluster.NodeID, at Time) *Absence {
+	for _, away := range slices.Backward(v.away[:before(v.away, at+1)]) {
+		ran := func(id cluster.NodeID) bool {
+			return !v.node(id).isAway(away.From, 0) || !v.node(id).isAway(at, briefly)
 		}
-		if away.From >= from {
-			last, from = v.node(id), away.From
+		if slices.Contains(nodes, away.node) && slices.ContainsFunc(nodes, ran) {
+			break
+		} else if slices.Contains(nodes, away.node) {
+			return &away
 		}
-		until = min(until, away.end())
 	}
-	if from >= until || until < at-briefly {
-		return nil
-	}
-	return last
+	return nil
 }
 
 // leaderless finds the silences of a reign. It ends with one if its node went away, or does not run the partition any more. A node that only
@@ -227,7 +251,7 @@ func (v *view) leaderless(r reign, about []message) (silences []Interval) {
 		if soon := within(about, s.From, s.From+briefly); away.Cause == Stopped && stopped(soon) >= 0 {
 			s.From = soon[stopped(soon)].At
 		}
-		if away.Cause.Paused() && r.has(away.end()+sameMoment) {
+		if away.Cause.Paused() && away.end()+sameMoment < r.end() {
 			s.To = away.To
 		}
 		silences = append(silences, s)
@@ -263,9 +287,7 @@ func (v *view) unwritten(m message, reigns []reign) Interval {
 // mayHide reports whether another node could have led a partition unseen in a silence: it ran, and its log has a gap or ends before.
 func (v *view) mayHide(s Interval, leader *node) bool {
 	s.To = cmp.Or(s.To, s.From+2*sameMoment) // if it lasts, the others noticed its beginning
-	hides := firstOverlap(v.gaps, s) != nil || slices.ContainsFunc(v.all, func(n *node) bool {
+	return firstOverlap(v.gaps, s) != nil || slices.ContainsFunc(v.all, func(n *node) bool {
 		return n != leader && n.Log && n.processes[len(n.processes)-1].Last < s.To-sameMoment && !n.isAway(s.To, 0)
 	})
-	v.hides = v.hides || hides
-	return hides
 }

@@ -13,8 +13,7 @@ import (
 
 // A view is the logs of all nodes side by side.
 type view struct {
-	Interval
-	cluster   string
+	*Timeline                      // as far as it is found
 	since     Time                 // 0 if all messages were kept: else the rest begins there
 	messages  []message            // in the order of time, each once
 	kinds     byKind               // the same
@@ -23,7 +22,7 @@ type view struct {
 	all       []*node    // in the order of their ids
 	complete  Time       // from then on there is a log of every node
 	gaps      []Interval // of all logs, merged
-	hides     bool       // an outage may be missing, since some log ends before others
+	nameless  bool       // some server may not write who leads a partition
 	crowded   bool       // the logs name more than mostNodes: the rest is left out
 	strangers int        // logs that do not say which node wrote them
 }
@@ -47,6 +46,7 @@ type node struct {
 	wrote, heard    byKind     // its messages, and those of others about it
 	gaps            []Interval // when it ran, and its log lacks what it must have written
 	ahead           Time       // how far its clock was ahead of the others
+	woke            Time       // when it noticed last that it had stood still
 	lines, warnings int
 	exact           bool // its times have fractions of a second
 }
@@ -54,18 +54,17 @@ type node struct {
 // mostNodes is how many nodes a timeline has at most, those with a log first. Each message may be compared with each of them.
 const mostNodes = 1 << 10
 
-func newView(logs []*serverlog.Log, captures []*snapshots.Snapshot) *view {
-	v := &view{nodes: make(map[cluster.NodeID]*node), kinds: make(byKind), about: make(map[uint32][]message)}
+func newView(t *Timeline, logs []*serverlog.Log, captures []*snapshots.Snapshot) *view {
+	v := &view{Timeline: t, nodes: make(map[cluster.NodeID]*node), kinds: make(byKind), about: make(map[uint32][]message)}
 	for _, log := range logs {
-		v.since = max(v.since, log.Since)
-		v.To = max(v.To, log.Last)
+		v.since, v.To = max(v.since, log.Since), max(v.To, log.Last)
 	}
 	for _, log := range logs {
 		v.addLog(log)
 	}
-	for _, log := range logs {
-		if log.Lines > 0 && log.OnlyWarns() && !v.node(log.Processes[0].Node.ID).Log {
-			v.strangers++
+	for _, log := range logs { // one that has not joined a cluster says so
+		if first := log.Processes[0]; !v.node(log.Node()).Log && log.Last >= v.since && (!first.Begins || first.Last < v.To-minute) {
+			v.strangers, v.complete = v.strangers+1, never
 		}
 	}
 	slices.SortStableFunc(v.messages, byBegin)
@@ -76,27 +75,32 @@ func newView(logs []*serverlog.Log, captures []*snapshots.Snapshot) *view {
 	for _, m := range v.messages {
 		v.index(m)
 	}
-	named := make(map[string]int)
-	for _, id := range slices.Sorted(maps.Keys(v.nodes)) {
-		n := v.nodes[id]
-		slices.SortFunc(n.processes, byBegin)
-		for _, capture := range captures {
+	for _, capture := range captures {
+		v.Cluster = cmp.Or(v.Cluster, capture.ClusterName().String())
+		for id, n := range v.nodes {
 			if n.Name == "" && capture.Nodes != nil && capture.Nodes.Get(id) != nil {
 				n.Name = capture.Nodes.Get(id).Name.String()
 			}
 		}
+	}
+	named := make(map[string]int)
+	for _, id := range slices.Sorted(maps.Keys(v.nodes)) {
+		n := v.nodes[id]
+		slices.SortFunc(n.processes, byBegin)
 		named[n.Name]++
 		v.all, v.complete = append(v.all, n), max(v.complete, n.speaks())
 	}
 	for _, n := range v.all {
+		n.Since = v.From
+		if n.Log && n.processes[0].Begins {
+			n.Since = n.processes[0].First
+		}
 		n.called = cmp.Or(n.Name, n.ID)
 		if n.Name != "" && named[n.Name] > 1 {
 			n.called = fmt.Sprintf("%s (%s)", n.Name, n.ID)
 		}
 	}
-	if v.strangers > 0 {
-		v.complete = never
-	}
+	v.whole = v.complete <= v.From+sameMoment
 	return v
 }
 
@@ -106,23 +110,19 @@ func (v *view) addLog(log *serverlog.Log) {
 			v.messages = append(v.messages, message{&log.Messages[i]})
 		}
 	}
-	stranger := false
 	for _, p := range log.Processes {
-		if p.First == 0 || p.Last < v.since {
+		if p.Last < v.since {
 			continue
 		}
-		v.From, v.To = min(cmp.Or(v.From, never), max(p.First, v.since)), max(v.To, p.Last)
+		v.From = min(cmp.Or(v.From, never), max(p.First, v.since))
 		n := v.add(p.Node.ID)
-		n.Name, v.cluster = cmp.Or(p.Name, n.Name), cmp.Or(v.cluster, p.Cluster)
+		n.Name, v.Cluster = cmp.Or(p.Name, n.Name), cmp.Or(v.Cluster, p.Cluster)
 		if !log.OnlyWarns() {
 			n.processes, n.Log = append(n.processes, process{p}), true
-			stranger = stranger || p.Node.ID == 0 && (!p.Begins || p.Last < v.To-minute) // else it has not joined a cluster, and says so
+			v.nameless = v.nameless || !p.Release.AtLeast(1, 7, 4)
 		}
 	}
-	if stranger {
-		v.strangers++
-	}
-	n := v.node(log.Processes[0].Node.ID)
+	n := v.node(log.Node())
 	n.lines, n.warnings = n.lines+log.Lines, n.warnings+log.Warnings
 	n.ahead, n.exact = cmp.Or(n.ahead, log.Ahead), n.exact || log.Exact
 }
@@ -165,15 +165,11 @@ func (v *view) node(id cluster.NodeID) *node {
 	return new(node)
 }
 
-// whole reports whether the logs have everything from their beginning on.
-func (v *view) whole() bool { return v.complete <= v.From+sameMoment }
-
 // speaks is since when the log of a node says what it leads: 0 if it has the node from its first start on, and never if there is no log.
 func (n *node) speaks() Time {
-	switch {
-	case !n.Log:
+	if !n.Log {
 		return never
-	case n.processes[0].Begins && n.processes[0].Node.Generation == 1:
+	} else if n.processes[0].Begins && n.processes[0].Node.Generation == 1 {
 		return 0
 	}
 	return n.processes[0].First
