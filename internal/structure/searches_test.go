@@ -18,20 +18,24 @@ var searches = regexp.MustCompile(`^(strings\.Equal|(strings|bytes)\.(Has|Contai
 var sentences = []string{"Headline", "Do", "Danger", "Proof", "Title", "Says", "Together", "Observed", "Expected", "Why"}
 
 // answering are the packages that make answers of what others have read. They have little reason to search a text.
-var answering = []string{"analyze", "analyze/config", "analyze/format", "golden", "internal/commands"}
+var answering = []string{
+	"snapshots/worlds", "snapshots/condition", "analyze", "analyze/config", "analyze/format", "analyze/recovery", "analyze/upgrade", "golden", "internal/commands",
+}
 
 // searchers are all functions of these packages that may, by whose text it is. A text that the program wrote for itself is no such reason.
 var searchers = map[string]string{
 	"people typed it": `
 		analyze.domainOf analyze.nodeOf config.Matches config.matches format.filePath format.inside golden.Baseline golden.Baselines golden.file
 		commands.arrange commands.complete commands.findFlag commands.formatOf commands.isCapture commands.isTree commands.nodeWords commands.removable
-		commands.selectionOf commands.share commands.timesStdin commands.today commands.unknownCommand commands.unknownFlag commands.viewOf commands.wishesOf`,
+		commands.selectionOf commands.share commands.timesStdin commands.today commands.unknownCommand commands.unknownFlag commands.viewOf commands.wishesOf
+		upgrade.ParseTarget`,
 	"it comes from a file": `
 		analyze.DecodeReport analyze.UnmarshalText analyze.identify analyze.outermost analyze.restore analyze.unpack config.oneLine config.validPattern
-		golden.Apply golden.captureOf golden.check format.excerpt format.newHTMLProblem commands.appendListed commands.helpOf`,
+		golden.Apply golden.captureOf golden.check format.excerpt format.newHTMLProblem commands.appendListed commands.helpOf
+		condition.stray condition.word recovery.incomplete upgrade.says`,
 	"it is escaped, or laid out, whatever it says": `
 		format.Clean format.EscapeJSON format.MarshalJSON format.isCommand format.markdown format.markdownCode format.fenced format.sarifMessage
-		format.Wrap format.soft format.withStep format.explain format.ticks commands.complain`,
+		format.Wrap format.soft format.withStep format.explain format.ticks commands.complain condition.agree`,
 }
 
 // What the program knows, it keeps as data: it never reads its own sentences, nor the names and numbers that it has put into a text.
