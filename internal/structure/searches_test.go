@@ -12,7 +12,7 @@ import (
 
 // searches are the functions that look into a text, or take it apart.
 var searches = regexp.MustCompile(`^(strings\.Equal|(strings|bytes)\.(Has|Contains|Cut|Index|LastIndex|Fields|Split|Count|TrimPrefix|TrimSuffix)|` +
-	`regexp\.Regexp\.(Match|Find)|unicode\.Is|strconv\.(Atoi|Parse)|fmt\.Sscan|restate-lint/snapshots/cluster\.Parse)`)
+	`regexp\.Regexp\.(Match|Find)|.*\.FindString$|unicode\.Is|strconv\.(Atoi|Parse)|fmt\.Sscan|restate-lint/snapshots/cluster\.Parse)`)
 
 // sentences are fields with texts for people.
 var sentences = []string{"Headline", "Do", "Danger", "Proof", "Title", "Says", "Together", "Observed", "Expected", "Why"}
@@ -32,7 +32,7 @@ var searchers = map[string]string{
 	"it comes from a file": `
 		analyze.DecodeReport analyze.UnmarshalText analyze.identify analyze.outermost analyze.restore analyze.unpack config.oneLine config.validPattern
 		golden.Apply golden.captureOf golden.check format.excerpt format.newHTMLProblem commands.appendListed commands.helpOf
-		condition.stray condition.word recovery.incomplete upgrade.says`,
+		condition.stray condition.mend condition.word recovery.incomplete upgrade.says`,
 	"it is escaped, or laid out, whatever it says": `
 		format.Clean format.EscapeJSON format.MarshalJSON format.isCommand format.markdown format.markdownCode format.fenced format.sarifMessage
 		format.Wrap format.soft format.withStep format.explain format.ticks commands.complain condition.agree`,
