@@ -63,9 +63,10 @@ func notWritable(pass *Pass, log *snapshots.Log, stopped bool) Finding {
 			f.Why = fmt.Sprintf("Each record needs %s. Only %s left.", needed, wording.Say(ids, "is", "are"))
 		}
 		f.Related = relatedMembers(pass, members, cannot)
-		if back := those(members, func(m cluster.Member) bool { return m.AcceptsWrites(release) && now.IsSilent(m.Node) }); len(back) > 0 {
+		back := those(members, func(m cluster.Member) bool { return m.AcceptsWrites(release) && now.IsSilent(m.Node) })
+		if first := append(now.First(), startAgain(pass, cluster.IDs(back))...); len(first) > 0 {
 			f.Steps[0].Do = "If the log still takes no writes then, give it a new segment."
-			f.Steps = slices.Concat(startAgain(pass, cluster.IDs(back)), f.Steps)
+			f.Steps = slices.Concat(first, f.Steps)
 		}
 	case cmp.Or(log.Seal, new(snapshots.Seal)).Permanent:
 		f.Says, f.Together = "is closed for good", "are closed for good"
@@ -77,6 +78,7 @@ func notWritable(pass *Pass, log *snapshots.Log, stopped bool) Finding {
 		f.Steps = slices.Insert(f.Steps, 0, Step{Do: "Wait a minute. Go on if it stays closed."})
 	case now.Metadata.State == condition.Stopped:
 		f.Why = "It is closed. It gets no new segment while the metadata store has no majority."
+		f.Steps = append(now.First(), f.Steps...)
 	default:
 		f.Why = "It is closed. It gets no new segment, because the log servers cannot hold the default replication."
 	}

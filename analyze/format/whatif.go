@@ -48,6 +48,8 @@ func (p *page) mayRestart(r *analyze.WhatIf) {
 		p.say("A part of the cluster stops while " + nodes + wording.Agree(len(r.Without), " restarts.", " restart."))
 	case len(r.Pauses) > 0:
 		p.say("Restart " + nodes + " one after the other: " + wording.Numbered("partition", r.Pauses) + wording.Agree(len(r.Pauses), " has", " have") + " no other copies, and would pause.")
+	case r.Before.MayMissStore():
+		p.say(nodes + " may be restarted if all other nodes reach the metadata store. The capture does not show that.")
 	default:
 		p.say(nodes + " may be restarted" + wording.Agree(len(r.Without), ".", " at the same time."))
 	}

@@ -70,6 +70,8 @@ type Loss struct {
 	Metadata bool `json:"metadata,omitempty"`
 	// Partitions are in ascending order. Without a partition table they have the numbers of their logs.
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
+
+	sure bool // something stops in all worlds
 }
 
 // Next is what stops when one more node fails.
@@ -117,6 +119,13 @@ func (c *Condition) IsWeak(id cluster.NodeID) bool {
 
 // HasReserve reports whether any one node can be lost, as the headline says then.
 func (c *Condition) HasReserve() bool { return c.spare }
+
+// MayMissStore reports whether the metadata is kept outside the cluster, and nobody asked each living node whether it gets there. One that does not takes over
+// nothing.
+func (c *Condition) MayMissStore() bool {
+	return c.evidence != nil && c.Metadata.Members == 0 &&
+		slices.ContainsFunc(c.evidence.Nodes, func(n worlds.Node) bool { return !c.IsSilent(n.ID) && !c.evidence.Manifest.AskedStore(n.ID) })
+}
 
 // IsCritical reports whether some part of the cluster stops when a node does that answers now.
 func (c *Condition) IsCritical(id cluster.NodeID) bool { return c.next[id] != nil }

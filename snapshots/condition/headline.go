@@ -154,6 +154,8 @@ func (j *judge) aboutReserve(h *headline) {
 	switch {
 	case len(critical) == 0:
 		j.aboutSpare(h)
+	case len(critical) != len(j.living(every)) && slices.ContainsFunc(critical, func(id cluster.NodeID) bool { return !j.now.next[id].sure }):
+		h.of(critical, "If {any} stops, a part of the cluster may stop.")
 	case len(critical) != len(j.living(every)):
 		h.of(critical, "If {any} stops, a part of the cluster stops.")
 	case len(j.now.Weak) > 0:
@@ -183,7 +185,7 @@ func (j *judge) aboutSpare(h *headline) {
 		return
 	}
 	says := "Any one node can be lost"
-	if j.mayMissStore() {
+	if j.now.MayMissStore() {
 		says += " while all others reach the metadata store"
 	} else if j.now.Basis == Configuration {
 		says += " while all others live"
@@ -200,12 +202,6 @@ func (j *judge) aboutSpare(h *headline) {
 }
 
 const unseen = "The capture does not show how the partitions are."
-
-// mayMissStore reports whether the metadata is kept outside the cluster, and nobody asked each living node whether it gets there. One that does not takes over
-// nothing.
-func (j *judge) mayMissStore() bool {
-	return j.now.Metadata.Members == 0 && slices.ContainsFunc(j.living(every), func(id cluster.NodeID) bool { return !j.Manifest.AskedStore(id) })
-}
 
 // neededZone is a zone whose loss stops a part of the cluster, though the cluster has others; empty where there is none.
 func (j *judge) neededZone() string {

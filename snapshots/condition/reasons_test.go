@@ -8,11 +8,14 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/disks"
+	"restate-lint/snapshots/worlds"
 )
 
 var (
@@ -106,5 +109,55 @@ func TestAFrozenPartitionLosesItsLeaderByARestart(t *testing.T) {
 	c := condition.Of(newSample(t, path, archive).read(t, false))
 	if len(c.Silent) > 0 || !slices.Equal(c.Partitions.Stopped, []cluster.PartitionID{1, 2, 3}) || c.Steps[0].Need != condition.UnfreezeLeadership {
 		t.Errorf("partitions %v stop: %s", c.Partitions.Stopped, words(c))
+	}
+}
+
+// What restatectl said of N3 is not known, and nothing else explains it. On the real cluster, two partitions stopped without N2.
+func TestAnUnknownFailureIsNoReserve(t *testing.T) {
+	c := condition.Of(networkSample(t, "one-way-1-asked-n1", func(files fstest.MapFS) {
+		files["capture.json"].Data = regexp.MustCompile(`"error":"(\\.|[^"])*"`).ReplaceAll(files["capture.json"].Data, []byte(`"error":"something new"`))
+	}))
+	if !c.IsWeak(3) || c.HasReserve() || !c.IsCritical(2) {
+		t.Errorf("weak are %v: %s", c.Weak, c.Headline)
+	}
+}
+
+// Whatever table is missing, a cluster that answers is not taken for copies of its disks, and no clock is years ahead.
+func TestAMissingTableInventsNothing(t *testing.T) {
+	for _, name := range []string{"clock-40s-ahead", "clock-set-back"} {
+		for _, table := range []string{"nodes", "partition_state", "loglet_workers"} {
+			s := networkSample(t, name, func(files fstest.MapFS) { delete(files, "restatectl/sql-"+table+".json") })
+			s.Markers = []*disks.Marker{{}}
+			c := condition.Of(s)
+			if slices.ContainsFunc(c.Evidence().Nodes, func(n worlds.Node) bool { return n.Ahead > time.Hour }) ||
+				slices.ContainsFunc(c.Steps, func(step condition.Step) bool { return step.Need == condition.FindDisks }) {
+				t.Errorf("%s without %s: %s", name, table, c.Headline)
+			}
+		}
+	}
+}
+
+// A step that is about one node leaves out no other that the cluster needs, unless that one has to restart.
+func TestStepsNameAllNodesThatMustKeepRunning(t *testing.T) {
+	c := condition.Of(networkSample(t, "lossy-node-1-asked-n5", func(fstest.MapFS) {}))
+	for _, node := range c.Evidence().Nodes {
+		if c.IsCritical(node.ID) != strings.Contains(c.Steps[0].Danger, node.ID.String()) {
+			t.Errorf("%v is needed: %v; and the danger is %q", node.ID, c.IsCritical(node.ID), c.Steps[0].Danger)
+		}
+	}
+}
+
+// With a single vote of three, no server may leave the store: whoever answered, nobody can count on a majority.
+func TestNobodyLeavesAStoreWithMostServersOnStandby(t *testing.T) {
+	const servers = `Metadata service
+ NODE  STATUS   VERSION  LEADER  MEMBERS     APPLIED  COMMITTED  TERM  LOG-LENGTH  SNAP-INDEX  SNAP-SIZE
+ N2    Standby  v0       -       []          0        0          0     0           0           0 B
+ N3    Standby  v0       -       []          0        0          0     0           0           0 B
+`
+	c := condition.Of(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
+		files["restatectl/metadata-servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
+	}))
+	if len(c.Weak) != 2 || slices.ContainsFunc(c.Steps, func(step condition.Step) bool { return step.Need == condition.Rejoin }) {
+		t.Errorf("%s %+v", c.Headline, c.Steps)
 	}
 }

@@ -186,7 +186,7 @@ var (
 	})
 	// For nodes to which a request failed for an unknown reason.
 	ReadComplaint = need("read-complaint", Step{Do: "Read what restatectl said of {nodes}: it stands in capture.json. Then capture again.", Danger: untilThen})
-	// For a node that no other one reaches.
+	// For nodes that the others do not reach.
 	SendNone = need("send-none", Step{Do: "Until then send no requests to {nodes}: they hang."})
 	// For a node that takes requests, and then the two ends of a cut link.
 	SendElsewhere = need("send-elsewhere", Step{Do: "Until then send requests to {nodes alone}. At {one end}, those for partitions that {other end} leads hang, and the other way round."})

@@ -180,7 +180,8 @@ func (l *link) learn(sight *snapshots.Sight) {
 // conclude says whether a node runs. One that does not answer may be dead, or behind a cut: only a refused connection, an orderly end, and a process that
 // takes connections without answering them tell. On a single machine no network can be cut.
 func (e *Evidence) conclude(node *Node, a *account, local bool) {
-	if slices.ContainsFunc(e.links, func(ways []link) bool { return ways[e.at(node.ID)].tried == No }) {
+	unreached := slices.ContainsFunc(e.links, func(ways []link) bool { return ways[e.at(node.ID)].tried == No })
+	if unreached {
 		a.outside, a.vain = a.outside && !a.spoke, a.vain && !a.spoke // restatectl asked, or ran beside, a node that does not reach it
 	}
 	lost := node.Storage == cluster.StorageDataLoss || node.Storage == cluster.StorageGone
@@ -192,7 +193,7 @@ func (e *Evidence) conclude(node *Node, a *account, local bool) {
 	ended := node.Silent == snapshots.Refused || node.Silent == snapshots.ShutDown || node.Silent == snapshots.TimedOut
 	switch {
 	case node.young:
-		node.Doubted = false
+		node.Doubted = node.Doubted && node.Starting
 	case a.spoke:
 		node.Shaky, node.Hidden = a.vain && a.met || a.outside && e.Manifest.SlowStore(), a.outside
 		e.flaky = e.flaky || a.vain && a.met
@@ -200,7 +201,7 @@ func (e *Evidence) conclude(node *Node, a *account, local bool) {
 		node.Runs = No
 	case dead:
 		node.Runs = Unknown
-	case a.outside || a.vain:
+	case !unreached && (a.outside || a.vain):
 		node.Shaky, node.Hidden = a.vain || e.Manifest.SlowStore(), a.outside
 	}
 }
@@ -333,7 +334,7 @@ func (e *Evidence) ahead(id cluster.NodeID) (by time.Duration, known bool) {
 			*latest = worker.LastRequest
 		}
 	}
-	if own.IsZero() {
+	if own.IsZero() || others.IsZero() {
 		return 0, false
 	}
 	return own.Sub(others), true
@@ -348,13 +349,18 @@ func loopback(address string) bool {
 // connect finds out which node can connect to which.
 func (e *Evidence) connect() {
 	e.ways, e.heardOnly = make([][]Answer, len(e.links)), make([]bool, len(e.links))
+	cut := false
 	for to := range e.links {
+		cut = cut || slices.ContainsFunc(e.links, func(ways []link) bool { return ways[to].tried == No })
 		e.heardOnly[to] = slices.ContainsFunc(e.links, func(ways []link) bool { return ways[to].tried == No && ways[to].seen != No })
 	}
 	for from := range e.links {
 		e.ways[from] = make([]Answer, len(e.links))
 		for to := range e.links {
 			e.ways[from][to] = e.connects(from, to)
+			if !cut && from != to && e.Nodes[to].Doubted { // nothing explains why a request to it failed
+				e.ways[from][to] = min(e.ways[from][to], Unknown)
+			}
 		}
 	}
 }
