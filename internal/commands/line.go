@@ -2,11 +2,12 @@ package commands
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"restate-lint/internal/spelling"
 )
 
 // completing ends a command line by which a shell asks what may follow.
@@ -74,8 +75,12 @@ func unknownFlag(command *cli.Command, path []string, word string) error {
 	suggestion := ""
 	if strings.ContainsAny(word, "./") {
 		suggestion = "; a file whose name starts with - goes behind --"
-	} else if meant := cli.SuggestFlag(command.Flags, strings.TrimLeft(word, "-"), true); meant != "" {
-		suggestion = "; did you mean " + meant + "?"
+	} else { // the library names a flag for any word
+		name := strings.TrimLeft(word, "-")
+		meant := cli.SuggestFlag(command.Flags, name, true)
+		if spelling.Nearest(name, []string{strings.TrimLeft(meant, "-")}) != "" {
+			suggestion = "; did you mean " + meant + "?"
+		}
 	}
 	return usagef("unknown flag %q%s%s", word, suggestion, hint(Name, path...))
 }
@@ -91,9 +96,10 @@ func unknownCommand(above *cli.Command, words []string) error {
 	if slices.Contains(strings.Fields(strings.Join(words, " ")), "restart") {
 		return usagef("may a node be restarted? Ask: %s whatif --without NODE CAPTURE", Name)
 	}
-	suggestion := ""
-	if meant := cli.SuggestCommand(above.Subcommands, cmp.Or(otherNames[words[0]], words[0])); meant != fmt.Sprintf(cli.SuggestDidYouMeanTemplate, "") {
-		suggestion = ". " + meant
+	suggestion, name := "", cmp.Or(otherNames[words[0]], words[0])
+	near := slices.DeleteFunc(slices.Clone(above.Subcommands), func(c *cli.Command) bool { return spelling.Nearest(name, c.Names()) == "" })
+	if len(near) > 0 {
+		suggestion = ". " + cli.SuggestCommand(near, name)
 	}
 	return usagef("%q is not a command%s%s", words[0], suggestion, hint(above.HelpName))
 }
