@@ -1,6 +1,9 @@
 package snapshots
 
-import "restate-lint/snapshots/repository"
+import (
+	"restate-lint/snapshots/repository"
+	"restate-lint/snapshots/text"
+)
 
 // A Flaw keeps Restate from starting a copy of a partition from a snapshot.
 type Flaw string
@@ -32,6 +35,7 @@ func (s *Snapshot) Foreign(o *repository.Origin) (name, fingerprint bool) {
 		return false, false
 	}
 	name = s.Nodes.ClusterName != "" && o.ClusterName != "" && o.ClusterName != s.Nodes.ClusterName
-	fingerprint = s.Nodes.Fingerprint != 0 && o.Fingerprint != 0 && o.Fingerprint != s.Nodes.Fingerprint && !s.Inexact(s.Nodes.Document)
+	exact := !s.Inexact(s.Nodes.Document) && !text.LooksRounded(uint64(o.Fingerprint))
+	fingerprint = exact && s.Nodes.Fingerprint != 0 && o.Fingerprint != 0 && o.Fingerprint != s.Nodes.Fingerprint
 	return name, fingerprint
 }

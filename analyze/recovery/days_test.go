@@ -237,6 +237,24 @@ func TestAStoreThatIsNotKept(t *testing.T) {
 	}
 }
 
+// By chance, the fingerprint of a cluster may be a number that a float can hold. It is the fingerprint all the same.
+func TestAFingerprintThatLooksRounded(t *testing.T) {
+	const round = "6259624855645231104"
+	d := newDay(t, "idle-partitions-without-snapshot")
+	d.must(filepath.WalkDir(d.dir, func(name string, _ fs.DirEntry, err error) error {
+		if err == nil && filepath.Ext(name) == ".json" {
+			text, err := os.ReadFile(name)
+			return errors.Join(err, os.WriteFile(name, []byte(strings.ReplaceAll(string(text), "6259624855645231536", round)), 0o600))
+		}
+		return err
+	}))
+	r, _, err := d.ask("")
+	d.must(err)
+	if got := string(r.Files["fingerprint"]); got != round+"\n" {
+		t.Errorf("the plan has the fingerprint %s", got)
+	}
+}
+
 func TestTheNewerCopyOfANode(t *testing.T) {
 	for name, pair := range map[string][2]Copy{
 		"the disk was replaced after the backup": {{Records: 9, Term: 3, Index: 70}, {Records: 900, Term: 2, Index: 40}},

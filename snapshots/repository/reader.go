@@ -219,7 +219,7 @@ func decodeOrigin(d *documents.Draft) (o Origin, ok bool) {
 	o.ClusterName, o.ClusterAt = name.Text(), name.At()
 	fingerprint, log := d.Fields.Get("cluster_fingerprint", "cluster fingerprint of the snapshot"), d.Fields.Optional("log_id", "log of the snapshot", nil)
 	o.FingerprintAt, o.LogAt = fingerprint.At(), log.At()
-	if n, ok := text.Exact(fingerprint.Result, math.MaxUint64); ok && !text.LooksRounded(n) {
+	if n, ok := text.Exact(fingerprint.Result, math.MaxUint64); ok {
 		o.Fingerprint = cluster.Fingerprint(n)
 	}
 	id, o.HasLog = log.UpTo(math.MaxUint32)

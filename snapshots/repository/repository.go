@@ -62,7 +62,7 @@ type Origin struct {
 	Document    *documents.Document
 	Partition   cluster.PartitionID
 	ClusterName text.Untrusted
-	// Fingerprint is 0 where there is none (Restate before 1.4, and clusters without one).
+	// Fingerprint is 0 where there is none (Restate before 1.4, and clusters without one). A tool may have rounded it.
 	Fingerprint cluster.Fingerprint
 	// Log is the log that the snapshot continues with; HasLog is false where it is not stated (latest.json before 1.6).
 	Log    cluster.LogID
