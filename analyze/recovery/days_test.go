@@ -117,6 +117,13 @@ func TestWorstDays(t *testing.T) {
 			day: "metadata-in-object-store", but: "an emptied server has partitions", lost: "N3",
 			change: func(d day) { d.startEmpty("n3"); d.bring("metadata-in-object-store", "n1/db", "n3/db") }, left: "[N1 N2]", whole: "0, 2-3", kept: true,
 		},
+		{
+			day: "provisioned-replacements", but: "n3 has joined neither cluster", change: func(d day) {
+				d.remove("n3")
+				d.bring("replaced-yesterday", "n3/replicated-metadata-server", "n3/replicated-metadata-server")
+			},
+			left: "[N1]", strangers: "n2 n3", whole: "0-3",
+		},
 		{day: "provisioned-replacements", but: "db is torn", change: func(d day) { d.remove("n1/db/000020.sst") }, left: "[N1]", strangers: "n2 n3", whole: "0-3", does: MovePartitions},
 		{
 			day: "rules", but: "each partition has a database", change: func(d day) { d.remove("n1/db"); d.bring("rules", "n1/db", "n1/db-0") },

@@ -50,6 +50,9 @@ func metadataServers(dirs []directory, written map[string]uint64) *stores.Store 
 func choose(replicas []*replica, written map[string]uint64) (used int) {
 	type wealth struct{ records, services, servers uint64 }
 	of := func(m *replica) (w wealth) {
+		if len(m.current) == 0 { // it has joined no cluster, and so is foreign to none
+			return w
+		}
 		for _, other := range replicas {
 			if !m.foreign(other) {
 				w.records = max(w.records, written[path.Dir(other.Directory)])
