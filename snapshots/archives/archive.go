@@ -195,7 +195,7 @@ func (a *archive) Open(name string) (fs.File, error) {
 	case n == nil:
 		err = fs.ErrNotExist
 	case n.mode.IsDir():
-		f = held{bytes.NewReader(nil), info{n}}
+		f = hold(nil, n)
 	case n.mode&fs.ModeSymlink != 0:
 		err = errors.New("a symbolic link, which is not followed in an archive")
 	case !n.mode.IsRegular():
@@ -216,7 +216,7 @@ func (a *archive) open(n *node) (fs.File, error) {
 		return nil, err
 	}
 	if content, ok := members[n.index]; ok {
-		return held{bytes.NewReader(content), info{n}}, nil
+		return hold(content, n), nil
 	}
 	next, stop := iter.Pull2(func(yield func(header, io.Reader) bool) {
 		err = walk(a.fsys, a.path, a.format, a.budget.again, func(h header, content io.Reader) error {
@@ -270,8 +270,14 @@ func (a *archive) following(n *node) map[int]bool {
 // A held file can be read at any place.
 type held struct {
 	*bytes.Reader
-	info info
+	content []byte
+	info    info
 }
+
+func hold(content []byte, n *node) held { return held{bytes.NewReader(content), content, info{n}} }
+
+// Content is all of the file. Nobody may change it.
+func (f held) Content() []byte { return f.content }
 
 func (f held) Stat() (fs.FileInfo, error) { return f.info, nil }
 func (f held) Close() error               { return nil }

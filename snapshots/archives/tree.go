@@ -168,6 +168,12 @@ func (t *Tree) OpenRegular(name string) (f fs.File, size int64, err error) {
 			f, size, err = text.OpenRegular(fsys, inner)
 			return f, err
 		}
+		if disk, ok := fsys.(interface{ ReadSmall(name string) []byte }); ok {
+			if content := disk.ReadSmall(inner); content != nil {
+				size = int64(len(content))
+				return hold(content, &node{name: inner, size: size}), nil
+			}
+		}
 		if f, err = fsys.Open(inner); err != nil {
 			return nil, err
 		}

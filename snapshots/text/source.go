@@ -118,6 +118,10 @@ func (s *Source) Hold(most int64) int64 {
 	if s.Size > most {
 		return 0
 	}
+	if file, ok := f.(interface{ Content() []byte }); ok { // it is in memory already
+		s.held = file.Content()
+		return s.Size
+	}
 	held := make([]byte, s.Size)
 	if _, err := io.ReadFull(f, held); err != nil {
 		return 0

@@ -82,7 +82,8 @@ func nextProtobuf(message []byte, _ uint64) (f field, rest []byte, err error) {
 	return f, message[size:], nil
 }
 
-// nextBilrost reads a key and a value. The key has the distance from the tag before, and says how the value is stored: as a varint, behind its length, in 4 bytes or in 8.
+// nextBilrost reads a key and a value. The key has the distance from the tag before, and says how the value is stored:
+// as a varint, behind its length, in 4 bytes or in 8.
 func nextBilrost(message []byte, before uint64) (f field, rest []byte, err error) {
 	key, rest, err := Varint(message)
 	f.tag = before + key>>2
