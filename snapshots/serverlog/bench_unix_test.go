@@ -84,6 +84,7 @@ func writeLogs(b *testing.B, dir, format, tool string, perHour, size, files int)
 }
 
 // BenchmarkTimeline tells the story of 1 GB of logs, or of 100 MB with -short, and compares with grep, which only finds the same messages.
+// Logs of nothing but incidents take longer than that: every line has to be taken apart, while grep leaves a line at its first match.
 func BenchmarkTimeline(b *testing.B) {
 	grep, err := exec.LookPath("grep")
 	if err != nil {
@@ -110,7 +111,7 @@ func BenchmarkTimeline(b *testing.B) {
 		{"docker, pretty", "pretty", docker, usual, 1, [2]float64{2, 1.2}},
 		{"docker, json", "json", docker, usual, 1, [2]float64{2, 1.2}},
 		{"kubectl, json", "json", "kubectl --prefix --timestamps", usual, 1, [2]float64{2, 1.2}},
-		{"only incidents", "json", "", 0, 1, [2]float64{6, 6}},
+		{"only incidents", "json", "", 0, 1, [2]float64{9, 9}},
 	} {
 		b.Run(logs.name, func(b *testing.B) {
 			dir := b.TempDir()

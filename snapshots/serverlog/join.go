@@ -3,13 +3,13 @@ package serverlog
 import (
 	"cmp"
 	"maps"
-	"math"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 )
 
 // Join puts together what each server wrote: into rotated files, standard output and standard error, or what a tool split up. All logs are of
@@ -42,7 +42,7 @@ func Join(logs []*Log) (joined []*Log) {
 // turn puts the files of a server into their order. Standard error comes last: it fits anywhere.
 func (l *Log) turn() Time {
 	if l.OnlyWarns() {
-		return math.MaxInt64
+		return 1 << 62
 	}
 	return l.First
 }
@@ -59,10 +59,8 @@ func (l *Log) server() string {
 
 // isOther reports whether another server wrote a log that has the same names. A server writes one file at a time, but may have a copy.
 func (l *Log) isOther(log *Log) bool {
-	if l.node != 0 && log.node != 0 {
-		return l.node != log.node && l.overlaps(log)
-	}
-	return l.Source != log.Source && l.overlaps(log)
+	named := l.node != 0 && log.node != 0
+	return l.overlaps(log) && (named && l.node != log.node || !named && l.Source != log.Source)
 }
 
 // take adds what the same server wrote elsewhere.
@@ -251,4 +249,92 @@ func (l *Log) correct(ahead Time) {
 		l.Messages[i].At -= ahead
 		l.Messages[i].Last -= ahead
 	}
+}
+
+// A Trouble is something that was wrong when the logs end. Its kind is one of
+//
+//   - Failed: the server ends at each start;
+//   - NotJoined: it does not find its cluster;
+//   - ProcessorFailed: it does not start partition ID;
+//   - StoreClosed: its log server takes no records;
+//   - NotExtended: log ID takes no records, and gets no new segment.
+type Trouble struct {
+	Kind Kind
+	Node cluster.NodeID // 0 if it is not known
+	ID   uint32
+	// Since and Last are when the logs have it first and last, and Count how often.
+	Since, Last Time
+	Count       int
+	Reason      Reason
+	// Invocation is what ends partition ID again and again; empty if the logs do not name one.
+	Invocation string
+	// At is the last message about it.
+	At text.Position
+
+	over bool // unless it comes back
+}
+
+// comesBack is how soon an invocation ends its partition again, at most: Restate starts the partition anew after up to half a minute.
+const comesBack = 5 * Minute
+
+// Troubles lists what was wrong when the logs end, causes before their effects and then by time.
+func Troubles(logs []*Log) (troubles []Trouble) {
+	for _, log := range logs {
+		final := log.Processes[len(log.Processes)-1]
+		goesOn := func(other *Log) bool {
+			p := other.Processes[len(other.Processes)-1]
+			return p.First > final.First && p.Node.ID == final.Node.ID && (p.Node.ID != 0 || p.Name == final.Name)
+		}
+		if !slices.ContainsFunc(logs, goesOn) {
+			troubles = append(troubles, log.troubles(final)...)
+		}
+	}
+	isEffect := map[Reason]int{NoLog: 1}
+	slices.SortStableFunc(troubles, func(a, b Trouble) int {
+		return cmp.Or(isEffect[a.Reason]-isEffect[b.Reason], cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Since, b.Since), cmp.Compare(a.ID, b.ID))
+	})
+	return troubles
+}
+
+// troubles lists what is wrong with the last process of a server, in any order.
+func (l *Log) troubles(final *Process) []Trouble {
+	all := make(map[repetition]Trouble)
+	for _, m := range l.Messages {
+		for _, kind := range solves[m.Kind] {
+			t := all[repetition{kind: kind, id: m.ID}]
+			t.over = true
+			all[repetition{kind: kind, id: m.ID}] = t
+		}
+		lasts := m.Kind == ProcessorFailed || m.Kind == NotExtended || m.Kind == StoreClosed || m.Kind == NotJoined && final.Node.ID == 0
+		if neverWorked := m.Kind == Failed && !m.By.works && !final.works; !neverWorked && !(lasts && m.By == final) {
+			continue
+		}
+		t := all[repetition{kind: m.Kind, id: m.ID}]
+		if t.Kind == 0 || t.over && (m.About == "" || m.About != t.Invocation) {
+			t = Trouble{Kind: m.Kind, Node: m.By.Node.ID, ID: m.ID, Since: m.At}
+		}
+		t.Last, t.Count = max(t.Last, m.Last), t.Count+int(m.Count)
+		t.At, t.over = m.Source.At(m.Offset, ""), false
+		t.Invocation = cmp.Or(m.About, t.Invocation)
+		if t.Reason == "" || t.Reason == NoLog {
+			t.Reason = m.Reason
+		}
+		all[repetition{kind: m.Kind, id: m.ID}] = t
+	}
+	return slices.DeleteFunc(slices.Collect(maps.Values(all)), func(t Trouble) bool {
+		return t.over && (t.Invocation == "" || t.Count < 2 || final.Last-t.Last > comesBack)
+	})
+}
+
+// Alone are the names of the servers that look for a cluster and have not joined one; "The server" for one without a name.
+func Alone(logs []*Log) (names []string) {
+	for _, log := range logs {
+		for _, p := range log.Processes {
+			if p.looks {
+				names = append(names, cmp.Or(p.Name, "The server"))
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }

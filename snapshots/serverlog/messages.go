@@ -101,8 +101,7 @@ var forms = map[string]form{
 	"N…registered before with a different storage id": {kind: DiskReplaced, peer: "Node '"},
 	"w…registered before with a different storage id": {kind: DiskReplaced, peer: "Node '"},
 
-	"Processor became leader of epoch e":                          {kind: Led, number: "of epoch "},    // 1.8
-	"Processor became Leader of epoch e":                          {kind: Led, number: "of epoch "},    // 1.7.4 to 1.7.12
+	"Processor became …eader of epoch e":                          {kind: Led, number: "of epoch "},    // from 1.7.4 on, with a small l in 1.8
 	"Won the leadership campaign. Becoming the strong leader now": {kind: Led, number: "leader_epoch"}, // 1.6 to 1.7.2, if asked for
 
 	"Every reign must end":                         {kind: Conceded, peer: "onceding to ", number: "at epoch "},

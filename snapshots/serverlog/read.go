@@ -87,7 +87,7 @@ type reader struct {
 	parts   map[string][]byte // of lines that go on, by their stream
 	held    []byte            // the lines of an entry that goes on
 	ends    string            // the line that ends it, in indented JSON
-	quotes  int               // how many it has, in a table
+	quotes  int               // how many all had: a row of a table ends where that is even
 	columns []string          // of a table in CSV
 	comma   rune              // between them
 	journal bool              // each field has a line of its own
@@ -235,7 +235,6 @@ func (r *reader) release() {
 	}
 	r.entry(e, "", 0)
 	r.held, r.ends = r.held[:0], ""
-	r.quotes = 0
 }
 
 // text takes a line of text, of the file or in an entry. A message may begin anywhere in it. What stands before says who wrote it, besides the

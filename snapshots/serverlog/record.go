@@ -3,7 +3,6 @@ package serverlog
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -16,11 +15,8 @@ type record string
 
 // behind returns what follows a part of the message or, for one word, the name of a field; empty without it.
 func (r record) behind(part string) string {
-	if part == "" {
-		return ""
-	}
 	isField := !strings.ContainsAny(part, " ([=")
-	for before, rest, found := strings.Cut(string(r), part); found; before, rest, found = strings.Cut(rest, part) {
+	for before, rest, found := strings.Cut(string(r), part); found && part != ""; before, rest, found = strings.Cut(rest, part) {
 		value := rest[:min(len(rest), 4<<10)]
 		if !isField {
 			return value
@@ -128,13 +124,6 @@ func (r record) transition(m *Message) bool {
 		m.Wait = Time(min(number(r.behind("gossip-age=")), 1<<28)) * 100 * Millisecond
 	}
 	return m.Peer.ID != 0
-}
-
-// number reads the digits at the start of a text, behind a letter such as that of "v12".
-func number(text string) uint64 {
-	text = strings.TrimLeft(text, " vepP")
-	n, _ := strconv.ParseUint("0"+text[:len(text)-len(strings.TrimLeft(text, "0123456789"))], 10, 64)
-	return n
 }
 
 // nodeIn reads the node that a text starts with, such as N2:1.

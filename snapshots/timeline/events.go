@@ -82,14 +82,12 @@ func (v *view) eventsOf(n *node) (list []Event) {
 // changed is what is new about a node that started.
 func (n *node) changed(at Time) string {
 	i := before(n.processes, at)
-	if i == 0 || i == len(n.processes) || n.processes[i].First != at {
-		return ""
+	if i > 0 && i < len(n.processes) && n.processes[i].First == at {
+		if was, is := n.processes[i-1].Release, n.processes[i].Release; was != is && !was.IsZero() && !is.IsZero() {
+			return fmt.Sprintf(" with Restate %v instead of %v", is, was)
+		}
 	}
-	was, is := n.processes[i-1].Release, n.processes[i].Release
-	if was == is || was.IsZero() || is.IsZero() {
-		return ""
-	}
-	return fmt.Sprintf(" with Restate %v instead of %v", is, was)
+	return ""
 }
 
 // A telling says what messages mean for logs or partitions or, without a noun, for a node. The reason follows.

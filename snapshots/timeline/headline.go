@@ -87,8 +87,7 @@ func (t *Timeline) others(all []outage, worst outage) string {
 	}
 	if len(more) == 0 {
 		return ""
-	}
-	if rest := len(more) - mostOthers; rest > 0 {
+	} else if rest := len(more) - mostOthers; rest > 0 {
 		more = append(more[:mostOthers], fmt.Sprintf("%d more", rest))
 	}
 	return wording.Agree(len(more), " Another outage was ", " Other outages were ") + wording.And(more) + "."
@@ -237,12 +236,8 @@ func idsOf(o outage) (ids []cluster.PartitionID) {
 
 // span is from the begin of the first silence to the end of the last one. AtLeast is true if any may have lasted longer.
 func (o outage) span() Interval {
-	span := o[0].Interval
-	for _, s := range o {
-		span.extend(s.Interval)
-	}
-	span.AtLeast = slices.ContainsFunc(o, func(s silence) bool { return s.AtLeast })
-	return span
+	last := slices.MaxFunc(o, func(a, b silence) int { return cmp.Compare(a.end(), b.end()) })
+	return Interval{From: o[0].From, To: last.To, Why: o[0].Why, AtLeast: slices.ContainsFunc(o, func(s silence) bool { return s.AtLeast })}
 }
 
 // lengths are those of the shortest and the longest silence. One that lasts counts up to the end of the logs.

@@ -243,8 +243,9 @@ func (v *view) findGaps() {
 		if a.To != 0 && !a.Cause.Paused() && a.Reason != serverlog.Replaced && len(within(n.wrote[serverlog.Starting], a.From, a.To+sameMoment)) == 0 {
 			n.lacks(a.To) // only others tell of its start
 		}
-		for _, kind := range []serverlog.Kind{serverlog.Died, serverlog.Left, serverlog.Returned} {
-			if heard := within(n.heard[kind], a.From, max(a.end(), a.Up)+briefly); len(heard) > 0 && a.Cause != Slow && a.Cause != CutOff {
+		gone, back := a.From+2*sameMoment, max(a.end(), a.Up)+briefly
+		for kind, until := range map[serverlog.Kind]Time{serverlog.Died: gone, serverlog.Left: gone, serverlog.Returned: back} {
+			if heard := within(n.heard[kind], a.From, until); len(heard) > 0 && a.Cause != Slow && a.Cause != CutOff {
 				v.expect(heard[0])
 			}
 		}

@@ -25,7 +25,7 @@ type reign struct {
 	Interval
 	*node
 	epoch uint64 // 0 where servers do not name leaders
-	heard bool   // only from the leader before
+	heard bool   // only from the leader before, or from what it did later
 }
 
 // follows reports whether nobody led between two reigns.
@@ -50,11 +50,9 @@ func (v *view) partition(id uint32) Partition {
 		}
 		reigns = v.shownReigns(within(about, v.complete, never))
 	}
+	withEnd := append(slices.Clone(reigns), reign{})
 	for i, r := range reigns {
-		var next reign
-		if i+1 < len(reigns) {
-			next = reigns[i+1]
-		}
+		next := withEnd[i+1]
 		r.To, p.Since = next.From, reigns[0].From
 		known := v.certain(r, next, about)
 		add := func(s Interval, sure bool) {
@@ -64,7 +62,7 @@ func (v *view) partition(id uint32) Partition {
 				p.Unknown = append(p.Unknown, Interval{From: s.From, To: s.To})
 			}
 		}
-		add(Interval{From: known, To: r.To}, false)
+		add(Interval{From: known, To: r.To}, false) // it has no length if there is no doubt
 		for _, s := range v.leaderless(r, about) {
 			add(s, !(s.To == r.To && next.heard) && (next.follows(r) || s.From < known && !v.mayHide(s, r.node) && v.explains(s, r, next, about)))
 		}
@@ -194,8 +192,7 @@ func (v *view) shownReigns(about []message) (reigns []reign) {
 		case leader == nil:
 			add(max(m.By.First, v.From), by)
 		case leader.id != by.id && !leader.isAway(m.At, 0):
-			add(m.At, by)
-			reigns[len(reigns)-1].heard = true
+			reigns = append(reigns, reign{Interval: Interval{From: m.At}, node: by, heard: true})
 		}
 	}
 	return reigns

@@ -157,22 +157,15 @@ func (i Interval) end() Time                { return cmp.Or(i.To, never) }
 func (i Interval) length() Time             { return i.end() - i.From }
 func (i Interval) overlaps(o Interval) bool { return i.From <= o.end() && o.From <= i.end() }
 
-// extend makes an interval last as long as another one, at least.
-func (i *Interval) extend(o Interval) {
-	if o.end() > i.end() {
-		i.To, i.AtLeast = o.To, o.AtLeast
-	}
-}
-
 // merged puts intervals together that overlap.
 func merged(all []Interval) []Interval {
 	slices.SortStableFunc(all, func(a, b Interval) int { return cmp.Compare(a.From, b.From) })
 	list := []Interval{}
 	for _, i := range all {
-		if last := len(list) - 1; last >= 0 && list[last].overlaps(i) {
-			list[last].extend(i)
-		} else {
+		if last := len(list) - 1; last < 0 || !list[last].overlaps(i) {
 			list = append(list, i)
+		} else if i.end() > list[last].end() {
+			list[last].To, list[last].AtLeast = i.To, i.AtLeast
 		}
 	}
 	return list
