@@ -54,7 +54,7 @@ type repetition struct {
 func (l *Log) OnlyWarns() bool { return l.Warnings == l.Lines }
 
 // mostMessages is about how many messages are kept of all logs together. An incident has some hundred.
-const mostMessages = 40_000
+const mostMessages = 25_000
 
 // Forget drops the oldest messages if logs have too many, but for what they say of the processes that go on. It is for logs before Join.
 func Forget(logs []*Log) {
