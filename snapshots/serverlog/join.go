@@ -216,14 +216,15 @@ func compareClocks(logs []*Log) {
 
 // landmarks are when a log has each first.
 func (l *Log) landmarks() map[landmark]Time {
-	first := make(map[landmark]Time)
+	first, died := make(map[landmark]Time), make(map[cluster.GenerationalNodeID]bool)
 	for _, m := range l.Messages {
 		mark := landmark{m.Peer, m.Kind == Stopping || m.Kind == PeerStopping}
 		if m.Kind == Up || m.Kind == Stopping {
 			mark.node = m.By.Node
 		}
-		// Without the start of its writer, a node may have returned before.
-		if (mark.stops || m.Kind == Up || m.Kind == Returned && l.Processes[0].Begins) && mark.node.Generation != 0 {
+		// Only its first return is when a node began to work. Without the start of the writer, it may have returned before.
+		died[m.Peer] = died[m.Peer] || m.Kind == Died
+		if (mark.stops || m.Kind == Up || m.Kind == Returned && l.Processes[0].Begins && !died[m.Peer]) && mark.node.Generation != 0 {
 			first[mark] = cmp.Or(first[mark], m.At-m.Wait)
 		}
 	}

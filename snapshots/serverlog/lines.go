@@ -48,8 +48,7 @@ func plain(line []byte) string {
 		kept, line = append(kept, line[:at+1]...), line[at+1:]
 		if i := slices.IndexFunc(escapes, func(escape string) bool { return bytes.HasSuffix(kept, []byte(escape)) }); i >= 0 {
 			kept = bytes.TrimRight(kept[:len(kept)-len(escapes[i])], `\`) // JSON in JSON has more of them
-			line = bytes.TrimLeft(line, "0123456789;")
-			line = line[min(1, len(line)):]
+			line = bytes.TrimPrefix(bytes.TrimLeft(line, "0123456789;"), []byte("m"))
 		}
 	}
 	return string(append(kept, line...))

@@ -71,7 +71,7 @@ func (v *view) partition(id uint32) Partition {
 			case r.id == 0 || r.id != m.By.Node.ID || r.isAway(m.At, 0): // others replace a node that is cut off
 			case m.Kind == serverlog.WriteFailed:
 				s := v.unwritten(m, reigns)
-				add(s, (s.To != 0 || s.From >= v.complete) && !v.mayHide(s, r.node) && (r.epoch == 0 || next.epoch <= r.epoch+2))
+				add(s, (s.To != 0 || s.From >= v.complete) && !v.mayHide(s, r.node) && (!v.whole || next.epoch <= r.epoch+2))
 			case (m.Kind == serverlog.Extended || m.Kind == serverlog.NotExtended) && m.Wait > slowExtension:
 				add(Interval{From: m.Last - m.Wait, To: m.Last, Why: "its log got no new segment"}, true)
 			}
