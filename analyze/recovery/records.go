@@ -176,7 +176,7 @@ func wholeSnapshot(s *snapshots.Snapshot, fsys fs.FS, latest *repository.LatestS
 	case err != nil:
 		return cannot(err.Error())
 	case len(stored.Files) == 0, p.Applied < uint64(max(latest.MinAppliedLSN, stored.MinAppliedLSN)), p.Applied == uint64(cluster.MaxLSN):
-		return cannot("its tables are not those that metadata.json describes")
+		return cannot(fmt.Sprintf("its tables end at LSN %d, and metadata.json describes %d tables up to LSN %d", p.Applied, len(stored.Files), uint64(stored.MinAppliedLSN)))
 	case stored.Fingerprint != latest.Fingerprint:
 		return cannot("latest.json and metadata.json are of different clusters")
 	}
