@@ -32,7 +32,6 @@ const (
 // The types of the format. From typeVectorInt on come vectors of one type, and from typeVectorInt2 on those of two to four
 // numbers.
 const (
-	typeNull        = 0
 	typeInt         = 1
 	typeUint        = 2
 	typeFloat       = 3

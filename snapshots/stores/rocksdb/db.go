@@ -163,7 +163,10 @@ func (db *DB) addUnlisted(from uint64) (added []string) {
 		}
 		if t := db.table(n, 0); t != nil {
 			_ = t.file.Close() // nothing was written
-			f := db.family(t.family)
+			f := db.find(t.familyName) // an imported table states the number that its family had elsewhere
+			if f == nil || t.familyName == "" {
+				f = db.family(t.family)
+			}
 			f.tables[n] = 0
 			f.name = cmp.Or(f.name, t.familyName)
 			added = append(added, t.name)

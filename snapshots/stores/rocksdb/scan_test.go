@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"pgregory.net/rapid"
 
@@ -275,5 +276,20 @@ func TestRecordsSpanBlocks(t *testing.T) {
 		if len(db.Problems()) > 0 {
 			t.Error(db.Problems())
 		}
+	}
+}
+
+// A node that began with a snapshot keeps its tables, and writes more under another number of the same family. Its next snapshot has both, and no manifest.
+func TestImportedTablesBelongToTheFamilyOfTheirName(t *testing.T) {
+	table := func(family uint32, sequence uint64) *fstest.MapFile {
+		written := []testrocksdb.Version{{Key: "applied", Sequence: sequence, Op: testrocksdb.Put, Value: "x"}}
+		return &fstest.MapFile{Data: testrocksdb.Table{Format: 6, Family: family, FamilyName: "data-2"}.Encode(written, nil)}
+	}
+	db, err := Open(fstest.MapFS{"s/000010.sst": table(1, 5), "s/000020.sst": table(3, 9)}, "s")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if writes := slices.Collect(db.Writes("data-2", func(_, _ []byte) bool { return true })); len(writes) != 2 {
+		t.Errorf("the family has the writes %v, and the problems are %v", writes, db.Problems())
 	}
 }
