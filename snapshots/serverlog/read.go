@@ -81,6 +81,7 @@ type reader struct {
 	writers map[string]*writer
 	current *writer
 	offset  int64    // of the line
+	warned  bool     // some message was a warning
 	heading string   // names the writer of the lines below it
 	layers  [4]layer // the lines of the file, those in its entries, and so on
 
@@ -129,6 +130,10 @@ func (r *reader) split(text []byte, ends bool) (int, []byte, error) {
 	skipped := len(text) - len(bytes.TrimLeft(text, "\x00"))
 	if skipped == 0 && r.each == nil && r.held == nil && r.heading == "" && len(r.parts) == 0 {
 		skipped = r.skip(text)
+		if !r.warned { // the first warning shows that none were left out
+			before, _, _ := bytes.Cut(text[:skipped], []byte("WARN"))
+			skipped = bytes.LastIndexByte(before, '\n') + 1
+		}
 	}
 	length, line, err := bufio.ScanLines(text[skipped:], ends)
 	r.offset, r.next = r.next+int64(skipped), r.next+int64(skipped+length)
@@ -146,8 +151,9 @@ func (r *reader) joined(line []byte) (_ []byte, whole bool) {
 		return line, true
 	}
 	stream, goesOn := string(mark[:4]), string(mark[7:9]) == "P "
-	if begin := r.parts[stream]; len(begin) > 0 {
-		line, r.parts[stream] = append(begin, mark[len("stdout P "):]...), nil
+	if len(r.parts[stream]) > 0 {
+		line = r.parts[stream]
+		line, r.parts[stream] = append(line, mark[len("stdout P "):]...), nil
 	} else if goesOn {
 		line = bytes.Clone(line)
 	}
@@ -293,6 +299,7 @@ func (r *reader) begin(s start, names string) {
 		r.writers[names] = &writer{output: r.output, names: names}
 	}
 	s.offset, r.current = r.offset, r.writers[names]
+	r.warned = r.warned || s.warns()
 	if r.current != nil {
 		r.current.begin(s)
 	}

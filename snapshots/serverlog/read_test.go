@@ -327,3 +327,22 @@ func TestALineThatIsTooLongIsSaid(t *testing.T) {
 		t.Errorf("%d logs, %v", len(logs), err)
 	}
 }
+
+// A log without a warning has lost its standard error, so the only one must not be skipped.
+func TestTheFirstWarningIsNotSkipped(t *testing.T) {
+	noise := strings.Repeat("2026-12-22T07:19:38.364189Z  INFO restate_node: Rebalancing the memory budget\n", 5000)
+	log := read(t, []byte(noise+"2026-12-22T07:19:38.364189Z  WARN restate_node: Something new\n"+noise))[0]
+	if log.Warnings != 1 || log.Lines > 5000 {
+		t.Errorf("read %d lines, and %d of them warn", log.Lines, log.Warnings)
+	}
+}
+
+// Some tools keep each line by itself, and mix them up.
+func TestASealWithoutItsLogletTellsNothing(t *testing.T) {
+	const seal = "2026-12-22T07:19:38.364189Z  INFO restate_bifrost: Seal task completed on f-majority of nodes otel.name=\"replicated_loglet: seal\""
+	for fields, want := range map[string]int{"\n": 0, " loglet_id=1_0\n": 1} {
+		if got := read(t, []byte(seal+fields))[0].Messages; len(got) != want {
+			t.Errorf("with %q, the messages are %+v", fields, got)
+		}
+	}
+}

@@ -99,7 +99,7 @@ func (r record) read(f *form, m Message, keep func(Message)) {
 	case Sealed:
 		_, segment, _ := strings.Cut(r.behind("loglet_id"), "_")
 		m.Number = number(segment)
-		tells = r.behind("log_id") == "" && r.behind("otel.name") != "" // else a leader does it, or a server that starts
+		tells = tells && r.behind("log_id") == "" && r.behind("otel.name") != "" // else a leader does it, or a server that starts
 	}
 	if tells {
 		keep(m)

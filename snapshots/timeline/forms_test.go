@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"restate-lint/internal/testincident"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/timeline"
 )
@@ -261,5 +262,32 @@ func TestNothingIsClearThatWasNotRead(t *testing.T) {
 		if !strings.HasPrefix(got.Headline, "Not known") {
 			t.Errorf("%s: %s", name, story(got))
 		}
+	}
+}
+
+// A rotated log does not say which process of its node wrote it. That is no sign that the others lack lines.
+func TestALogThatBeginsLateMakesNoGapInOthers(t *testing.T) {
+	got := saved(t, slices.DeleteFunc(messagesOf(t, "orders"), func(m said) bool { return m.server == "n1" && m.at[11:] < "07:20:00" }), asWritten)
+	if told := story(got); strings.Contains(told, "Lines are missing") || !strings.Contains(told, "0 for at least 74 s") {
+		t.Error(told)
+	}
+}
+
+// While no node is away, a server may have nothing to warn of. The warnings of the others show that levels were kept.
+func TestOneServerWithoutWarningsIsNoHole(t *testing.T) {
+	healthy := slices.DeleteFunc(messagesOf(t, "orders"), func(m said) bool {
+		return m.at[11:] > "07:20:27" || m.server == "n3" && !strings.Contains(m.text, "INFO")
+	})
+	chatter := said{server: "n3", at: "2026-12-22T07:20:27", text: "2026-12-22T07:20:27.000001Z  INFO restate_node: Rebalancing the memory budget\n"}
+	if got := saved(t, append(healthy, slices.Repeat([]said{chatter}, 100)...), asWritten); story(got) != "All partitions answered.\n" {
+		t.Error(story(got))
+	}
+}
+
+func TestChosenPartitionsDoNotSpeakForAll(t *testing.T) {
+	got := saved(t, messagesOf(t, "orders"), asWritten)
+	got.Select(timeline.Selection{Partitions: []cluster.PartitionID{1}})
+	if !strings.HasSuffix(got.Cause, "Since 07:23:23, the chosen partitions answer.") {
+		t.Error(story(got))
 	}
 }

@@ -42,7 +42,7 @@ func (t *Timeline) conclude() {
 		t.Headline, t.Cause = t.sentence(worst), t.cause(worst)+t.others(all, worst)+t.over()
 		return
 	case t.whole && len(t.Partitions) > 0 && len(t.Holes) == 0:
-		t.Headline = "All partitions answered."
+		t.Headline = map[bool]string{false: "All", true: "The chosen"}[len(t.Partitions) < t.total] + " partitions answered."
 	default:
 		t.Headline = "Not known: these logs do not show whether all partitions answered."
 	}
@@ -70,7 +70,7 @@ func (t *Timeline) over() string {
 	if since == 0 || unknown || !t.whole || len(t.Holes) > 0 {
 		return ""
 	}
-	return " Since " + t.Clock(since) + ", all answer."
+	return " Since " + t.Clock(since) + map[bool]string{false: ", all", true: ", the chosen partitions"}[len(t.Partitions) < t.total] + " answer."
 }
 
 // noticed is how long an outage lasts that people ask about, and mostOthers how many of them are listed.

@@ -74,7 +74,8 @@ func (v *view) holes(logs []*serverlog.Log) []string {
 	say(v.since != 0, "There are too many events: those before ", v.since.UTC().Format(time.DateTime), " are left out. Cut the logs to see them.")
 	say(v.crowded, "The logs name more than ", wording.Count(mostNodes, "node"), ": the others are left out.")
 	say(len(rough) > 0, "The ", wording.Agree(len(rough), "log of ", "logs of "), wording.Say(rough, "has", "have"), " times in whole seconds: outages under 3 s may be missing.")
-	say(len(quiet) > 0, "The ", wording.Agree(len(quiet), "log", "logs"), " of ", wording.Say(quiet, "has", "have"), " no warning at all. The levels were lost, or standard error is missing", mayMiss)
+	calm := len(v.away) == 0 && slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Warnings > 0 }) // a server has no reason to warn then
+	say(!calm && len(quiet) > 0, "The ", wording.Agree(len(quiet), "log", "logs"), " of ", wording.Say(quiet, "has", "have"), " no warning at all. The levels were lost, or standard error is missing", mayMiss)
 	if i := slices.IndexFunc(v.Partitions, func(p Partition) bool { return len(p.Unknown) > 0 }); i >= 0 {
 		say(len(holes) == 0, "No line says who led partition ", fmt.Sprint(v.Partitions[i].ID), " after ", clock(v.Partitions[i].Unknown[0].From), mayMiss)
 	}

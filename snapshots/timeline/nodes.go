@@ -229,7 +229,7 @@ func (v *view) findGaps() {
 			continue
 		}
 		was, dies := last[[2]any{m.By, m.Peer.ID}], m.Kind == serverlog.Died && m.Number == 0
-		if p := v.node(m.Peer.ID).processAt(m.By.First + second); was.Kind == 0 && m.By.Begins && p != nil && p.Node.Generation < m.Peer.Generation {
+		if p := v.node(m.Peer.ID).processAt(m.By.First + second); was.Kind == 0 && m.By.Begins && p != nil && p.Node.Generation != 0 && p.Node.Generation < m.Peer.Generation {
 			was = serverlog.Message{Kind: serverlog.Returned, At: m.By.First, Peer: p.Node} // it ran beside an earlier process
 		}
 		twice := was.Kind == m.Kind && (dies || m.Kind == serverlog.Returned) || dies && was.Kind == serverlog.Left
