@@ -24,7 +24,7 @@ func Recovery(r *recovery.Plan) Answer {
 		if slices.ContainsFunc(r.Partitions, func(left recovery.PartitionLeft) bool { return left.Cut }) {
 			p.blank()
 			table(p, []string{"PARTITION", "KEEPS-UNTIL", "LOSES"}, r.Partitions, func(left *recovery.PartitionLeft) []string {
-				gone, until := "", "LSN "+fmt.Sprint(left.Until)
+				gone, until := "only later writes", "LSN "+fmt.Sprint(left.Until)
 				if !left.End().IsZero() {
 					until = wording.Minute(left.End())
 				}
@@ -32,7 +32,7 @@ func Recovery(r *recovery.Plan) Answer {
 				case left.Empty():
 					gone, until = "everything", ""
 				case left.Gone > 0:
-					gone = wording.Count(int(min(left.Gone, math.MaxInt32)), "record")
+					gone = "at least " + wording.Count(int(min(left.Gone, math.MaxInt32)), "record")
 				case left.Cut:
 					gone = "what came later"
 				}

@@ -24,7 +24,7 @@ import (
 func (r *Plan) usableSnapshots() error {
 	s := r.captured
 	if s.Repository == nil || len(s.Repository.Latest) == 0 {
-		if len(r.left)+len(r.unseen()) == 0 {
+		if len(r.left)+len(r.unseen()) == 0 && !r.kept {
 			return fmt.Errorf("%w without a data directory or a snapshot", ErrNoRecovery)
 		}
 		return nil

@@ -36,7 +36,7 @@ func review(run *goldenRun) error {
 		if err := a.in.Err(); err != nil {
 			return fmt.Errorf("standard input: %w", err)
 		} else if run.stdout.err != nil {
-			return nil // nobody saw the questions
+			return nil //nolint:nilerr // nobody saw the questions, and the end of the call says why
 		}
 		text := fmt.Sprintf("%s: %d accepted, %d left\n", shown(verdict.Capture), len(accepted), len(questions)-len(accepted))
 		if len(questions) == 0 {

@@ -32,6 +32,7 @@ type worstDay struct {
 	settings []string // pairs: what the usual ones say, and what these say instead
 	apart    bool     // the first three nodes keep the metadata, and nothing else
 	idle     bool     // only partitions 0 and 1 have snapshots
+	bare     bool     // no partition has one
 	etcd     bool     // the first plan puts the metadata there
 	stopped  bool     // in order
 	backup   bool     // N1 is copied while it runs, and lost later
@@ -116,6 +117,15 @@ var worstDays = []worstDay{
 		r.save()
 		r.day.left = nil
 	}},
+	{name: "all, and nothing is left but the metadata in a bucket", left: []int{1}, kept: true, bare: true, before: func(r *rescuer) {
+		r.recoverOnce()
+		r.day.left = nil
+	}, after: func(r *rescuer) {
+		r.bucket.lock.Lock()
+		defer r.bucket.lock.Unlock()
+		maps.DeleteFunc(r.bucket.objects, func(name string, _ []byte) bool { return strings.HasPrefix(name, "/bucket/snapshots/") })
+		r.shell("rm -r %s/snapshots/*/*", r.copies) // the empty folders say that they are lost
+	}},
 	{name: "one of three, and the metadata is in etcd", left: []int{1}, etcd: true, kept: true, before: (*rescuer).recoverOnce},
 	{name: "one, and the others are a new cluster", left: []int{1}, before: (*rescuer).save, after: func(r *rescuer) {
 		r.Restart(2)
@@ -186,7 +196,7 @@ func TestRecovery(t *testing.T) {
 			for _, p := range plan.Partitions {
 				lost := r.requests.lost(p.Partition)
 				t.Logf("partition %d lost %d of %d requests, and was said to lose %d records", p.Partition, lost, r.requests.sent, p.Gone)
-				if empty := day.idle && p.Partition > 1; empty != p.Empty() {
+				if empty := day.bare || day.idle && p.Partition > 1; empty != p.Empty() {
 					t.Errorf("it is %v that it has no snapshot: %+v", empty, p)
 				} else if !empty && (lost > late && (!p.Cut || p.Gone > 0 && lost > int(p.Gone)) || late > 0 && lost != late) {
 					t.Errorf("that is more than the plan says: %+v", p)
