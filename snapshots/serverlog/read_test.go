@@ -340,7 +340,7 @@ func TestTheFirstWarningIsNotSkipped(t *testing.T) {
 // Some tools keep each line by itself, and mix them up.
 func TestASealWithoutItsLogletTellsNothing(t *testing.T) {
 	const seal = "2026-12-22T07:19:38.364189Z  INFO restate_bifrost: Seal task completed on f-majority of nodes otel.name=\"replicated_loglet: seal\""
-	for fields, want := range map[string]int{"\n": 0, " loglet_id=1_0\n": 1} {
+	for want, fields := range []string{"\n", " loglet_id=1_0\n"} {
 		if got := read(t, []byte(seal+fields))[0].Messages; len(got) != want {
 			t.Errorf("with %q, the messages are %+v", fields, got)
 		}

@@ -162,7 +162,7 @@ func (db *DB) addUnlisted(from uint64) (added []string) {
 			continue
 		}
 		if t := db.table(n, 0); t != nil {
-			_ = t.file.Close() // nothing was written
+			_ = t.file.Close()         // nothing was written
 			f := db.find(t.familyName) // an imported table states the number that its family had elsewhere
 			if f == nil || t.familyName == "" {
 				f = db.family(t.family)
