@@ -50,9 +50,9 @@ type FindingChange struct {
 // Compare says what changed from one picture to another. A fact that one of them lacks did not change.
 func Compare(before, after *Picture) *Difference {
 	totals, unseen := make(map[string]int), make(map[string]bool)
-	changes := make(map[[2]string][]FactChange) // by kind and fact
+	changes := make(map[[2]string][]*FactChange) // by kind and fact
 	changed := func(e Entity, fact string, was, is Value) {
-		changes[[2]string{e.Kind, fact}] = append(changes[[2]string{e.Kind, fact}], FactChange{e.Name, e.ID, was, is})
+		changes[[2]string{e.Kind, fact}] = append(changes[[2]string{e.Kind, fact}], &FactChange{e.Name, e.ID, was, is})
 	}
 	entities := slices.AppendSeq(slices.Collect(maps.Keys(before.Facts)), maps.Keys(after.Facts))
 	slices.SortFunc(entities, func(a, b Entity) int { // as people count: N2 before N10
@@ -86,8 +86,8 @@ func Compare(before, after *Picture) *Difference {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(before.Nodesets)) {
-		if now, known := after.Nodesets[id]; known && !now.same(before.Nodesets[id]) {
-			changed(numberedEntity("log", id.Log()), "nodes of segment", before.Nodesets[id], now)
+		if now, known := after.Nodesets[id]; known && !now.same(*before.Nodesets[id]) {
+			changed(numberedEntity("log", id.Log()), "nodes of segment", *before.Nodesets[id], *now)
 		}
 	}
 	d := &Difference{Events: []Event{}, Findings: []FindingChange{}, Unseen: orEmpty(slices.Sorted(maps.Keys(unseen)))}

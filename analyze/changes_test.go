@@ -238,11 +238,11 @@ func TestManyChangesAreSummedUp(t *testing.T) {
 }
 
 func TestEditedSegmentsAreToldInTheirOrder(t *testing.T) {
-	before, after := make(map[cluster.LogletID]analyze.Value), make(map[cluster.LogletID]analyze.Value)
+	before, after := make(map[cluster.LogletID]*analyze.Value), make(map[cluster.LogletID]*analyze.Value)
 	var want, got []string
 	for segment := range cluster.SegmentIndex(8) {
 		id, other := cluster.NewLogletID(1, segment), cluster.NodeID(segment+2)
-		before[id], after[id] = analyze.Value{Text: "N1 " + other.String(), Nodes: []cluster.NodeID{1, other}}, analyze.Value{Text: "N1", Nodes: []cluster.NodeID{1}}
+		before[id], after[id] = &analyze.Value{Text: "N1 " + other.String(), Nodes: []cluster.NodeID{1, other}}, &analyze.Value{Text: "N1", Nodes: []cluster.NodeID{1}}
 		want = append(want, "segment edited: no longer on "+other.String())
 	}
 	for _, e := range analyze.Compare(&analyze.Picture{Nodesets: before}, &analyze.Picture{Nodesets: after}).Events {

@@ -19,7 +19,7 @@ type Event struct {
 	// Of is how many entities of the kind there are.
 	Of       int          `json:"of"`
 	Weight   Weight       `json:"weight"`
-	Entities []FactChange `json:"entities"`
+	Entities []*FactChange `json:"entities"`
 }
 
 // A FactChange is the change of one entity. Before is empty for one that came, After for one that went.
@@ -175,9 +175,12 @@ func moved(level int, before, after Value) string {
 	only := func(these, others Value) string {
 		return wording.Joined(slices.DeleteFunc(slices.Clone(these.Nodes), func(id cluster.NodeID) bool { return slices.Contains(others.Nodes, id) }), ", ")
 	}
-	left, joined := only(before, after), only(after, before)
+	var left, joined string
+	if level < lastLevel {
+		left, joined = only(before, after), only(after, before)
+	}
 	switch {
-	case level == lastLevel, left == joined: // a redaction may have hidden them
+	case left == joined: // also where a redaction has hidden them
 		return "moved to other nodes"
 	case joined == "":
 		return "no longer on " + left
@@ -195,7 +198,7 @@ func moved(level int, before, after Value) string {
 const most, lastLevel = 8, 3
 
 // events tells the changes of a fact, those of the same kind together.
-func (f *fact) events(changes []FactChange, total int) (list []Event) {
+func (f *fact) events(changes []*FactChange, total int) (list []Event) {
 	if f.words == nil {
 		return nil
 	}

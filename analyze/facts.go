@@ -66,8 +66,14 @@ func (v Value) String() string {
 func (v Value) MarshalText() ([]byte, error) { return []byte(v.String()), nil }
 
 func nodeSet(ids []cluster.NodeID) Value {
-	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
-	return Value{Text: cmp.Or(wording.Joined(ids, " "), none), Nodes: ids}
+	ids = slices.Clone(ids)
+	slices.Sort(ids)
+	ids = slices.Compact(ids)
+	var text []byte // large clusters have some hundred thousand sets
+	for _, id := range ids {
+		text = append(append(text, ' '), id.String()...)
+	}
+	return Value{Text: cmp.Or(strings.TrimPrefix(string(text), " "), none), Nodes: ids}
 }
 
 // add adds a fact as it prints itself.

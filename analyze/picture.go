@@ -21,7 +21,7 @@ type Picture struct {
 	// Facts has nothing of what was not captured.
 	Facts map[Entity]Facts
 	// Nodesets are those of all segments. They never change, unless somebody edits the metadata.
-	Nodesets map[cluster.LogletID]Value
+	Nodesets map[cluster.LogletID]*Value
 	// Findings have every fingerprint once.
 	Findings []rules.Finding
 
@@ -36,7 +36,7 @@ const justStarted = 2 * time.Minute
 
 // PictureOf takes the picture of a result.
 func PictureOf(r *Result) *Picture {
-	p := &Picture{Facts: make(map[Entity]Facts), Nodesets: make(map[cluster.LogletID]Value), Findings: r.Findings, outcomes: make(map[string]Outcome)}
+	p := &Picture{Facts: make(map[Entity]Facts), Nodesets: make(map[cluster.LogletID]*Value), Findings: r.Findings, outcomes: make(map[string]Outcome)}
 	for _, o := range r.Outcomes {
 		p.outcomes[o.Rule] = o
 	}
@@ -200,7 +200,7 @@ func (p *Picture) serverSettings(live *snapshots.Live) {
 const ofAll = "value"
 
 func (p *Picture) logs(s *snapshots.Snapshot, used *snapshots.Memory) {
-	placed := make(map[*snapshots.Placement]Value) // many segments share one
+	placed := make(map[*snapshots.Placement]*Value) // many segments share one
 	for log := range used.Logs.All() {
 		facts, tail := p.of(numberedEntity("log", log.ID)), log.Tail()
 		if tail == nil {
@@ -214,8 +214,8 @@ func (p *Picture) logs(s *snapshots.Snapshot, used *snapshots.Memory) {
 		facts.add("state", SealedSegment)
 		for i := range log.Segments {
 			if segment := &log.Segments[i]; segment.Placement != nil {
-				if placed[segment.Placement].Text == "" {
-					placed[segment.Placement] = nodeSet(segment.Placement.Nodeset)
+				if placed[segment.Placement] == nil {
+					placed[segment.Placement] = new(nodeSet(segment.Placement.Nodeset))
 				}
 				p.Nodesets[cluster.NewLogletID(log.ID, segment.Index)] = placed[segment.Placement]
 			}
@@ -225,7 +225,7 @@ func (p *Picture) logs(s *snapshots.Snapshot, used *snapshots.Memory) {
 			facts.count("segment", uint64(tail.Index))
 		}
 		if tail.Placement != nil {
-			facts["nodes"] = placed[tail.Placement]
+			facts["nodes"] = *placed[tail.Placement]
 			facts.add("replication", tail.Placement.Replication)
 		}
 	}

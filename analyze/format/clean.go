@@ -15,6 +15,7 @@ import (
 	"unicode/utf8"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
 
@@ -116,6 +117,8 @@ func cleaned[T any](value *T) *T {
 func cleanIn(v reflect.Value) {
 	switch v.Type() {
 	case reflect.TypeFor[*snapshots.Source](), reflect.TypeFor[*snapshots.Snapshot](), reflect.TypeFor[snapshots.Untrusted](): // nothing of them is printed as it is
+		return
+	case reflect.TypeFor[[]cluster.NodeID](): // no text, and a large difference has a million
 		return
 	}
 	switch v.Kind() {

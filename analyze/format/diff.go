@@ -32,7 +32,7 @@ func (p *page) diff(d *analyze.Diff) {
 	different := d.Any()
 	for i := range d.Events {
 		if e := &d.Events[i]; e.Fact == "run" { // a node that restarted may be dead again
-			e.Entities = slices.DeleteFunc(e.Entities, func(node analyze.FactChange) bool { return slices.Contains(d.After.Silent, cluster.NodeID(node.ID)) })
+			e.Entities = slices.DeleteFunc(e.Entities, func(node *analyze.FactChange) bool { return slices.Contains(d.After.Silent, cluster.NodeID(node.ID)) })
 		}
 	}
 	d.Events = slices.DeleteFunc(d.Events, func(e analyze.Event) bool { return e.Kind == "condition" || len(e.Entities) == 0 }) // was said
