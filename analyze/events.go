@@ -17,8 +17,8 @@ type Event struct {
 	// What says it in the words of people: "moved from N2 to N4".
 	What string `json:"what"`
 	// Of is how many entities of the kind there are.
-	Of       int          `json:"of"`
-	Weight   Weight       `json:"weight"`
+	Of       int           `json:"of"`
+	Weight   Weight        `json:"weight"`
 	Entities []*FactChange `json:"entities"`
 }
 
