@@ -149,3 +149,11 @@ func (t Time) MarshalJSON() ([]byte, error) {
 	}
 	return json.Marshal(t.UTC().Format("2006-01-02T15:04:05.000Z"))
 }
+
+// UnmarshalJSON reads what MarshalJSON wrote.
+func (t *Time) UnmarshalJSON(text []byte) error {
+	at := time.Unix(0, 0) // null leaves it so
+	err := at.UnmarshalJSON(text)
+	*t = Time(at.UnixNano())
+	return err
+}

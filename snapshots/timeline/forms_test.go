@@ -3,6 +3,7 @@ package timeline_test
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -289,5 +290,17 @@ func TestChosenPartitionsDoNotSpeakForAll(t *testing.T) {
 	got.Select(timeline.Selection{Partitions: []cluster.PartitionID{1}})
 	if !strings.HasSuffix(got.Cause, "Since 07:23:23, the chosen partitions answer.") {
 		t.Error(story(got))
+	}
+}
+
+// Reports have timelines, and programs read them again.
+func TestATimelineIsReadAsItWasWritten(t *testing.T) {
+	written, err := json.Marshal(saved(t, messagesOf(t, "orders"), asWritten))
+	var read timeline.Timeline
+	if err := errors.Join(err, json.Unmarshal(written, &read)); err != nil {
+		t.Fatal(err)
+	}
+	if again, _ := json.Marshal(&read); string(again) != string(written) {
+		t.Errorf("%s became %s", written, again)
 	}
 }
