@@ -144,7 +144,7 @@ func TestNothingHappensUnderLoad(t *testing.T) {
 		t.Errorf("between two captures under load happened\n%s", difference)
 	}
 	accepted := lint(nil, "golden", "accept", "--force", "2026-12-20.tar")
-	if checked := lint(nil, "golden", "check", "2026-12-21.tar"); checked != "1 snapshot: 1 as accepted\n" {
+	if checked := lint(nil, "golden", "check", "2026-12-21.tar"); checked != "1 capture: 1 as accepted\n" {
 		t.Errorf("%s\nand then\n%s", accepted, checked)
 	}
 }
