@@ -14,7 +14,8 @@ import (
 // others wrote them: that is legal, and nothing in the capture tells it from a lost disk.
 //
 // When a segment is sealed, its end is copied to all its servers. A server without a single record in any of them was emptied if it sequenced one itself: it
-// was up then. One segment proves nothing: sealing does not wait for the last server. Neither do segments of which each record has a single copy.
+// was up then. One segment proves nothing: sealing does not wait for the last server. Neither do segments of which each record has a single copy. Records
+// behind the missing ones do not clear a server: it may have got them since it was emptied.
 //
 // A server that lacks records which it sequenced itself, in an earlier run, had confirmed them: its disk was restored from an older copy.
 func (s *Snapshot) Emptied() (emptied, away map[cluster.NodeID][]cluster.LogletID) {
@@ -26,6 +27,7 @@ func (s *Snapshot) Emptied() (emptied, away map[cluster.NodeID][]cluster.LogletI
 	wrote := make(map[cluster.NodeID]bool)
 	restored := make(map[cluster.NodeID][]cluster.LogletID)
 	for log := range s.Logs.All() {
+		lacks := make(map[cluster.NodeID]bool) // older records of this log
 		for i := range log.Segments {
 			segment := &log.Segments[i]
 			var without []cluster.NodeID
@@ -37,14 +39,15 @@ func (s *Snapshot) Emptied() (emptied, away map[cluster.NodeID][]cluster.LogletI
 				switch {
 				case log.Open(i):
 				case worker.LocalTail > 1:
-					written, sound[worker.Node.ID] = written || segment.Placement.Replication.Copies() > 1, true
+					written = written || segment.Placement.Replication.Copies() > 1
+					sound[worker.Node.ID] = sound[worker.Node.ID] || !lacks[worker.Node.ID]
 				case slices.Contains(segment.Placement.Nodeset, worker.Node.ID):
 					without = append(without, worker.Node.ID)
 				}
 			}
 			for _, id := range without {
 				if written {
-					away[id] = append(away[id], segment.Loglet)
+					away[id], lacks[id] = append(away[id], segment.Loglet), true
 					wrote[id] = wrote[id] || segment.Sequencer.ID == id
 				}
 			}

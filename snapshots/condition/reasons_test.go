@@ -161,3 +161,17 @@ func TestNobodyLeavesAStoreWithMostServersOnStandby(t *testing.T) {
 		t.Errorf("%s %+v", c.Headline, c.Steps)
 	}
 }
+
+// A log server that was emptied gets new records, and their segments are sealed sooner or later. The older ones are still gone.
+func TestNewRecordsDoNotClearAnEmptiedLogServer(t *testing.T) {
+	c := condition.Of(networkSample(t, "log-store-emptied", func(files fstest.MapFS) {
+		table, row := files["restatectl/sql-loglet_workers.json"], regexp.MustCompile(`("gen_node_id":"N3:\d+","loglet_id":"0_1",[^}]*"local_tail":)1,`)
+		if !row.Match(table.Data) {
+			t.Fatal("N3 has no such row")
+		}
+		table.Data = row.ReplaceAll(table.Data, []byte("${1}161,"))
+	}))
+	if c.Data != condition.UndecidedData || c.HasReserve() {
+		t.Errorf("data is %s: %s", c.Data, c.Headline)
+	}
+}
