@@ -69,11 +69,11 @@ func nodeSet(ids []cluster.NodeID) Value {
 	ids = slices.Clone(ids)
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
-	var text []byte // large clusters have some hundred thousand sets
-	for _, id := range ids {
-		text = append(append(text, ' '), id.String()...)
+	names := make([]string, len(ids)) // without fmt: large clusters have some hundred thousand sets
+	for i, id := range ids {
+		names[i] = id.String()
 	}
-	return Value{Text: cmp.Or(strings.TrimPrefix(string(text), " "), none), Nodes: ids}
+	return Value{Text: cmp.Or(strings.Join(names, " "), none), Nodes: ids}
 }
 
 // add adds a fact as it prints itself.
