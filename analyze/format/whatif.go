@@ -52,6 +52,9 @@ func (p *page) mayRestart(r *analyze.WhatIf) {
 		p.say(nodes + " may be restarted if all other nodes reach the metadata store. The capture does not show that.")
 	default:
 		p.say(nodes + " may be restarted" + wording.Agree(len(r.Without), ".", " at the same time."))
+		if others := r.After.Unwitnessed(); others != nil {
+			p.say("That holds if " + wording.And(others) + " reach each other. Only nodes with the role admin tell whom they reach.")
+		}
 	}
 }
 

@@ -100,6 +100,7 @@ func (b *broken) pair() (one, other int) {
 
 func (b *broken) link(packets, done string) string {
 	one, other := b.pair()
+	other = b.witnessed(one, other)
 	b.lose(packets, one, other)
 	b.lose(packets, other, one)
 	return fmt.Sprintf("N%d "+done, one, other)

@@ -54,9 +54,18 @@ func (t *trial) onlyAdmin(id int) bool {
 	return !slices.ContainsFunc(t.nodes, func(n *node) bool { return n != t.node(id) && strings.Contains(n.settings, `"admin"`) })
 }
 
+// witnessed is the other end of a cut that a capture can show. Only nodes with the role admin tell whom they reach, and N1 is one. Measured with Restate
+// 1.8.1: two cuts between other nodes left no trace, and a partition stopped without one more node.
+func (t *trial) witnessed(one, other int) int {
+	if strings.Contains(t.node(one).settings+t.node(other).settings, `"admin"`) {
+		return other
+	}
+	return 1
+}
+
 // cutLink lets two nodes connect no more. Both still reach all others.
 func (t *trial) cutLink(id int) string {
-	other := 1 + id%len(t.nodes)
+	other := t.witnessed(id, 1+id%len(t.nodes))
 	if !t.network.cut(id, other) {
 		return ""
 	}

@@ -127,6 +127,23 @@ func (c *Condition) MayMissStore() bool {
 		slices.ContainsFunc(c.evidence.Nodes, func(n worlds.Node) bool { return !c.IsSilent(n.ID) && !c.evidence.Manifest.AskedStore(n.ID) })
 }
 
+// Unwitnessed are the living nodes between which a cut of the network leaves no trace: only nodes with the role admin tell whom they reach. There are at
+// least two, or none.
+func (c *Condition) Unwitnessed() (ids []cluster.NodeID) {
+	if c.evidence == nil {
+		return nil
+	}
+	for _, node := range c.evidence.Nodes {
+		if len(node.Roles) > 0 && !node.Has(cluster.RoleAdmin) && !c.IsSilent(node.ID) {
+			ids = append(ids, node.ID)
+		}
+	}
+	if len(ids) < 2 {
+		return nil
+	}
+	return ids
+}
+
 // IsCritical reports whether some part of the cluster stops when a node does that answers now.
 func (c *Condition) IsCritical(id cluster.NodeID) bool { return c.next[id] != nil }
 

@@ -175,3 +175,11 @@ func TestNewRecordsDoNotClearAnEmptiedLogServer(t *testing.T) {
 		t.Errorf("data is %s: %s", c.Data, c.Headline)
 	}
 }
+
+func TestNodesWithoutTheRoleAdminAreNoWitnesses(t *testing.T) {
+	for name, some := range map[string]bool{"cut-one-node-1-whole": false, "roles-worker-cut-from-log-servers": true} {
+		if ids := condition.Of(networkSample(t, name, func(fstest.MapFS) {})).Unwitnessed(); (len(ids) > 0) != some {
+			t.Errorf("%s: nobody tells of cuts between %v", name, ids)
+		}
+	}
+}
