@@ -18,7 +18,7 @@ func Recovery(r *recovery.Plan) Answer {
 		if len(r.Copies) > 1 {
 			p.blank()
 			table(p, []string{"FOLDER", "NODE", "RECORDS", "METADATA-TERM", "LAST-WRITE", "IS"}, r.Copies, func(c *recovery.Copy) []string {
-				return []string{c.Folder, c.Node, fmt.Sprint(c.Records), fmt.Sprint(c.Term), fmt.Sprint(c.Index), string(c.Use)}
+				return []string{c.Folder, c.Node.String(), fmt.Sprint(c.Records), fmt.Sprint(c.Term), fmt.Sprint(c.Index), string(c.Use)}
 			}, allShows)
 		}
 		if slices.ContainsFunc(r.Partitions, func(left recovery.PartitionLeft) bool { return left.Cut }) {

@@ -26,8 +26,7 @@ const (
 // A Copy is the data directory of a node, as somebody brought it.
 type Copy struct {
 	Folder string `json:"folder"`
-	// Node is whose it is, or in whose place it ran; empty if that is not known.
-	Node string `json:"node"`
+	Node   Owner  `json:"node"`
 	// Records is how many its log server ever got. Term and Index are those of the last write to the metadata: the highest term, and then the highest
 	// index, is the newest.
 	Records uint64 `json:"records"`
@@ -44,6 +43,32 @@ type Copy struct {
 	blank       bool  // its log store is whole, and never had anything
 	services    bool  // somebody registered some in its cluster; known for other clusters only
 	backup      bool  // the disk itself is gone
+}
+
+// An Owner is the node that a copy is of, or in whose place it ran. No id stands for one that is not known: old clusters have an N0.
+type Owner struct {
+	ID    cluster.NodeID
+	Known bool
+}
+
+// String is empty for an owner that is not known.
+func (o Owner) String() string {
+	if !o.Known {
+		return ""
+	}
+	return o.ID.String()
+}
+
+// MarshalText prints the owner in a plan.
+func (o Owner) MarshalText() ([]byte, error) { return []byte(o.String()), nil }
+
+// UnmarshalText reads it from a saved plan.
+func (o *Owner) UnmarshalText(text []byte) error {
+	*o = Owner{Known: len(text) > 0}
+	if !o.Known {
+		return nil
+	}
+	return o.ID.UnmarshalJSON(text)
 }
 
 // A CopyUse says what a copy is to a plan.
@@ -68,7 +93,7 @@ func copiesOf(s *snapshots.Snapshot, fsys fs.FS) []Copy {
 			c.node = named(s, path.Base(c.Folder))
 		}
 		if c.node != nil {
-			c.Node = c.node.ID.String()
+			c.Node = Owner{c.node.ID, true}
 		}
 		c.readPartitions(fsys)
 		switch {
@@ -84,7 +109,9 @@ func copiesOf(s *snapshots.Snapshot, fsys fs.FS) []Copy {
 		}
 		copies = append(copies, *c)
 	}
-	slices.SortFunc(copies, func(a, b Copy) int { return cmp.Or(cmp.Compare(a.Node, b.Node), cmp.Compare(a.Folder, b.Folder)) })
+	slices.SortFunc(copies, func(a, b Copy) int {
+		return cmp.Or(cmp.Compare(a.Node.String(), b.Node.String()), cmp.Compare(a.Folder, b.Folder))
+	})
 	newest := make(map[*snapshots.Node]*Copy)
 	for i := range copies {
 		c := &copies[i]

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
@@ -75,5 +76,17 @@ func TestVerify(t *testing.T) {
 				t.Errorf("complete is %v, and it does not say %q: %s", outcome.Complete, test.says, outcome.Headline)
 			}
 		})
+	}
+}
+
+func TestOwnersAreTextsInASavedPlan(t *testing.T) {
+	owners := []Owner{{}, {0, true}, {12, true}}
+	saved, err := json.Marshal(owners)
+	if want := `["","N0","N12"]`; err != nil || string(saved) != want {
+		t.Fatalf("got %s, %v, want %s", saved, err, want)
+	}
+	var read []Owner
+	if err := json.Unmarshal(saved, &read); err != nil || !slices.Equal(read, owners) {
+		t.Errorf("read %v, %v", read, err)
 	}
 }

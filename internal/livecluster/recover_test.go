@@ -337,7 +337,7 @@ func (r *rescuer) place(size int) {
 
 // uses checks what the plan made of the copy of a node.
 func (r *rescuer) uses(id cluster.NodeID, use recovery.CopyUse) {
-	if !slices.ContainsFunc(r.found, func(c recovery.Copy) bool { return c.Node == id.String() && c.Use == use }) {
+	if !slices.ContainsFunc(r.found, func(c recovery.Copy) bool { return c.Node.ID == id && c.Use == use }) {
 		r.t.Errorf("the copy of %v is not %s: %+v", id, use, r.found)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 // An answer holds ids, states and releases as their types, which print themselves.
 func TestAnswersHoldTypes(t *testing.T) {
-	answers := regexp.MustCompile(`^(rules|analyze|analyze/upgrade|snapshots/condition)$`)
+	answers := regexp.MustCompile(`^(rules|analyze|analyze/recovery|analyze/upgrade|snapshots/condition)$`)
 	typed := regexp.MustCompile(`^(nodes?|logs?|loglets?|partitions?|segment|sequencer|leader|roles|liveness|(\w+_)?state|releases?|from|to|rollback_to|running)$`)
 	found := 0
 	for _, p := range loaded(t) {
