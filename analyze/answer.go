@@ -38,18 +38,14 @@ type UndecidedPart struct {
 	// Part is the field that is null or incomplete: "segments", "partitions", "metadata", …
 	Part string `json:"part"`
 	// Missing are the documents that were not captured as a whole.
-	Missing []string `json:"missing"`
-	Reason  string   `json:"reason"`
+	Missing []snapshots.Kind `json:"missing"`
+	Reason  string           `json:"reason"`
 }
 
 type undecidedParts []UndecidedPart
 
 func (parts *undecidedParts) add(part, reason string, missing ...snapshots.Kind) {
-	u := UndecidedPart{Part: part, Reason: reason, Missing: []string{}}
-	for _, kind := range missing {
-		u.Missing = append(u.Missing, string(kind))
-	}
-	*parts = append(*parts, u)
+	*parts = append(*parts, UndecidedPart{Part: part, Missing: orEmpty(missing), Reason: reason})
 }
 
 // GapsOf lists what a capture lacks.
@@ -74,31 +70,25 @@ func inventory(s *snapshots.Snapshot) Inventory {
 	counts := Inventory{Nodes: -1, Logs: -1, Partitions: -1}
 	if s.Nodes != nil {
 		counts.Nodes = s.Nodes.Len()
-		var releases []cluster.Release
 		for node := range s.Nodes.All() {
 			switch {
 			case node.Removed:
 				counts.Removed++
-				continue
 			case node.Unreadable:
-				continue
 			case node.Release.IsZero():
 				counts.ReleasesUnknown = true
 			default:
-				releases = append(releases, node.Release)
+				counts.Releases = append(counts.Releases, node.Release)
 			}
 		}
-		slices.SortFunc(releases, cluster.Release.Compare)
-		counts.Releases = slices.Compact(releases)
+		slices.SortFunc(counts.Releases, cluster.Release.Compare)
+		counts.Releases = slices.Compact(counts.Releases)
 	}
 	if s.Logs != nil {
 		counts.Logs = s.Logs.Len()
 	}
 	if s.Partitions != nil {
-		counts.Partitions = s.Partitions.Len()
-		if counts.Partitions == 0 {
-			counts.Partitions = int(min(s.Partitions.Count, 1<<16))
-		}
+		counts.Partitions = cmp.Or(s.Partitions.Len(), int(min(s.Partitions.Count, 1<<16)))
 	}
 	return counts
 }

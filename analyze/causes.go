@@ -102,9 +102,8 @@ func explain(e *worlds.Evidence, findings []rules.Finding) {
 		}
 	}
 	for i := range findings {
-		by := findings[i].CausedBy
-		slices.Sort(by)
-		findings[i].CausedBy = slices.Compact(by)
+		slices.Sort(findings[i].CausedBy)
+		findings[i].CausedBy = slices.Compact(findings[i].CausedBy)
 	}
 }
 
@@ -240,48 +239,40 @@ type Problem struct {
 // Rule is the id of the rule that found the cause.
 func (p *Problem) Rule() string { return p.Causes[0].Rule }
 
+// Findings are the causes, then the effects.
+func (p *Problem) Findings() []*rules.Finding { return slices.Concat(p.Causes, p.Effects) }
+
 // outages are the rules about what does not work.
 var outages = []string{"metadata-quorum", "log-not-writable", "partition-not-working"}
 
 // Problems puts each finding that counts below its causes, as far as these are not suppressed, the most urgent problem first.
 func (r *Result) Problems() (problems []*Problem) {
-	effects, counting := make(map[string][]int), []int(nil)
+	effects := make(effectsOf)
 	for i := range r.Findings {
 		for _, cause := range r.Findings[i].CausedBy {
-			effects[cause] = append(effects[cause], i)
-		}
-		if r.Findings[i].Suppressed == nil {
-			counting = append(counting, i)
+			effects[cause] = append(effects[cause], &r.Findings[i])
 		}
 	}
-	explained := r.follow(effects, counting)
 	type group struct {
 		rule string
 		idle bool   // notes that cause nothing: nobody has to read them
 		todo string // what to do about a setting
 	}
-	byRule := make(map[group][]int)
-	for _, i := range counting {
-		if f := &r.Findings[i]; !explained[i] {
-			of := group{rule: f.Rule, idle: f.Severity == rules.Note && len(effects[f.Fingerprint]) == 0}
-			if f.Subject.Document == "restate.toml" && len(f.Steps) > 0 {
-				of.todo = f.Steps[0].Do
-			}
-			byRule[of] = append(byRule[of], i)
+	counting, groups := slices.Collect(r.Counting), make(map[group][]*rules.Finding)
+	explained := effects.follow(counting)
+	for _, f := range counting {
+		of := group{rule: f.Rule, idle: f.Severity == rules.Note && len(effects[f.Fingerprint]) == 0}
+		if f.Subject.Document == "restate.toml" && len(f.Steps) > 0 {
+			of.todo = f.Steps[0].Do
+		}
+		if !explained[f] {
+			groups[of] = append(groups[of], f)
 		}
 	}
-	for _, causes := range byRule {
-		p := new(Problem)
-		for _, i := range causes {
-			p.Causes = append(p.Causes, &r.Findings[i])
-		}
-		explained := r.follow(effects, causes)
-		for _, i := range counting {
-			if explained[i] {
-				p.Effects = append(p.Effects, &r.Findings[i])
-			}
-		}
-		for _, f := range slices.Concat(p.Causes, p.Effects) {
+	for _, causes := range groups {
+		explained := effects.follow(causes)
+		p := &Problem{Causes: causes, Effects: slices.DeleteFunc(slices.Clone(counting), func(f *rules.Finding) bool { return !explained[f] })}
+		for _, f := range p.Findings() {
 			p.Severity = max(p.Severity, f.Severity)
 			p.Outage = p.Outage || f.Severity == rules.Error && slices.Contains(outages, f.Rule)
 		}
@@ -294,13 +285,16 @@ func (r *Result) Problems() (problems []*Problem) {
 	return problems
 }
 
+// effectsOf has the findings that each fingerprint explains.
+type effectsOf map[string][]*rules.Finding
+
 // follow marks what some findings explain, and what that explains in turn.
-func (r *Result) follow(effects map[string][]int, from []int) []bool {
-	marks := make([]bool, len(r.Findings))
+func (effects effectsOf) follow(from []*rules.Finding) map[*rules.Finding]bool {
+	marks := make(map[*rules.Finding]bool)
 	for next := slices.Clone(from); len(next) > 0; next = next[1:] {
-		for _, i := range effects[r.Findings[next[0]].Fingerprint] {
-			if !marks[i] {
-				marks[i], next = true, append(next, i)
+		for _, f := range effects[next[0].Fingerprint] {
+			if !marks[f] {
+				marks[f], next = true, append(next, f)
 			}
 		}
 	}

@@ -159,7 +159,7 @@ func (p *Picture) Lacks(e Entity) bool {
 
 // Any reports whether anything is known to be different that a healthy cluster does not do by itself.
 func (d *Difference) Any() bool {
-	return len(d.Findings) > 0 || slices.ContainsFunc(d.Events, func(e Event) bool { return e.Counts() })
+	return len(d.Findings) > 0 || slices.ContainsFunc(d.Events, func(e Event) bool { return e.Weight == Lasting || e.Weight == Change })
 }
 
 // Of are the findings that changed in one way.

@@ -25,34 +25,29 @@ func (w *describer) log(log *snapshots.Log) LogDescription {
 	return described
 }
 
-// chain describes a log with its chain; nil where there is no such log.
-func (w *describer) chain(id cluster.LogID) *LogDescription {
-	for log := range w.snapshot.Logs.All() {
-		if log.ID != id {
-			continue
-		}
-		described := w.log(log)
-		described.Chain = make([]SegmentDescription, len(log.Segments))
-		for i := range log.Segments {
-			described.Chain[i] = w.segment(log, i)
-		}
-		return &described
+// chain describes a log with its chain.
+func (w *describer) chain(log *snapshots.Log) *LogDescription {
+	described := w.log(log)
+	described.Chain = make([]SegmentDescription, len(log.Segments))
+	for i := range log.Segments {
+		described.Chain[i] = w.segment(log, i)
 	}
-	return nil
+	return &described
 }
 
 func (w *describer) segment(log *snapshots.Log, i int) SegmentDescription {
 	segment := &log.Segments[i]
-	described := SegmentDescription{
-		Segment: segment.Index,
-		FromLSN: segment.BaseLSN,
-		ToLSN:   lastLSN(log, i),
-		State:   segmentState(log, i),
-		Kind:    segment.Kind,
-		Defect:  log.Defect(i),
+	described := SegmentDescription{Segment: segment.Index, FromLSN: segment.BaseLSN, State: SealedSegment, Kind: segment.Kind, Defect: log.Defect(i)}
+	if i+1 < len(log.Segments) {
+		described.ToLSN = new(max(log.Segments[i+1].BaseLSN, 1) - 1)
 	}
-	if id, ok := logletOf(log, i); ok {
-		described.Loglet = &id
+	if segment.Kind == snapshots.SealMarker {
+		described.State = SealMarker
+	} else if log.Open(i) {
+		described.State = OpenSegment
+	}
+	if statesLoglet(log, i) {
+		described.Loglet = new(segment.Loglet)
 	}
 	if segment.Placement != nil {
 		described.Replication = replicationOf(segment.Placement)
@@ -62,34 +57,13 @@ func (w *describer) segment(log *snapshots.Log, i int) SegmentDescription {
 	return described
 }
 
-// lastLSN is the last LSN of a segment; nil for the last one.
-func lastLSN(log *snapshots.Log, i int) *cluster.LSN {
-	if i+1 >= len(log.Segments) {
-		return nil
+// statesLoglet reports whether a segment has the id of a loglet that can be read.
+func statesLoglet(log *snapshots.Log, i int) bool {
+	kind := log.Segments[i].Kind
+	if kind == snapshots.Replicated {
+		return log.Segments[i].Placement != nil
 	}
-	return new(max(log.Segments[i+1].BaseLSN, 1) - 1)
-}
-
-func segmentState(log *snapshots.Log, i int) SegmentState {
-	switch {
-	case log.Segments[i].Kind == snapshots.SealMarker:
-		return SealMarker
-	case log.Open(i):
-		return OpenSegment
-	}
-	return SealedSegment
-}
-
-// logletOf is the loglet id that a segment states, if it states one.
-func logletOf(log *snapshots.Log, i int) (id cluster.LogletID, ok bool) {
-	segment := &log.Segments[i]
-	switch segment.Kind {
-	case snapshots.Replicated:
-		return segment.Loglet, segment.Placement != nil
-	case snapshots.Local, snapshots.InMemory:
-		return segment.Loglet, log.Defect(i) == ""
-	}
-	return 0, false
+	return (kind == snapshots.Local || kind == snapshots.InMemory) && log.Defect(i) == ""
 }
 
 // replicationOf is the replication property as it is printed, or why it cannot be used.
@@ -100,22 +74,18 @@ func replicationOf(placement *snapshots.Placement) string {
 	return placement.Replication.String()
 }
 
-var relations = map[cluster.Class]Relation{
-	cluster.Undetermined: NotCaptured, cluster.Unknown: UnknownNode, cluster.Removed: RemovedNode, cluster.Active: CurrentGeneration,
-}
-
 // run relates a process run of a node to the nodes configuration.
 func (w *describer) run(id cluster.GenerationalNodeID) *SequencerDescription {
-	described := &SequencerDescription{Node: id, Relation: relations[w.member(id.ID).Class]}
-	if described.Relation == CurrentGeneration {
-		if configured := w.snapshot.Nodes.Get(id.ID).Generation; configured.Generation != id.Generation {
-			described.Relation, described.Configured = OlderGeneration, configured
-			if configured.Generation < id.Generation {
-				described.Relation = NewerGeneration
-			}
-		}
+	if class := w.member(id.ID).Class; class != cluster.Active {
+		return &SequencerDescription{Node: id, Relation: Relation(class.String())}
 	}
-	return described
+	switch configured := w.snapshot.Nodes.Get(id.ID).Generation; {
+	case id.Generation < configured.Generation:
+		return &SequencerDescription{id, OlderGeneration, configured}
+	case id.Generation > configured.Generation:
+		return &SequencerDescription{id, NewerGeneration, configured}
+	}
+	return &SequencerDescription{Node: id, Relation: CurrentGeneration}
 }
 
 // member says nothing of a node without an entry, where the nodes configuration was not captured as a whole.
@@ -127,34 +97,26 @@ func (w *describer) member(id cluster.NodeID) cluster.Member {
 	return nodes.Member(id)
 }
 
-func (w *describer) members(ids []cluster.NodeID) []MemberDescription {
-	described := make([]MemberDescription, len(ids))
-	for i, id := range ids {
-		member := w.member(id)
-		described[i] = MemberDescription{Node: id, Class: member.Class, Label: member.Label(), StorageState: member.State}
-	}
-	return described
-}
-
 func (w *describer) nodeset(placement *snapshots.Placement) []MemberDescription {
-	described, ok := w.nodesets[placement]
-	if !ok {
-		described = w.members(placement.Nodeset)
+	if w.nodesets[placement] == nil {
+		described := make([]MemberDescription, len(placement.Nodeset))
+		for i, id := range placement.Nodeset {
+			member := w.member(id)
+			described[i] = MemberDescription{Node: id, Class: member.Class, Label: member.Label(), StorageState: member.State}
+		}
 		w.nodesets[placement] = described
 	}
-	return described
+	return w.nodesets[placement]
 }
 
 // replicas describes the members of a replica set, for which the state of the worker matters.
 func (w *describer) replicas(ids []cluster.NodeID) []MemberDescription {
-	described := w.members(ids)
+	described := make([]MemberDescription, len(ids))
 	for i, id := range ids {
-		described[i].StorageState, described[i].Label = "", described[i].Class.String()
-		if w.member(id).Class != cluster.Active {
-			continue
-		}
-		if worker := w.snapshot.Nodes.Get(id).Worker; worker != cluster.WorkerActive {
-			described[i].Label = "worker " + string(worker)
+		class, node := w.member(id).Class, w.snapshot.Nodes.Get(id)
+		described[i] = MemberDescription{Node: id, Class: class, Label: class.String()}
+		if class == cluster.Active && node.Worker != cluster.WorkerActive {
+			described[i].Label = "worker " + string(node.Worker)
 		}
 	}
 	return described
@@ -164,20 +126,18 @@ func (w *describer) replicas(ids []cluster.NodeID) []MemberDescription {
 func (w *describer) loglet(id cluster.LogletID) (described *LogletDescription) {
 	for log := range w.snapshot.Logs.All() {
 		for i := range log.Segments {
-			segment := &log.Segments[i]
-			stated, ok := logletOf(log, i)
-			if !ok && segment.Kind == snapshots.Replicated {
-				stated, ok = cluster.NewLogletID(log.ID, segment.Index), true
+			found := log.Segments[i].Kind == snapshots.Replicated && cluster.NewLogletID(log.ID, log.Segments[i].Index) == id
+			if statesLoglet(log, i) {
+				found = log.Segments[i].Loglet == id
 			}
-			if !ok || stated != id {
+			if !found {
 				continue
 			}
 			if described == nil {
 				described = w.describeLoglet(log, i, id)
 			}
-			described.Uses = append(described.Uses, LogletUse{
-				Log: log.ID, Segment: segment.Index, State: segmentState(log, i), FromLSN: segment.BaseLSN, ToLSN: lastLSN(log, i),
-			})
+			segment := w.segment(log, i)
+			described.Uses = append(described.Uses, LogletUse{log.ID, segment.Segment, segment.State, segment.FromLSN, segment.ToLSN})
 		}
 	}
 	return described

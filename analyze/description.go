@@ -85,14 +85,11 @@ const (
 // A Relation is how a reference to a process run of a node relates to the nodes configuration.
 type Relation string
 
-// The relations.
+// The relations of a registered node. Any other has its class instead.
 const (
 	CurrentGeneration Relation = "current"
 	OlderGeneration   Relation = "older generation"
 	NewerGeneration   Relation = "newer generation" // than the captured nodes configuration
-	RemovedNode       Relation = "removed"
-	UnknownNode       Relation = "unknown"
-	NotCaptured       Relation = "not captured"
 )
 
 // A SequencerDescription is a process run of a node, in the role of a sequencer or a leader.

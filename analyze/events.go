@@ -41,9 +41,6 @@ const (
 	Lasting Weight = "lasting" // somebody did it, or something broke; a golden keeps these facts
 )
 
-// Counts reports whether the event makes a difference.
-func (e *Event) Counts() bool { return e.Weight == Lasting || e.Weight == Change }
-
 var weights = []Weight{Lasting, Change, Usual, Growth}
 
 // A fact says what a change means to people.

@@ -39,6 +39,16 @@ func (list nodeList) has(id cluster.NodeID) bool {
 	return ok
 }
 
+func idsOf(nodes []*snapshots.Node) (ids nodeList) {
+	for _, node := range nodes {
+		ids = append(ids, node.ID)
+	}
+	return ids
+}
+
+// listedNodes are all that the nodes configuration has, also the removed ones.
+func listedNodes(s *snapshots.Snapshot) nodeList { return idsOf(slices.Collect(s.Nodes.All())) }
+
 // scopes are those by which people name many nodes.
 var scopes = []cluster.Scope{cluster.ZoneScope, cluster.RegionScope}
 
@@ -59,7 +69,7 @@ func NodesOf(s *snapshots.Snapshot, words []string) ([]cluster.NodeID, error) {
 		if !many {
 			id, err := nodeOf(s.Nodes, word)
 			if err != nil {
-				problems, there = append(problems, err.Error()), "; there are "+knownNodes(s.Nodes)
+				problems, there = append(problems, err.Error()), "; there are "+wording.And(listedNodes(s))
 			}
 			ids = append(ids, id)
 			continue
@@ -81,7 +91,7 @@ func NodesOf(s *snapshots.Snapshot, words []string) ([]cluster.NodeID, error) {
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
 	if strangers := strangers(s, ids); len(strangers) > 0 {
-		return nil, fmt.Errorf("%s: neither the nodes configuration nor a nodeset names it; there are %s", wording.And(strangers), knownNodes(s.Nodes))
+		return nil, fmt.Errorf("%s: neither the nodes configuration nor a nodeset names it; there are %s", wording.And(strangers), wording.And(listedNodes(s)))
 	}
 	return ids, nil
 }
@@ -108,12 +118,7 @@ func nodeOf(nodes *snapshots.Nodes, word string) (cluster.NodeID, error) {
 		}
 		return process.ID, nil
 	}
-	var named []cluster.NodeID
-	for node := range nodes.All() {
-		if !node.Removed && string(node.Name) == word && word != "" {
-			named = append(named, node.ID)
-		}
-	}
+	named := idsOf(nodes.Registered(func(node *snapshots.Node) bool { return string(node.Name) == word && word != "" }))
 	switch len(named) {
 	case 0:
 		return 0, fmt.Errorf("%q is not a node such as N3, zone:eu.a, region:eu or @FILE, nor the name of one", word)
@@ -135,11 +140,8 @@ func domainsOf(nodes *snapshots.Nodes, scope cluster.Scope) map[string]nodeList 
 }
 
 // livingNodes are the registered nodes that are not silent.
-func livingNodes(s *snapshots.Snapshot, now *condition.Condition) (living nodeList) {
-	for _, node := range s.InUse().Nodes.Registered(func(node *snapshots.Node) bool { return !now.IsSilent(node.ID) }) {
-		living = append(living, node.ID)
-	}
-	return living
+func livingNodes(s *snapshots.Snapshot, now *condition.Condition) nodeList {
+	return idsOf(s.InUse().Nodes.Registered(func(node *snapshots.Node) bool { return !now.IsSilent(node.ID) }))
 }
 
 // domains yields the listed nodes of each zone, then of each region: "zone:eu.a".
@@ -164,13 +166,4 @@ func strangers(s *snapshots.Snapshot, ids nodeList) nodeList {
 	}
 	index := references.To(s, unregistered...)
 	return slices.DeleteFunc(unregistered, func(id cluster.NodeID) bool { return index.Of(id).Used() })
-}
-
-// knownNodes are those of the nodes configuration, shortened.
-func knownNodes(nodes *snapshots.Nodes) string {
-	var known []string
-	for node := range nodes.All() {
-		known = append(known, node.ID.String())
-	}
-	return wording.And(known)
 }

@@ -110,8 +110,7 @@ func (p *Picture) settings(s *snapshots.Snapshot, used *snapshots.Memory) {
 		facts.add("partition replication", s.Partitions.Replication)
 	}
 	if used.Nodes != nil && used.Nodes.Document.Complete {
-		registered := slices.DeleteFunc(slices.Collect(used.Nodes.All()), func(node *snapshots.Node) bool { return node.Removed })
-		facts.add("nodes", len(registered))
+		facts.add("nodes", len(registered(used.Nodes)))
 	}
 	if used.Logs != nil && used.Logs.Document.Complete {
 		facts.add("logs", used.Logs.Len())
@@ -135,11 +134,12 @@ func (p *Picture) settings(s *snapshots.Snapshot, used *snapshots.Memory) {
 	}
 }
 
+func registered(nodes *snapshots.Nodes) []*snapshots.Node {
+	return nodes.Registered(func(*snapshots.Node) bool { return true })
+}
+
 func (p *Picture) nodes(s *snapshots.Snapshot, nodes *snapshots.Nodes, c *condition.Condition) {
-	for node := range nodes.All() {
-		if node.Removed {
-			continue
-		}
+	for _, node := range registered(nodes) {
 		facts := p.of(numberedEntity("node", node.ID))
 		if node.Unreadable {
 			continue

@@ -74,9 +74,7 @@ func NewRemovable(version string, s *snapshots.Snapshot, words []string) (*Remov
 	}
 	all := len(words) == 0
 	if all {
-		for node := range s.Nodes.All() {
-			ids = append(ids, node.ID)
-		}
+		ids = listedNodes(s)
 	}
 	r := &remover{snapshot: s, now: condition.Of(s), undecided: undecidedParts{}, references: references.To(s, ids...)}
 	r.worlds = r.now.Evidence().Worlds()
@@ -88,16 +86,15 @@ func NewRemovable(version string, s *snapshots.Snapshot, words []string) (*Remov
 	answer := &Removable{Heading: NewHeading(version, s), Condition: r.now, Nodes: []NodeRemoval{}, Undecided: r.undecided, Gaps: GapsOf(s)}
 	for _, id := range ids {
 		removal := r.removal(id)
-		if !all {
+		if all {
+			for i, b := range removal.Blockers {
+				removal.Blockers[i].Loglets = b.Loglets[:min(len(b.Loglets), logletsOfMany)]
+			}
+		} else {
 			if slices.ContainsFunc(removal.Steps, func(step condition.Step) bool { return step.Need == condition.LeaveMetadata }) {
 				r.gone = append(r.gone, id)
 			}
 			removal.Afterwards = r.afterwards(nodeList{id})
-		}
-		for i := range removal.Blockers {
-			if b := &removal.Blockers[i]; all {
-				b.Loglets = b.Loglets[:min(len(b.Loglets), logletsOfMany)]
-			}
 		}
 		answer.Nodes = append(answer.Nodes, removal)
 	}
@@ -142,9 +139,8 @@ func (r *remover) removal(id cluster.NodeID) NodeRemoval {
 	registered := removal.Class == cluster.Active
 	blockers := r.inTheWay(node, named, registered)
 	if registered {
-		described := describeNode(node, cluster.Active)
-		removal.Name, removal.Roles = described.Name, described.Roles
-		removal.StorageState, removal.WorkerState = described.StorageState, described.WorkerState
+		removal.Name, removal.Roles = node.Name, slices.Sorted(slices.Values(node.Roles))
+		removal.StorageState, removal.WorkerState = node.Storage, node.Worker
 	}
 	removal.Blockers = orEmpty(blockers)
 	switch {

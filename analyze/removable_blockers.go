@@ -111,13 +111,17 @@ func (r *remover) inTheWay(node *snapshots.Node, named *references.Node, registe
 	}
 	// Nobody needs trimmed segments, but restatectl refuses to remove a node for them.
 	b.loglets(BlockedByTrimmedNodeset, named.Nodesets.Only(references.Trimmed), "until the next trim it is in the nodeset of", "trimmed segment")
-	if logs := r.snapshot.Logs; logs != nil {
-		if p := logs.DefaultProvider; p != nil {
-			b.when(p.Kind == snapshots.Local || p.Kind == snapshots.InMemory, BlockedByProvider, fmt.Sprintf("new segments are of kind %v: a single node holds them", p.Kind))
-		}
-		b.loglets(BlockedByLocalLoglet, r.references.Local, "the metadata does not tell which node holds", "local segment")
+	if r.makesLocalSegments() {
+		b.when(true, BlockedByProvider, fmt.Sprintf("new segments are of kind %v: a single node holds them", r.snapshot.Logs.DefaultProvider.Kind))
 	}
+	b.loglets(BlockedByLocalLoglet, r.references.Local, "the metadata does not tell which node holds", "local segment")
 	return append(b, r.shortages(nodeList{node.ID})...)
+}
+
+// makesLocalSegments reports whether a single node holds each new segment.
+func (r *remover) makesLocalSegments() bool {
+	logs := r.snapshot.Logs
+	return logs != nil && logs.DefaultProvider != nil && (logs.DefaultProvider.Kind == snapshots.Local || logs.DefaultProvider.Kind == snapshots.InMemory)
 }
 
 // shortages are what would be missing without some registered nodes.
@@ -131,13 +135,8 @@ func (r *remover) shortages(leaving nodeList) (b blockers) {
 			left[role] = left[role] || !leaving.has(node.ID)
 		}
 	}
-	var roles []string
-	for _, role := range slices.Sorted(maps.Keys(left)) {
-		if !left[role] && role.Known() {
-			roles = append(roles, string(role))
-		}
-	}
-	b.when(len(roles) > 0, BlockedByRole, "roles that no other node has: "+strings.Join(roles, ", "))
+	roles := slices.DeleteFunc(slices.Sorted(maps.Keys(left)), func(role cluster.Role) bool { return left[role] || !role.Known() })
+	b.when(len(roles) > 0, BlockedByRole, "roles that no other node has: "+wording.Joined(roles, ", "))
 	logs, partitions := r.logShortage(leaving), r.partitionShortage(leaving)
 	b.when(logs != "", BlockedByLogCapacity, logs)
 	b.when(partitions != "", BlockedByPartitionCapacity, partitions)
@@ -150,13 +149,8 @@ func isMetadataServer(node *snapshots.Node) bool {
 }
 
 // membersBut are the members of the metadata cluster that stay.
-func (r *remover) membersBut(leaving nodeList) (members nodeList) {
-	for node := range r.snapshot.Nodes.All() {
-		if isMetadataServer(node) && !leaving.has(node.ID) {
-			members = append(members, node.ID)
-		}
-	}
-	return members
+func (r *remover) membersBut(leaving nodeList) nodeList {
+	return idsOf(r.snapshot.Nodes.Registered(func(node *snapshots.Node) bool { return isMetadataServer(node) && !leaving.has(node.ID) }))
 }
 
 // anyOf reports whether something holds for a registered node among those that leave.
@@ -245,10 +239,7 @@ func (r *remover) needs(node *snapshots.Node, named *references.Node, blockers [
 
 // setRepository says when the nodes restart: while none has left yet, or once a dead one has, since the others are indispensable until then.
 func (r *remover) setRepository(needs condition.Needs, leaving cluster.NodeID) {
-	var critical nodeList
-	for _, node := range r.snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return r.now.IsCritical(n.ID) }) {
-		critical = append(critical, node.ID)
-	}
+	critical := idsOf(r.snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return r.now.IsCritical(n.ID) }))
 	when := condition.RepositoryFirst
 	if r.now.IsSilent(leaving) {
 		when = condition.SetRepository

@@ -38,39 +38,30 @@ type RestatectlAnswer struct {
 // restatectl is what `restatectl nodes remove` would do, in the order in which it looks. The messages are those of Restate
 // 1.7.12 (tools/restatectl/src/commands/node/disable_node_checker.rs).
 func (r *remover) restatectl(node *snapshots.Node, named *references.Node) RestatectlAnswer {
-	yes, no := true, false
-	refuses := func(ground Ground, messages ...string) RestatectlAnswer {
-		return RestatectlAnswer{Accepts: &no, Ground: ground, Refusals: messages}
+	answer := func(accepts bool, ground Ground, refusals ...string) RestatectlAnswer {
+		return RestatectlAnswer{Accepts: &accepts, Ground: ground, Refusals: orEmpty(refusals)}
 	}
+	accepts := answer(true, GroundNothing)
 	switch {
 	case node == nil || node.Removed:
-		return RestatectlAnswer{Accepts: &yes, Ground: GroundUnregistered, Refusals: []string{}}
+		return answer(true, GroundUnregistered)
 	case node.Unreadable:
 		return RestatectlAnswer{Refusals: []string{}}
-	}
-	accepts := RestatectlAnswer{Accepts: &yes, Refusals: []string{}}
-	switch node.Storage {
-	case cluster.StorageReadWrite:
-		return refuses(GroundReadWrite, "log server cannot be disabled because it is in read-write state")
-	case cluster.StorageDisabled:
+	case node.Storage == cluster.StorageReadWrite:
+		return answer(false, GroundReadWrite, "log server cannot be disabled because it is in read-write state")
+	case node.Storage == cluster.StorageDisabled:
 		accepts.Ground = GroundDisabled
-	default:
-		logs := r.snapshot.Logs
-		if logs != nil && logs.DefaultProvider != nil && (logs.DefaultProvider.Kind == snapshots.Local || logs.DefaultProvider.Kind == snapshots.InMemory) {
-			return refuses(GroundProvider, fmt.Sprintf("current default loglet provider '%v', does not support disabling nodes", logs.DefaultProvider.Kind))
-		}
-		if refusals := r.logletRefusals(named); len(refusals) > 0 {
-			return refuses(GroundLoglet, refusals...)
-		}
-		switch {
-		case r.references.Unaddressable:
-			return refuses(GroundPanic, "to be present")
-		case !r.snapshot.Captured(snapshots.BifrostConfig) || r.references.Undecodable > 0:
-			accepts.Accepts = nil
-		}
+	case r.makesLocalSegments():
+		return answer(false, GroundProvider, fmt.Sprintf("current default loglet provider '%v', does not support disabling nodes", r.snapshot.Logs.DefaultProvider.Kind))
+	case len(named.Nodesets)+len(r.references.Local) > 0:
+		return answer(false, GroundLoglet, r.logletRefusals(named)...)
+	case r.references.Unaddressable:
+		return answer(false, GroundPanic, "to be present")
+	case !r.snapshot.Captured(snapshots.BifrostConfig) || r.references.Undecodable > 0:
+		accepts.Accepts = nil
 	}
 	if isMetadataServer(node) {
-		return refuses(GroundMetadata, "metadata server is an active member")
+		return answer(false, GroundMetadata, "metadata server is an active member")
 	}
 	return accepts
 }

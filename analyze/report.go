@@ -20,10 +20,13 @@ const SchemaVersion = 1
 
 // A Report is every outcome and finding of one run. The only time in its JSON form is when a capture was taken, and it holds
 // no absolute paths: the same captures give the same bytes.
-type Report struct {
-	SchemaVersion int       `json:"schema_version"`
-	Tool          Tool      `json:"tool"`
-	Captures      []*Result `json:"snapshots"`
+type Report = ReportOf[*Result]
+
+// A ReportOf has its results in some form. Those of a fleet take less memory as text.
+type ReportOf[R any] struct {
+	SchemaVersion int  `json:"schema_version"`
+	Tool          Tool `json:"tool"`
+	Captures      []R  `json:"snapshots"`
 	// Failures are the captures that could not be checked.
 	Failures []Failure `json:"failures,omitempty"`
 	// Remarks are about entries of configurations that do nothing, or not any more.
@@ -131,7 +134,8 @@ const (
 	Crashed       State = "crashed"
 )
 
-var states = []State{Passed, Found, Undecided, NotApplicable, Suppressed, Crashed}
+// States are all states, in the order in which they are listed.
+var States = []State{Passed, Found, Undecided, NotApplicable, Suppressed, Crashed}
 
 // An Outcome is what became of one rule on a capture.
 type Outcome struct {
@@ -142,7 +146,7 @@ type Outcome struct {
 	Findings   int `json:"findings"`
 	Suppressed int `json:"suppressed,omitempty"`
 	// Missing are the documents that an undecided rule would have needed.
-	Missing []string `json:"missing"`
+	Missing []snapshots.Kind `json:"missing"`
 	// Crash is what a crashed rule panicked with.
 	Crash string `json:"crash,omitempty"`
 }
@@ -155,6 +159,15 @@ type Inventory struct {
 	Partitions      int               `json:"partitions"`
 	Releases        []cluster.Release `json:"releases,omitempty"`         // distinct, ascending
 	ReleasesUnknown bool              `json:"releases_unknown,omitempty"` // some registered node does not say its release
+}
+
+// Counting yields the findings that count, in their order: those that nothing suppresses.
+func (r *Result) Counting(yield func(*rules.Finding) bool) {
+	for i := range r.Findings {
+		if r.Findings[i].Suppressed == nil && !yield(&r.Findings[i]) {
+			return
+		}
+	}
 }
 
 // Locate fills in the line and column of every position, and reads each source once.

@@ -201,7 +201,7 @@ func (r *Result) restore() error {
 		switch {
 		case !ruleID().MatchString(o.Rule):
 			return fmt.Errorf("%q is not the id of a rule", o.Rule)
-		case !slices.Contains(states, o.State):
+		case !slices.Contains(States, o.State):
 			return fmt.Errorf("%q is not a state of the rule %s", o.State, o.Rule)
 		case o.Severity == 0:
 			return fmt.Errorf("the rule %s has no severity", o.Rule)
@@ -224,7 +224,7 @@ func (r *Result) restore() error {
 	r.sort()
 	told := make(map[*rules.Finding]bool)
 	for _, problem := range r.Problems() {
-		for _, f := range slices.Concat(problem.Causes, problem.Effects) {
+		for _, f := range problem.Findings() {
 			told[f] = true
 		}
 	}

@@ -189,7 +189,8 @@ func (s Store) Judge(current *Golden, part Part) *Verdict {
 	switch {
 	case err == nil:
 		v.Golden, v.Difference = File(accepted.Capture), Compare(accepted, current)
-		if v.Only(part); v.Any() {
+		v.Only(part)
+		if v.Any() {
 			v.State = Different
 		}
 		return v

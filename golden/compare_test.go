@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/golden"
 	"restate-lint/rules"
+	"restate-lint/snapshots"
 )
 
 // example is a golden to be changed by tests.
@@ -96,7 +97,7 @@ func TestRulesThatFindNothingChangeNoGolden(t *testing.T) {
 	result := analyze.Result{Name: "dump", Outcomes: []analyze.Outcome{{Rule: "old", State: analyze.Passed}}}
 	more := result
 	more.Outcomes = append(slices.Clone(result.Outcomes), analyze.Outcome{Rule: "young", State: analyze.Passed},
-		analyze.Outcome{Rule: "younger", State: analyze.Undecided, Missing: []string{"sql/nodes"}}, analyze.Outcome{Rule: "youngest", State: analyze.NotApplicable})
+		analyze.Outcome{Rule: "younger", State: analyze.Undecided, Missing: []snapshots.Kind{"sql/nodes"}}, analyze.Outcome{Rule: "youngest", State: analyze.NotApplicable})
 	if !bytes.Equal(golden.Of(&result).Encode(), golden.Of(&more).Encode()) {
 		t.Error(unified(golden.Of(&result), golden.Of(&more)))
 	}

@@ -21,6 +21,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/internal/testrocksdb"
+	"restate-lint/internal/wording"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -173,7 +174,7 @@ func check(t *testing.T, rule *rules.Rule, files fstest.MapFS, target cluster.Re
 	}
 	if len(lines) == 0 {
 		outcome := result.Outcomes[0]
-		lines = append(lines, strings.TrimSpace(string(outcome.State)+" "+strings.Join(outcome.Missing, " ")))
+		lines = append(lines, strings.TrimSpace(string(outcome.State)+" "+wording.Joined(outcome.Missing, " ")))
 	}
 	return result, lines
 }
@@ -312,7 +313,7 @@ func TestEveryRuleIsUndecidedWithoutWhatItNeeds(t *testing.T) {
 				}
 				result, _ := check(t, rule, without, c.target, c.options)
 				outcome := result.Outcomes[0]
-				if outcome.State != analyze.Undecided || !slices.Contains(outcome.Missing, string(kind)) {
+				if outcome.State != analyze.Undecided || !slices.Contains(outcome.Missing, kind) {
 					t.Errorf("got %s, missing %q; want undecided for lack of %s", outcome.State, outcome.Missing, kind)
 				}
 			})

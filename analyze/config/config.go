@@ -36,7 +36,7 @@ var Starter []byte
 // Version is the version of the file's form. Anything that an older program could not read raises it.
 const Version = 1
 
-// A File is a configuration, as it is written.
+// A File is a configuration, as it is written. The zero value changes nothing.
 type File struct {
 	// Name is how messages call the file.
 	Name    string `yaml:"-"`
@@ -254,14 +254,10 @@ func validPattern(pattern string) error {
 	return nil
 }
 
-// FindProfile returns the profile of a name, of the file or of analyze.Profiles, or nil. The file may be nil.
+// FindProfile returns the profile of a name, of the file or of analyze.Profiles, or nil.
 func (f *File) FindProfile(name string) *analyze.Profile {
-	if f != nil {
-		for i := range f.Profiles {
-			if f.Profiles[i].Is.Name == name {
-				return &f.Profiles[i].Is
-			}
-		}
+	if i := slices.IndexFunc(f.Profiles, func(p Value[analyze.Profile]) bool { return p.Is.Name == name }); i >= 0 {
+		return &f.Profiles[i].Is
 	}
 	return analyze.FindProfile(name)
 }
@@ -271,10 +267,8 @@ func (f *File) ProfileNames() (names []string) {
 	for _, p := range analyze.Profiles() {
 		names = append(names, p.Name)
 	}
-	if f != nil {
-		for _, p := range f.Profiles {
-			names = append(names, p.Is.Name)
-		}
+	for _, p := range f.Profiles {
+		names = append(names, p.Is.Name)
 	}
 	return names
 }
@@ -282,19 +276,17 @@ func (f *File) ProfileNames() (names []string) {
 // Settings are what the file says about rules that run, by their ids.
 func (f *File) Settings() map[string]rules.Settings {
 	settings := make(map[string]rules.Settings)
-	if f != nil {
-		for id, rule := range f.Rules {
-			severity, _ := rules.ParseSeverity(rule.Is.Severity) // 0 if the file does not say it
-			settings[id] = rules.Settings{Severity: severity, Options: rule.Is.Options}
-		}
+	for id, rule := range f.Rules {
+		severity, _ := rules.ParseSeverity(rule.Is.Severity) // 0 if the file does not say it
+		settings[id] = rules.Settings{Severity: severity, Options: rule.Is.Options}
 	}
 	return settings
 }
 
 // Off reports whether the file switches a rule off.
-func (f *File) Off(id string) bool { return f != nil && f.Rules[id].Is.Severity == off }
+func (f *File) Off(id string) bool { return f.Rules[id].Is.Severity == off }
 
-// Chosen are the rules that a profile chooses and the file does not switch off, sorted by id. Either may be nil.
+// Chosen are the rules that a profile chooses and the file does not switch off, sorted by id. The profile may be nil.
 func (f *File) Chosen(profile *analyze.Profile) []*rules.Rule {
 	return slices.DeleteFunc(rules.All(), func(rule *rules.Rule) bool { return f.Off(rule.ID) || profile != nil && !profile.Selects(rule) })
 }

@@ -119,7 +119,7 @@ func TestParseReadsEveryLayout(t *testing.T) {
 }
 
 func TestTheZeroConfigurationChangesNothing(t *testing.T) {
-	var none *config.File
+	var none config.File
 	if none.Off("trim-gap") || len(none.Settings()) != 0 || none.FindProfile("ci") == nil {
 		t.Error("no file is not the same as an empty one")
 	}

@@ -80,7 +80,8 @@ func decode(text []byte, into any) (err error) {
 	} else if err != nil {
 		return err
 	}
-	if another := any(nil); !errors.Is(decoder.Decode(&another), io.EOF) && another != nil {
+	var another any
+	if !errors.Is(decoder.Decode(&another), io.EOF) && another != nil {
 		return errors.New("has a second document; only one is allowed")
 	}
 	return nil

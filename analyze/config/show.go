@@ -45,9 +45,8 @@ type ShownSuppression struct {
 	From    string `json:"from"`
 }
 
-// NewEffective describes what applies; file and profile may be nil. Without all, it has only the parts that are not as usual.
+// NewEffective describes what applies; the profile may be nil. Without all, it has only the parts that are not as usual.
 func NewEffective(file *File, profile *analyze.Profile, profileFrom string, today string, all bool) *Effective {
-	file = cmp.Or(file, &File{})
 	e := &Effective{File: file.Name, Captures: []string{}, Parts: profileParts(file, profile, profileFrom), Suppressions: []ShownSuppression{}}
 	for _, rule := range rules.All() {
 		said := file.Rules[rule.ID]

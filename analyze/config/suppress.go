@@ -49,7 +49,7 @@ type Account struct {
 }
 
 type entry struct {
-	*Suppression
+	Suppression
 	line    int
 	expired bool
 	// matched are the findings that it is about, and lapsed those that count since it expired.
@@ -58,14 +58,11 @@ type entry struct {
 	asked, open bool
 }
 
-// NewAccount begins an account of a file, which may be nil, on a day.
+// NewAccount begins an account of a file on a day.
 func NewAccount(file *File, today string) *Account {
 	a := &Account{file: file}
-	if file != nil {
-		for i := range file.Suppressions {
-			s := &file.Suppressions[i]
-			a.entries = append(a.entries, entry{Suppression: &s.Is, line: s.Line, expired: s.Is.expired(today)})
-		}
+	for _, s := range file.Suppressions {
+		a.entries = append(a.entries, entry{Suppression: s.Is, line: s.Line, expired: s.Is.expired(today)})
 	}
 	return a
 }

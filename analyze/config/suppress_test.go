@@ -214,7 +214,7 @@ unused third`},
 	for _, remark := range unread.Remarks() {
 		t.Errorf("%s, although a capture could not be read", remark.Message)
 	}
-	if got := account(nil, "", result("s", analyze.Passed, findings()...)); got != "" {
+	if got := account(new(config.File), "", result("s", analyze.Passed, findings()...)); got != "" {
 		t.Errorf("no file says %s", got)
 	}
 }

@@ -112,34 +112,21 @@ func factsOf(before, c *condition.Condition) []fact {
 	state, detail := metadataFact(c)
 	return []fact{
 		{"metadata", state, detail, c.Metadata.State},
-		{"logs", groupState(&c.Logs, "writable"), groupDetail(&before.Logs, &c.Logs), worst(&c.Logs)},
-		{"partitions", groupState(&c.Partitions, "working"), groupDetail(&before.Partitions, &c.Partitions), worst(&c.Partitions)},
+		groupFact("logs", "writable", &before.Logs, &c.Logs),
+		groupFact("partitions", "working", &before.Partitions, &c.Partitions),
 	}
 }
 
 func dataFact(c *condition.Condition) fact {
-	f := fact{Name: "data", State: map[condition.Data]string{
-		condition.Safe: "no sign of loss", condition.UndecidedData: "not known", condition.AtRisk: "at risk", condition.Lost: "records lost",
-	}[c.Data], Worst: map[condition.Data]condition.State{condition.AtRisk: condition.NoReserve, condition.Lost: condition.Stopped}[c.Data]}
-	if c.Sound() {
-		f.State = "no sign of loss"
-	}
-	if len(c.Silent) > 0 && c.Sound() {
-		f.Detail = "if the disks of " + wording.And(c.Silent) + " are intact"
-	}
-	return f
-}
-
-func worst[ID ~uint32](g *condition.Group[ID]) condition.State {
 	switch {
-	case len(g.Stopped) > 0:
-		return condition.Stopped
-	case len(g.Undecided) > 0:
-		return condition.Undecided
-	case len(g.NoReserve) > 0:
-		return condition.NoReserve
+	case c.Data == condition.AtRisk:
+		return fact{Name: "data", State: "at risk", Worst: condition.NoReserve}
+	case c.Data == condition.Lost:
+		return fact{Name: "data", State: "records lost", Worst: condition.Stopped}
+	case !c.Sound():
+		return fact{Name: "data", State: "not known"}
 	}
-	return condition.Works
+	return fact{Name: "data", State: "no sign of loss", Detail: when(len(c.Silent) > 0, "if the disks of "+wording.And(c.Silent)+" are intact")}
 }
 
 func metadataFact(c *condition.Condition) (state, detail string) {
@@ -164,17 +151,22 @@ func metadataFact(c *condition.Condition) (state, detail string) {
 	return "not known", detail
 }
 
-func groupState[ID ~uint32](g *condition.Group[ID], word string) string {
-	if len(g.Undecided) == g.Total {
-		return "not known"
+// groupFact says how many logs or partitions are fine, and what is wrong with the others.
+func groupFact[ID ~uint32](name, fine string, before, g *condition.Group[ID]) fact {
+	f := fact{Name: name, State: "not known", Worst: condition.Works}
+	switch {
+	case len(g.Stopped) > 0:
+		f.Worst = condition.Stopped
+	case len(g.Undecided) > 0:
+		f.Worst = condition.Undecided
+	case len(g.NoReserve) > 0:
+		f.Worst = condition.NoReserve
 	}
-	return fmt.Sprintf("%d of %d %s", g.Total-len(g.Stopped)-len(g.Undecided), g.Total, word)
-}
-
-func groupDetail[ID ~uint32](before, g *condition.Group[ID]) string {
-	stopped := slices.DeleteFunc(slices.Clone(g.Stopped), func(id ID) bool { return slices.Contains(before.Stopped, id) })
-	part := func(word string, ids []ID) string {
-		return when(len(ids) > 0 && len(g.Undecided) < g.Total, word+": "+wording.Numbers(ids))
+	if len(g.Undecided) != g.Total {
+		stopped := slices.DeleteFunc(slices.Clone(g.Stopped), func(id ID) bool { return slices.Contains(before.Stopped, id) })
+		part := func(word string, ids []ID) string { return when(len(ids) > 0, word+": "+wording.Numbers(ids)) }
+		f.State = fmt.Sprintf("%d of %d %s", g.Total-len(g.Stopped)-len(g.Undecided), g.Total, fine)
+		f.Detail = listed("; ", part("stopped", stopped), part("stopped before", before.Stopped), part("no reserve", g.NoReserve), part("not known", g.Undecided))
 	}
-	return listed("; ", part("stopped", stopped), part("stopped before", before.Stopped), part("no reserve", g.NoReserve), part("not known", g.Undecided))
+	return f
 }

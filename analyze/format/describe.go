@@ -253,14 +253,12 @@ func (p *page) quorums(l *analyze.LogletDescription) {
 		}
 	}
 	if now := q.Now; now != nil {
-		p.blank()
-		p.say("as captured:")
+		p.paragraph("as captured:")
 		can := map[bool]string{true: "possible", false: "not possible"}
 		fact("write quorum", now.WriteQuorum, can[now.WriteQuorum]+": "+wording.Counted(len(now.Storing), "member", "takes records", "take records"))
 		fact("f-majority", now.FMajority, can[now.FMajority])
 	}
-	p.blank()
-	p.say("by configuration, if the process of every registered member runs:")
+	p.paragraph("by configuration, if the process of every registered member runs:")
 	fact("effective", len(q.Missing) == 0, fmt.Sprintf("%d of %s count: %s", len(q.Effective), wording.Count(len(l.Nodeset), "member"), cmp.Or(wording.And(q.Effective), "none")))
 	if len(q.Missing) > 0 {
 		fact("missing", false, fmt.Sprintf("replication %s cannot be met: %s", l.Replication, strings.Join(q.Missing, ", ")))

@@ -44,8 +44,7 @@ func (p *page) diff(d *analyze.Diff) {
 		} else if len(d.Unseen) > 0 {
 			same = "No difference in what both captures show."
 		}
-		p.blank()
-		p.say(same).Main = true
+		p.paragraph(same).Main = true
 	}
 	if !slices.ContainsFunc(d.Events, func(e analyze.Event) bool { return e.Kind == "service" }) {
 		p.stillServed(d.Services)

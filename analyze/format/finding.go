@@ -149,12 +149,10 @@ const shownOfGroup = 3
 
 // byRule puts the findings of each rule together, in the order in which the rules come first.
 func byRule(findings []*rules.Finding) (groups [][]*rules.Finding) {
-	place := make(map[string]int)
 	for _, f := range findings {
-		i, known := place[f.Rule]
-		if !known {
+		i := slices.IndexFunc(groups, func(group []*rules.Finding) bool { return group[0].Rule == f.Rule })
+		if i < 0 {
 			i, groups = len(groups), append(groups, nil)
-			place[f.Rule] = i
 		}
 		groups[i] = append(groups[i], f)
 	}

@@ -52,7 +52,7 @@ func everyKind(t testing.TB) *analyze.Report {
 	add(small, smallFinding(small, 0, 0), note)
 	small.Outcomes = append(small.Outcomes,
 		analyze.Outcome{Rule: "metadata-corrupt", Severity: rules.Error, State: analyze.Crashed, Crash: "index out of range [3] with length 3"},
-		analyze.Outcome{Rule: "deployment-address-local", Severity: rules.Note, State: analyze.Undecided, Missing: []string{"schema_registry"}},
+		analyze.Outcome{Rule: "deployment-address-local", Severity: rules.Note, State: analyze.Undecided, Missing: []snapshots.Kind{"schema_registry"}},
 		analyze.Outcome{Rule: "node-dead", Severity: rules.Warning, State: analyze.NotApplicable},
 	)
 	small.Gaps = append(small.Gaps, analyze.Gap{Kind: "partition_table", Source: "metadata/partition_table.json", Reason: "not JSON", Damaged: true})
@@ -62,7 +62,7 @@ func everyKind(t testing.TB) *analyze.Report {
 		}
 		for i := range r.Outcomes {
 			if r.Outcomes[i].Missing == nil {
-				r.Outcomes[i].Missing = []string{}
+				r.Outcomes[i].Missing = []snapshots.Kind{}
 			}
 		}
 	}
@@ -155,9 +155,9 @@ func hostileReport(t testing.TB, text string) *analyze.Report {
 		add(r, f)
 	}
 	r.Outcomes = append(r.Outcomes,
-		analyze.Outcome{Rule: "metadata-corrupt", Severity: rules.Error, State: analyze.Crashed, Missing: []string{}, Crash: text},
-		analyze.Outcome{Rule: "node-dead", Severity: rules.Error, State: analyze.Undecided, Missing: []string{text, "nodes_config"}})
-	r.Outcomes[0].Missing = []string{}
+		analyze.Outcome{Rule: "metadata-corrupt", Severity: rules.Error, State: analyze.Crashed, Missing: []snapshots.Kind{}, Crash: text},
+		analyze.Outcome{Rule: "node-dead", Severity: rules.Error, State: analyze.Undecided, Missing: []snapshots.Kind{snapshots.Kind(text), "nodes_config"}})
+	r.Outcomes[0].Missing = []snapshots.Kind{}
 	rooted := *r
 	rooted.Name, rooted.Path, rooted.Findings = snapshots.Untrusted(named+"2"), text, r.Findings[:1]
 	report := analyze.NewReport("1", r, &rooted)

@@ -32,8 +32,8 @@ var htmlFormat = Format{
 	exact: true,
 	print: func(w io.Writer, options Options) Printer {
 		p := &htmlPrinter{w: w, htmlFrame: htmlFrame{Tool: options.Tool}}
-		p.json = jsonFormat.print(&p.report, options)
-		return p
+		p.json = printJSON(&p.report, options)
+		return Printer{p.result, p.end}
 	},
 	Answer: func(w io.Writer, options Options, a Answer) error {
 		p := a.page(options.Text)
@@ -132,7 +132,7 @@ type htmlProblem struct {
 	Left     int // findings that are not listed
 }
 
-func (p *htmlPrinter) Result(r *analyze.Result) error {
+func (p *htmlPrinter) result(r *analyze.Result) error {
 	if err := p.json.Result(r); err != nil {
 		return err
 	}
@@ -192,8 +192,7 @@ func missingIn(r *analyze.Result) []*block {
 const findingsOfProblem = 20
 
 func newHTMLProblem(p *analyze.Problem) htmlProblem {
-	h := htmlProblem{Problem: p, Excerpts: make(map[*rules.Finding][]string)}
-	h.Findings = slices.Concat(p.Causes, p.Effects)
+	h := htmlProblem{Problem: p, Findings: p.Findings(), Excerpts: make(map[*rules.Finding][]string)}
 	h.Left = max(len(h.Findings)-findingsOfProblem, 0)
 	h.Findings = h.Findings[:len(h.Findings)-h.Left]
 	lines := linesOf(h.Findings)
@@ -210,7 +209,7 @@ func newHTMLProblem(p *analyze.Problem) htmlProblem {
 // excerptValue is the value at the start of an excerpt.
 var excerptValue = text.Pattern(`^("[^"]*"|[^,\]}"]+)`)
 
-func (p *htmlPrinter) End(total *Tally) error {
+func (p *htmlPrinter) end(total *Tally) error {
 	if err := p.json.End(total); err != nil {
 		return err
 	}

@@ -37,19 +37,16 @@ func subjectText(name snapshots.Untrusted, r *analyze.Result) string {
 }
 
 func inventoryText(clusterName snapshots.Untrusted, counts *analyze.Inventory) string {
-	name, restate := clusterName.String(), ""
-	if counts.Nodes <= 0 {
-		name = cmp.Or(name, "cluster of unknown name")
+	var releases []any
+	for _, release := range counts.Releases {
+		releases = append(releases, release)
 	}
-	if counts.Nodes > 0 {
-		var releases []any
-		for _, release := range counts.Releases {
-			releases = append(releases, release)
-		}
-		if counts.ReleasesUnknown || len(releases) == 0 {
-			releases = append(releases, "unknown version")
-		}
-		restate = "Restate " + wording.And(releases)
+	if counts.ReleasesUnknown || len(releases) == 0 {
+		releases = append(releases, "unknown version")
+	}
+	name, restate := clusterName.String(), "Restate "+wording.And(releases)
+	if counts.Nodes <= 0 {
+		name, restate = cmp.Or(name, "cluster of unknown name"), ""
 	}
 	nodes := size(counts.Nodes-counts.Removed, "node") + when(counts.Removed > 0, fmt.Sprintf(" (and %d removed)", counts.Removed))
 	return dotted(name, restate, nodes+", "+size(counts.Logs, "log")+", "+size(counts.Partitions, "partition"))
@@ -114,7 +111,7 @@ func (p *page) undecidedParts(parts []analyze.UndecidedPart) {
 		if i == 0 {
 			p.blank()
 		}
-		missing := when(len(u.Missing) > 0, strings.Join(u.Missing, ", ")+" not captured as a whole")
+		missing := when(len(u.Missing) > 0, wording.Joined(u.Missing, ", ")+" not captured as a whole")
 		p.labelled(0, bold.of("undecided"), u.Part, ": ", u.Reason, bracketed(missing))
 	}
 }
@@ -131,7 +128,7 @@ func undecided(r *analyze.Result) (list []undecidedRules) {
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Undecided {
 			for _, kind := range o.Missing {
-				lacking[kind] = append(lacking[kind], o.Rule)
+				lacking[string(kind)] = append(lacking[string(kind)], o.Rule)
 			}
 		}
 	}

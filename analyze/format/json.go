@@ -13,9 +13,7 @@ var jsonFormat = Format{
 	Usage: "the whole report, for machines",
 	whole: true,
 	exact: true,
-	print: func(w io.Writer, options Options) Printer {
-		return &jsonPrinter{w: w, tool: options.Tool, captures: []json.RawMessage{}}
-	},
+	print: printJSON,
 	Answer: func(w io.Writer, _ Options, a Answer) (err error) {
 		for _, value := range a.values {
 			err = errors.Join(err, EncodeJSON(w, value))
@@ -24,28 +22,20 @@ var jsonFormat = Format{
 	},
 }
 
-// A jsonPrinter writes an analyze.Report, and keeps no more of a result than its text.
-type jsonPrinter struct {
-	w        io.Writer
-	tool     analyze.Tool
-	captures []json.RawMessage
-}
-
-func (p *jsonPrinter) Result(r *analyze.Result) error {
-	text, err := MarshalJSON(r, "", "")
-	if err == nil {
-		p.captures = append(p.captures, text)
+// printJSON writes an analyze.Report, and keeps no more of a result than its text.
+func printJSON(w io.Writer, options Options) (p Printer) {
+	report := analyze.ReportOf[json.RawMessage]{SchemaVersion: analyze.SchemaVersion, Tool: options.Tool, Captures: []json.RawMessage{}}
+	p.Result = func(r *analyze.Result) error {
+		text, err := MarshalJSON(r, "", "")
+		if err == nil {
+			report.Captures = append(report.Captures, text)
+		}
+		return err
 	}
-	return err
-}
-
-func (p *jsonPrinter) End(total *Tally) error {
-	return EncodeJSON(p.w, struct {
-		SchemaVersion int               `json:"schema_version"`
-		Tool          analyze.Tool      `json:"tool"`
-		Captures      []json.RawMessage `json:"snapshots"`
-		Failures      []analyze.Failure `json:"failures,omitempty"`
-		Remarks       []analyze.Remark  `json:"remarks,omitempty"`
-		Summary       analyze.Summary   `json:"summary"`
-	}{analyze.SchemaVersion, p.tool, p.captures, total.Failures, total.Remarks, total.Summary})
+	p.End = func(total *Tally) error {
+		report.Failures, report.Remarks = total.Failures, total.Remarks
+		report.Summary = total.Summary
+		return EncodeJSON(w, report)
+	}
+	return p
 }

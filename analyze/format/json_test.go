@@ -167,7 +167,7 @@ func TestJSONOfEveryKindOfOutcome(t *testing.T) {
 	r.Outcomes = append(r.Outcomes, outcomes()...)
 	for i := range r.Outcomes {
 		if r.Outcomes[i].Missing == nil {
-			r.Outcomes[i].Missing = []string{}
+			r.Outcomes[i].Missing = []snapshots.Kind{}
 		}
 	}
 	if err := r.Locate(); err != nil {

@@ -121,7 +121,7 @@ func junitTest(r *analyze.Result, o *analyze.Outcome, problems []*analyze.Proble
 	case failing:
 		test.Failure = &junitProblem{problems[i].Severity.String(), together(problems[i].Causes), junitText{text}}
 	case o.State == analyze.Undecided:
-		test.Skipped = &junitProblem{Message: "undecided, missing: " + strings.Join(o.Missing, ", ")}
+		test.Skipped = &junitProblem{Message: "undecided, missing: " + wording.Joined(o.Missing, ", ")}
 	case o.State == analyze.NotApplicable:
 		test.Skipped = &junitProblem{Message: "does not apply to this release of Restate, or to this cluster"}
 	case o.State == analyze.Suppressed:

@@ -55,27 +55,6 @@ func soft(line string, width int) string {
 	return strings.ReplaceAll(line, hardSpace, space)
 }
 
-// align puts the cells of rows into columns, two spaces apart. Rows may have different numbers of cells.
-func align(rows [][]string) []string {
-	var widths []int
-	for _, row := range rows {
-		for k, cell := range row {
-			if k == len(widths) {
-				widths = append(widths, 0)
-			}
-			widths[k] = max(widths[k], columns(cell))
-		}
-	}
-	lines := make([]string, len(rows))
-	for i, row := range rows {
-		for k, cell := range row {
-			lines[i] += padded(cell, widths[k]+2)
-		}
-		lines[i] = strings.TrimRight(lines[i], " ")
-	}
-	return lines
-}
-
 func padded(text string, width int) string {
 	return text + strings.Repeat(" ", max(width-columns(text), 0))
 }

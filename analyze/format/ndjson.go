@@ -2,10 +2,10 @@ package format
 
 import (
 	"io"
-	"strings"
 	"time"
 
 	"restate-lint/analyze"
+	"restate-lint/internal/wording"
 	"restate-lint/rules"
 )
 
@@ -13,7 +13,12 @@ var ndjsonFormat = Format{
 	Name:  "ndjson",
 	Usage: "many clusters: a row for each of them, each finding and each undecided rule",
 	exact: true,
-	print: func(w io.Writer, _ Options) Printer { return ndjsonPrinter{w} },
+	print: func(w io.Writer, _ Options) Printer {
+		return Printer{
+			Result: func(r *analyze.Result) error { return writeRows(w, rowsOf(r)) },
+			End:    func(total *Tally) error { return writeRows(w, failedRows(total.Failures)) },
+		}
+	},
 }
 
 // A Row is a line of ndjson. Every row has all columns, so that databases find out their types from any of them.
@@ -35,9 +40,7 @@ type Row struct {
 	Step        string `json:"step"` // what to do first, and what never
 }
 
-type ndjsonPrinter struct{ w io.Writer }
-
-func (p ndjsonPrinter) Result(r *analyze.Result) error {
+func rowsOf(r *analyze.Result) []Row {
 	rows := []Row{{Row: string(conditionCheck), Title: r.Condition.Headline, Step: firstStep(r.Condition.Steps)}}
 	for i := range r.Findings {
 		f, kind := &r.Findings[i], "finding"
@@ -56,7 +59,7 @@ func (p ndjsonPrinter) Result(r *analyze.Result) error {
 	}
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Undecided {
-			rows = append(rows, Row{Row: string(undecidedCheck), Rule: o.Rule, Severity: o.Severity.String(), Title: "missing: " + strings.Join(o.Missing, ", ")})
+			rows = append(rows, Row{Row: string(undecidedCheck), Rule: o.Rule, Severity: o.Severity.String(), Title: "missing: " + wording.Joined(o.Missing, ", ")})
 		}
 	}
 	for i := range rows {
@@ -67,22 +70,21 @@ func (p ndjsonPrinter) Result(r *analyze.Result) error {
 			row.CapturedAt = &r.CapturedAt
 		}
 	}
-	return p.write(rows)
+	return rows
 }
 
-func (p ndjsonPrinter) End(total *Tally) error {
-	var rows []Row
-	for _, f := range total.Failures {
+func failedRows(failures []analyze.Failure) (rows []Row) {
+	for _, f := range failures {
 		rows = append(rows, Row{Capture: string(f.Capture), Row: string(unreadableCheck), Severity: rules.Error.String(), Title: f.Reason})
 	}
-	return p.write(rows)
+	return rows
 }
 
-func (p ndjsonPrinter) write(rows []Row) error {
+func writeRows(w io.Writer, rows []Row) error {
 	for _, row := range rows {
 		line, err := MarshalJSON(row, "", "")
 		if err == nil {
-			_, err = p.w.Write(append(line, '\n'))
+			_, err = w.Write(append(line, '\n'))
 		}
 		if err != nil {
 			return err

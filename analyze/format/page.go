@@ -113,6 +113,12 @@ func (p *page) title(title string, more ...any) *block {
 
 func (p *page) say(parts ...any) *block { return p.below(0, parts...) }
 
+// paragraph says something behind an empty line.
+func (p *page) paragraph(parts ...any) *block {
+	p.blank()
+	return p.say(parts...)
+}
+
 // below adds a paragraph that is indented. It belongs to the item before it, if that is indented less.
 func (p *page) below(indent int, parts ...any) *block {
 	return p.add(block{Kind: paragraphBlock, indent: indent, Words: phrase(parts...)})

@@ -24,7 +24,8 @@ func Removable(r *analyze.Removable, brief bool) Answer {
 		if brief {
 			p.blank()
 			table(p, []string{"NODE", "NAME", "STORAGE", "WORKER", "VERDICT", "RESTATECTL", "IN-THE-WAY"}, r.Nodes, func(n *analyze.NodeRemoval) []string {
-				return []string{n.Node.String(), n.Name.String(), string(n.StorageState), string(n.WorkerState), verdictWords(n), restatectlWord(&n.Restatectl), inTheWay(n)}
+				does, _ := restatectl(n)
+				return cells(n.Node, n.Name, n.StorageState, n.WorkerState, verdictWords(n), does, inTheWay(n))
 			}, allShows)
 		} else {
 			for i := range r.Nodes {
@@ -45,19 +46,6 @@ func verdictWords(n *analyze.NodeRemoval) string {
 		return "not yet: " + wording.Count(len(n.Steps), "step")
 	}
 	return string(n.Verdict)
-}
-
-// restatectlWord is what restatectl would do.
-func restatectlWord(a *analyze.RestatectlAnswer) string {
-	switch {
-	case a.Accepts == nil:
-		return "not known"
-	case *a.Accepts:
-		return "accepts"
-	case a.Ground == analyze.GroundPanic:
-		return "panics"
-	}
-	return "refuses"
 }
 
 func inTheWay(n *analyze.NodeRemoval) string {
@@ -87,7 +75,8 @@ func (p *page) removal(n *analyze.NodeRemoval) {
 	}
 	p.blockers(before, n.Blockers)
 	p.blank()
-	p.labelled(2, code.of("restatectl nodes remove"), restatectlSentence(n))
+	_, sentence := restatectl(n)
+	p.labelled(2, code.of("restatectl nodes remove"), sentence)
 	p.afterwards(n.Afterwards)
 	p.steps(todo, n.Steps)
 }
@@ -126,26 +115,24 @@ func (p *page) together(t *analyze.Together) {
 	p.afterwards(t.Afterwards)
 }
 
-// restatectlSentence says what restatectl would do, and why.
-func restatectlSentence(n *analyze.NodeRemoval) string {
+// restatectl says in a word what restatectl would do, and in a sentence why.
+func restatectl(n *analyze.NodeRemoval) (word, sentence string) {
 	a := &n.Restatectl
 	switch {
 	case a.Accepts == nil && n.Class == cluster.Undetermined:
-		return "may accept or refuse it: its entry cannot be read"
+		return "not known", "may accept or refuse it: its entry cannot be read"
 	case a.Accepts == nil:
-		return "may accept or refuse it: some logs were not captured"
-	case *a.Accepts && a.Ground == analyze.GroundUnregistered:
-		return "would succeed and change nothing: " + n.Node.String() + " is not registered"
-	case *a.Accepts && a.Ground == analyze.GroundDisabled:
-		return "would accept: it does not look at the nodesets of a disabled log server, and never at partitions"
-	case *a.Accepts && n.Verdict == analyze.Blocked:
-		return "would accept: it does not look at what is in the way"
+		return "not known", "may accept or refuse it: some logs were not captured"
+	case a.Ground == analyze.GroundUnregistered:
+		return "accepts", "would succeed and change nothing: " + n.Node.String() + " is not registered"
+	case a.Ground == analyze.GroundDisabled:
+		return "accepts", "would accept: it does not look at the nodesets of a disabled log server, and never at partitions"
 	case *a.Accepts:
-		return "would accept"
+		return "accepts", "would accept" + when(n.Verdict == analyze.Blocked, ": it does not look at what is in the way")
 	case a.Ground == analyze.GroundPanic:
-		return "would panic: a loglet has another id than its log and segment index imply"
+		return "panics", "would panic: a loglet has another id than its log and segment index imply"
 	case len(a.Refusals) == 1:
-		return "would refuse: " + a.Refusals[0]
+		return "refuses", "would refuse: " + a.Refusals[0]
 	}
-	return fmt.Sprintf("would refuse, with one of %d loglets: %s", len(a.Refusals), a.Refusals[0])
+	return "refuses", fmt.Sprintf("would refuse, with one of %d loglets: %s", len(a.Refusals), a.Refusals[0])
 }

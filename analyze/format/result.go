@@ -47,7 +47,7 @@ func (p *page) result(r *analyze.Result) {
 	if p.All {
 		var findings []*rules.Finding
 		for _, problem := range problems {
-			findings = append(findings, slices.Concat(problem.Causes, problem.Effects)...)
+			findings = append(findings, problem.Findings()...)
 		}
 		p.inFull(append(findings, suppressed...))
 	} else if something {
@@ -76,8 +76,7 @@ func (p *page) result(r *analyze.Result) {
 func (p *page) crashes(r *analyze.Result) {
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
-			p.blank()
-			p.say(boldRed.of("CRASHED["+o.Rule+"]"), ": the rule stopped on this capture, so more may be wrong than it says: ", o.Crash)
+			p.paragraph(boldRed.of("CRASHED["+o.Rule+"]"), ": the rule stopped on this capture, so more may be wrong than it says: ", o.Crash)
 			p.say("This is a mistake in restate-lint itself: please report it.").whole = true
 		}
 	}

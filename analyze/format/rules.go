@@ -57,7 +57,7 @@ func (p *page) profile(profile *analyze.Profile, chosen int) {
 	fact("require-complete", fmt.Sprint(profile.RequireComplete))
 	fact("rules", profile.Rules...)
 	fact("skip", profile.Skip...)
-	fact("only what needs", kindNames(profile.Documents)...)
+	fact("only what needs", wording.Joined(profile.Documents, ", "))
 	fact("chooses", fmt.Sprintf("%d of %d rules", chosen, len(rules.All())))
 	p.blank()
 }
@@ -89,13 +89,6 @@ func Explain(list ...*rules.Rule) Answer {
 	}}
 }
 
-func kindNames(kinds []snapshots.Kind) (names []string) {
-	for _, kind := range kinds {
-		names = append(names, string(kind))
-	}
-	return names
-}
-
 // explain prints the documentation of a rule, in the order in which somebody with a finding wants it.
 func (p *page) explain(rule *rules.Rule) {
 	list := func(items ...string) {
@@ -114,7 +107,7 @@ func (p *page) explain(rule *rules.Rule) {
 	prose(wording.Sentence(rule.Summary) + ".")
 	about := []string{"severity: " + rule.Severity.String(), "category: " + string(rule.Category)}
 	if len(rule.Needs) > 0 {
-		about = append(about, "needs: "+strings.Join(kindNames(rule.Needs), ", "))
+		about = append(about, "needs: "+wording.Joined(rule.Needs, ", "))
 	}
 	releases := "every release of Restate"
 	if !rule.Since.IsZero() {

@@ -2,7 +2,7 @@ package format
 
 import (
 	"cmp"
-	"io"
+	"slices"
 	"strings"
 
 	"restate-lint/analyze"
@@ -33,9 +33,7 @@ func (t *Tally) Add(r *analyze.Result) {
 	for _, o := range r.Outcomes {
 		t.states[o.State]++
 	}
-	for _, gap := range r.Gaps {
-		t.unread = t.unread || unreadable(gap)
-	}
+	t.unread = t.unread || slices.ContainsFunc(r.Gaps, unreadable)
 }
 
 // found is "1 error, 7 warnings, 2 notes (3 not shown)".
@@ -66,7 +64,7 @@ var stateWords = map[analyze.State]string{analyze.Found: "found something", anal
 // outcomes is "64 rules: 53 passed, 8 found something, 3 undecided".
 func (t *Tally) outcomes() string {
 	var list []string
-	for _, state := range []analyze.State{analyze.Passed, analyze.Found, analyze.Undecided, analyze.NotApplicable, analyze.Suppressed, analyze.Crashed} {
+	for _, state := range analyze.States {
 		if n := t.states[state]; n > 0 {
 			list = append(list, wording.Thousands(n)+" "+cmp.Or(stateWords[state], string(state)))
 		}
@@ -77,49 +75,3 @@ func (t *Tally) outcomes() string {
 	}
 	return wording.Count(t.Rules, noun) + ": " + strings.Join(list, ", ")
 }
-
-// A Printer writes one report in one format: Result for every capture that was checked, in the order of their names, then
-// End. What was written before End is no report yet. A result that makes it panic is left out, and the rest is whole.
-type Printer interface {
-	Result(*analyze.Result) error
-	End(*Tally) error
-}
-
-// Options are what printers are told about the report that they write. No printer needs all of it.
-type Options struct {
-	Tool  analyze.Tool
-	Rules []*rules.Rule
-	// FailOn is the mildest severity that makes a test of a capture fail; nil for Error.
-	FailOn func(*analyze.Result) rules.Severity
-	// Text is for the format of that name. Its Show and All hold for every format that people read.
-	Text Text
-}
-
-// A Format is a way to write a report.
-type Format struct {
-	Name string
-	// Usage says in a few words what the format is for.
-	Usage string
-	// whole is true for a format that has all of a result: it has to be hashed and arranged.
-	whole bool
-	// Exact formats get texts as they were captured, and escape them on their own. Others get clean ones.
-	exact bool
-	print func(w io.Writer, options Options) Printer
-	// Answer writes the answer to a question. It is nil for a format that only reports have.
-	Answer func(w io.Writer, options Options, a Answer) error
-}
-
-// New returns a printer that writes to w.
-func (f Format) New(w io.Writer, options Options) Printer {
-	if f.exact {
-		return f.print(w, options)
-	}
-	options.Tool = *cleaned(&options.Tool)
-	return cleaning{f.print(w, options)}
-}
-
-// A cleaning printer hands on clean texts.
-type cleaning struct{ Printer }
-
-func (p cleaning) Result(r *analyze.Result) error { return p.Printer.Result(cleaned(r)) }
-func (p cleaning) End(total *Tally) error         { return p.Printer.End(cleaned(total)) }

@@ -54,26 +54,25 @@ func (s *screen) block(b *block) {
 // table prints rows below their names. On a terminal, the columns that do not fit stand below each row. Elsewhere a row stays a line, for programs to filter.
 func (s *screen) table(head []string, rows [][]string) {
 	all := append([][]string{head}, rows...)
-	fit, used := 0, 0
-	for ; fit < len(head); fit++ {
-		widest := slices.MaxFunc(all, func(a, b []string) int { return columns(a[fit]) - columns(b[fit]) })
-		used += 2 + columns(widest[fit])
-		if s.Width > 0 && used > s.Width && fit > 0 {
-			break
+	var widths []int // of the columns that fit, with the room behind them
+	used := 0
+	for k := range head {
+		widest := slices.MaxFunc(all, func(a, b []string) int { return columns(a[k]) - columns(b[k]) })
+		used += columns(widest[k]) + 2
+		if s.Width == 0 || used <= s.Width || k == 0 {
+			widths = append(widths, columns(widest[k])+2)
 		}
 	}
-	shown := make([][]string, len(all))
 	for i, row := range all {
-		shown[i] = row[:fit]
-	}
-	for i, line := range align(shown) {
-		s.line("  " + line)
-		var rest []string
-		for k := fit; k < len(head) && i > 0; k++ {
-			if all[i][k] != "-" {
-				rest = append(rest, strings.ToLower(head[k])+": "+all[i][k])
+		var line, rest []string
+		for k, cell := range row {
+			if k < len(widths) {
+				line = append(line, padded(cell, widths[k]))
+			} else if i > 0 && cell != "-" {
+				rest = append(rest, strings.ToLower(head[k])+": "+cell)
 			}
 		}
+		s.line("  " + strings.TrimRight(strings.Join(line, ""), " "))
 		if len(rest) > 0 {
 			s.wrapped("      ", strings.Join(rest, " · "))
 		}

@@ -12,9 +12,7 @@ import (
 var textFormat = Format{
 	Name:  "text",
 	Usage: "for people",
-	print: func(w io.Writer, options Options) Printer {
-		return &pagePrinter{w: w, Text: options.Text, write: asText}
-	},
+	print: paged(asText, false),
 	Answer: func(w io.Writer, options Options, a Answer) error {
 		_, err := io.WriteString(w, options.Text.Of(a))
 		return err
@@ -24,9 +22,7 @@ var textFormat = Format{
 var markdownFormat = Format{
 	Name:  "markdown",
 	Usage: "a page for an incident or a pull request",
-	print: func(w io.Writer, options Options) Printer {
-		return &pagePrinter{w: w, Text: options.Text, write: asMarkdown, comment: true}
-	},
+	print: paged(asMarkdown, true),
 	Answer: func(w io.Writer, options Options, a Answer) (err error) {
 		if !a.noNews {
 			_, err = w.Write(asMarkdown(a.page(options.Text)))
@@ -45,6 +41,13 @@ type pagePrinter struct {
 	entries []entry
 }
 
+func paged(write func(*page) []byte, comment bool) func(io.Writer, Options) Printer {
+	return func(w io.Writer, options Options) Printer {
+		p := &pagePrinter{Text: options.Text, w: w, write: write, comment: comment}
+		return Printer{p.result, p.end}
+	}
+}
+
 const (
 	commentSize     = 50_000 // bytes; GitHub takes comments of 65,536 characters
 	commentCaptures = 100
@@ -58,7 +61,7 @@ type entry struct {
 	report        []byte
 }
 
-func (p *pagePrinter) Result(r *analyze.Result) error {
+func (p *pagePrinter) result(r *analyze.Result) error {
 	page := &page{Text: p.Text, comment: p.comment}
 	if p.Named || p.comment {
 		page.blank()
@@ -80,9 +83,9 @@ func (p *pagePrinter) Result(r *analyze.Result) error {
 	return nil
 }
 
-// End tells a terminal nothing of failures, nor of entries that do nothing: they are on standard error already. A configuration that hides
+// end tells a terminal nothing of failures, nor of entries that do nothing: they are on standard error already. A configuration that hides
 // problems must be named where they are missed.
-func (p *pagePrinter) End(total *Tally) error {
+func (p *pagePrinter) end(total *Tally) error {
 	slices.SortStableFunc(p.entries, func(a, b entry) int {
 		return -cmp.Or(cmp.Compare(a.badness, b.badness), cmp.Compare(a.Error, b.Error), cmp.Compare(a.Warning, b.Warning))
 	})
@@ -95,8 +98,7 @@ func (p *pagePrinter) End(total *Tally) error {
 		out = append(out, e.report...)
 	}
 	if p.Named && len(p.entries) > 0 {
-		foot.blank()
-		foot.say(wording.Count(total.Captures, "capture"), ": ", total.found(p.Show), " · ", total.outcomes())
+		foot.paragraph(wording.Count(total.Captures, "capture"), ": ", total.found(p.Show), " · ", total.outcomes())
 	}
 	var remarks []string
 	for _, remark := range total.Remarks {

@@ -43,8 +43,7 @@ func goOrNot(r *upgrade.Report) words {
 
 func (p *page) reasons(r *upgrade.Report) {
 	if len(r.Steps) == 0 && r.Verdict == upgrade.Go {
-		p.blank()
-		p.say("All nodes run ", cmp.Or(r.To, r.RollbackTo).String(), " already.")
+		p.paragraph("All nodes run ", cmp.Or(r.To, r.RollbackTo).String(), " already.")
 	}
 	p.steps("What to do", r.Steps)
 	for _, item := range r.Blockers {

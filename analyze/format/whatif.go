@@ -77,8 +77,7 @@ func (p *page) freshStarts(list []condition.FreshStart, now *condition.Condition
 	}
 	if len(no)+len(unknown) == 0 && len(from) > 0 {
 		later := when(now.Service == condition.Outage, " once the cluster works again")
-		p.blank()
-		p.say("If only the partition stores of the workers were lost, every partition could be rebuilt" + later + ": " + wording.And(from) + ".")
+		p.paragraph("If only the partition stores of the workers were lost, every partition could be rebuilt" + later + ": " + wording.And(from) + ".")
 	}
 	p.pairs("Partitions that could not be rebuilt without the partition stores", no)
 	p.pairs("Not known: could partitions be rebuilt without the partition stores?", unknown)
@@ -117,14 +116,8 @@ func Survey(v *analyze.Survey) Answer {
 			p.say("Losing up to ", wording.Count(v.Tried, "node"), " causes no outage.").Main = true
 		}
 		table(p, []string{"LOST", "CLUSTER", "METADATA", "LOGS-STOPPED", "PARTITIONS-STOPPED"}, shown, func(loss *analyze.Loss) []string {
-			name, c := wording.Joined(loss.Nodes, "+"), loss.Condition
-			if loss.Domain != "" {
-				name = loss.Domain
-			}
-			metadata := string(c.Metadata.State)
-			if c.Metadata.Members > 0 {
-				metadata = fmt.Sprintf("%s (%d of %d)", metadata, c.Metadata.Alive, c.Metadata.Members)
-			}
+			name, c := cmp.Or(loss.Domain, wording.Joined(loss.Nodes, "+")), loss.Condition
+			metadata := string(c.Metadata.State) + when(c.Metadata.Members > 0, fmt.Sprintf(" (%d of %d)", c.Metadata.Alive, c.Metadata.Members))
 			return []string{name, string(c.Service), metadata, wording.Numbers(c.Logs.Stopped), wording.Numbers(c.Partitions.Stopped)}
 		}, allShows)
 		p.gaps(v.Gaps)

@@ -26,7 +26,7 @@ func withConfig(flags ...cli.Flag) []cli.Flag {
 
 // A configuration is what applies to a capture.
 type configuration struct {
-	file    *config.File     // nil for none
+	file    *config.File     // the zero value for none
 	profile *analyze.Profile // nil for none
 	origin  string           // why it is this file
 	// brought is true if the file lies in the directory of the capture itself: somebody else may have written it.
@@ -41,7 +41,7 @@ func (c *call) configurations(captures []reading.Capture) (all []*configuration,
 	} else if c.IsSet("config") && given == "" {
 		return nil, "", usagef("--config: the empty text is not the name of a file")
 	}
-	files := map[string]*config.File{"": nil}
+	files := map[string]*config.File{"": {}}
 	for _, capture := range captures {
 		path, origin, err := c.configurationFile(capture)
 		if err != nil {

@@ -60,7 +60,7 @@ func withNewErrors(verdict *golden.Verdict) (ids []string) {
 		}
 	}
 	for _, problem := range there.Problems() {
-		if slices.ContainsFunc(slices.Concat(problem.Causes, problem.Effects), func(f *rules.Finding) bool { return isNew[f.Fingerprint] }) {
+		if slices.ContainsFunc(problem.Findings(), func(f *rules.Finding) bool { return isNew[f.Fingerprint] }) {
 			ids = append(ids, problem.Rule())
 		}
 	}

@@ -44,13 +44,13 @@ func (c *call) selectedRules(profile *analyze.Profile, file *config.File) ([]*ru
 }
 
 func profileFlag(usage string) cli.Flag {
-	return &cli.StringFlag{Name: "profile", Usage: usage + strings.Join((*config.File)(nil).ProfileNames(), ", ") + ", or a `NAME` from the configuration"}
+	return &cli.StringFlag{Name: "profile", Usage: usage + strings.Join(new(config.File).ProfileNames(), ", ") + ", or a `NAME` from the configuration"}
 }
 
 // profile is the one that a command was asked for, or that of the configuration; nil for none, and without a profileFlag.
 func (c *call) profile(file *config.File) (*analyze.Profile, error) {
 	if !c.IsSet("profile") {
-		if file == nil || findFlag(c.Command, "profile") == nil {
+		if findFlag(c.Command, "profile") == nil {
 			return nil, nil
 		}
 		return file.FindProfile(file.Profile.Is), nil
