@@ -60,11 +60,13 @@ func (s *sink) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
+func (s *sink) print(text string) { _, _ = s.Write([]byte(text)) }
+
 func newCall(env Environment) *call {
 	return &call{Environment: env, stdout: &sink{name: "standard output", to: env.Stdout}}
 }
 
-func (c *call) print(text string) { _, _ = c.stdout.Write([]byte(text)) }
+func (c *call) print(text string) { c.stdout.print(text) }
 
 // note makes the call exit with a code, unless a worse one applies.
 func (c *call) note(code exitCode) { c.code = worst(c.code, code) }

@@ -34,7 +34,7 @@ func accept(run *goldenRun) error {
 			continue
 		}
 		if unnamed := withNewErrors(verdict); len(keys) == 0 && len(unnamed) > 0 {
-			run.print(run.changes(verdict))
+			run.print(changes(run.text(), verdict))
 			run.note(found)
 			run.complain("%s: nothing written: a new error is accepted only if you name its rule: --key %s", shown(verdict.Capture), strings.Join(unnamed, " --key "))
 			continue
@@ -43,7 +43,7 @@ func accept(run *goldenRun) error {
 		if verdict.State == golden.Accepted && wrote == "" {
 			run.print(shown(verdict.Capture) + ": as accepted, nothing written\n")
 		} else {
-			run.print(run.changes(verdict) + wrote)
+			run.print(changes(run.text(), verdict) + wrote)
 		}
 	}
 	return nil

@@ -1,7 +1,6 @@
 package commands
 
 import (
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -25,7 +24,7 @@ func checkGoldens(run *goldenRun) error {
 	if err := run.open(format.Options{Text: run.text()}); err != nil {
 		return err
 	}
-	var text strings.Builder
+	var differing []*golden.Verdict
 	var listed []format.Verdict
 	for _, v := range run.verdicts {
 		run.complainAbout(v)
@@ -34,7 +33,7 @@ func checkGoldens(run *goldenRun) error {
 			run.fail(run.pending.Remove(v.Capture))
 		} else if v.State != golden.Accepted && v.Difference != nil {
 			said.Problem, said.Difference = v.Summary(), v.Difference.Difference
-			text.WriteString(run.changes(v))
+			differing = append(differing, v)
 			if run.pending != nil {
 				run.fail(run.pending.Write(v.Current))
 			}
@@ -47,21 +46,20 @@ func checkGoldens(run *goldenRun) error {
 		orphaned = run.orphans()
 	}
 	counts := golden.Summarize(run.verdicts)
-	if text.Len() > 0 {
-		text.WriteString("\n")
-	}
 	run.gist(counts.String)
 	for _, o := range run.outputs {
 		if write := format.VerdictFormats[o.format.Name]; write != nil {
 			run.fail(write(o.options.Text, o.to, listed))
 		} else if o.format.Name == "json" {
 			run.fail(golden.JSON(o.to, run.verdicts, orphaned, run.remarks))
+		} else if len(differing) == 0 {
+			o.to.print(counts.String() + "\n")
 		} else {
-			_, _ = fmt.Fprintln(o.to, text.String()+counts.String()) // the call remembers what cannot be written
+			o.to.print(changes(o.options.Text, differing...) + "\n" + counts.String() + "\n")
 		}
 	}
 	if len(run.outputs) > 1 || run.outputs[0].format.Name != "json" { // programs know what to do
-		advise(run, counts, orphaned)
+		advise(run, counts, differing, orphaned)
 	}
 	return nil
 }
@@ -71,20 +69,37 @@ func isTree(argument string) bool {
 }
 
 // advise says what to do now.
-func advise(run *goldenRun, counts golden.Summary, orphaned []string) {
+func advise(run *goldenRun, counts golden.Summary, differing []*golden.Verdict, orphaned []string) {
 	for _, name := range orphaned {
 		run.complain("%s: its capture was not found. If the capture is gone for good, delete the golden", shown(run.store.Path(name)))
 	}
 	lacking := slices.DeleteFunc(slices.Clone(run.verdicts), func(v *golden.Verdict) bool { return v.Difference == nil || len(v.Added) == 0 })
 	switch {
+	case counts[golden.Different] > 0 && run.pending == nil && timesStdin(run.Args().Slice()) > 0: // a review reads the answers from there
+		run.complain("to accept the differences: %s%s", typed(run, "accept", "only"), keysOf(differing))
 	case counts[golden.Different] > 0:
 		run.complain("to decide about the differences: %s", typed(run, "review", "pending", "only"))
-	case counts[golden.Missing] > 0:
+	case counts[golden.Missing]+len(differing) > 0: // or one has the markers of a conflict
 		run.complain("accept it first: %s", typed(run, "accept", "pending"))
 	case len(lacking) > 0:
 		run.complain("%s what this version reports, such as %s. To add it: %s",
 			wording.Counted(len(lacking), "golden", "lacks", "lack"), format.Clean(lacking[len(lacking)-1].Added[0]), typed(run, "accept"))
 	}
+}
+
+// keysOf are the flags that name all differences, if a new error is among them: that is not accepted without its name.
+func keysOf(verdicts []*golden.Verdict) string {
+	keys, named := []string{golden.Cluster}, false
+	for _, v := range verdicts {
+		for _, c := range v.Findings {
+			keys, named = append(keys, c.Finding.Rule), named || v.IsNewError(c)
+		}
+	}
+	if !named {
+		return ""
+	}
+	slices.Sort(keys)
+	return " --key " + strings.Join(slices.Compact(keys), " --key ")
 }
 
 // typed is another golden command about the same reports, as people type it. It keeps the flags that say where goldens and configurations
@@ -93,8 +108,6 @@ func typed(run *goldenRun, command string, flags ...string) string {
 	arguments := run.Args().Slice()
 	if run.pending != nil && slices.Contains(flags, "pending") {
 		arguments = nil
-	} else if timesStdin(arguments) > 0 {
-		command = "accept" // a review reads the answers from there
 	}
 	words := []string{Name, "golden", command}
 	for _, flag := range append(flags, "dir", "config") {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -191,13 +192,16 @@ func (run *goldenRun) complainAbout(verdict *golden.Verdict) {
 	}
 }
 
-// changes says in a line how a report stands to its golden, then what happened.
-func (run *goldenRun) changes(verdict *golden.Verdict) string {
-	text := shown(verdict.Capture) + ": " + verdict.Summary() + "\n"
-	if verdict.Accepted != nil {
-		text += run.text().Of(format.Difference(verdict.Difference.Difference))
+// changes says of each report in a line how it stands to its golden, then what happened.
+func changes(style format.Text, verdicts ...*golden.Verdict) string {
+	var text strings.Builder
+	for _, v := range verdicts {
+		text.WriteString(shown(v.Capture) + ": " + v.Summary() + "\n")
+		if v.Accepted != nil {
+			text.WriteString(style.Of(format.Difference(v.Difference.Difference)))
+		}
 	}
-	return text
+	return text.String()
 }
 
 // write writes the golden with what is taken over, removes a pending report that is done with, and returns what to say.

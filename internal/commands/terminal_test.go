@@ -208,6 +208,15 @@ func TestFilesHaveNoColoursOfTheTerminal(t *testing.T) {
 	}
 }
 
+func TestDifferencesInAFileHaveNoColoursOfTheTerminal(t *testing.T) {
+	run := runOnTerminal(t, differing(t), nil, "golden", "check", "dumps/...", "--format=text", "--format=text=copy.txt")
+	run.end()
+	copied, err := os.ReadFile(filepath.Join(run.dir, "copy.txt"))
+	if !strings.Contains(run.all(), "\x1b[") || !strings.Contains(string(copied), "New problems") || strings.Contains(string(copied), "\x1b") {
+		t.Errorf("the terminal has %q, the file %q, %v", run.all(), copied, err)
+	}
+}
+
 func TestAReviewOnATerminal(t *testing.T) {
 	term := runOnTerminal(t, differing(t), []string{"TERM=dumb"}, "golden", "review", "dumps/...")
 	term.waitFor("== a ==")
