@@ -11,6 +11,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/settings"
+	"restate-lint/snapshots/text"
 )
 
 var _ = register(Rule{
@@ -91,7 +92,7 @@ func runsAs(running *snapshots.Setting, value any) (same, known bool) {
 			forms = append(forms, settings.FormatSize(bytes))
 		}
 		if duration, ok := settings.ParseDuration(value); ok {
-			forms = append(forms, settings.FormatDuration(duration))
+			forms = append(forms, text.FormatDuration(duration))
 		}
 		if slices.Contains(comparedTexts, running.Key) {
 			forms = append(forms, value+"/", strings.TrimSuffix(value, "/"), snapshots.WithoutLogin(value)) // as captures have it

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -153,18 +152,8 @@ func nodesIn(text, state string) (nodes []cluster.NodeID) {
 	return nodes
 }
 
-// waitIn reads the duration that a text starts with: "4s 706ms 459µs" or "4.331068731s".
-func waitIn(text string) (sum Time) {
-	for part := range strings.FieldsSeq(upTo(text, ")\"\n")) {
-		hours, isDays := strings.CutSuffix(strings.TrimSuffix(part, "s"), "day")
-		wait, err := time.ParseDuration(strings.TrimRight(part, ".,;:!"))
-		if isDays {
-			wait, err = time.Duration(number(hours))*24*time.Hour, nil
-		}
-		if err != nil || wait < 0 || Time(wait) > 10_000*Hour-sum {
-			break
-		}
-		sum += Time(wait)
-	}
-	return sum
+// waitIn reads the duration that a text starts with. No server waits for much more than a year.
+func waitIn(written string) Time {
+	wait, _ := text.CutDuration(written[:min(len(written), longestName)])
+	return min(Time(wait), 10_000*Hour)
 }

@@ -251,23 +251,7 @@ func FormatSize(bytes uint64) string {
 	return fmt.Sprintf("%.1f %ciB", size, "KMGTP"[unit])
 }
 
-// A unit of time has names, of which Restate writes the first.
-type unit struct {
-	length time.Duration
-	names  string
-}
-
-const day = 24 * time.Hour
-
-var (
-	durationPart = text.Pattern(`^(\d{1,9})(?:[.,](\d{1,9}))? ?([a-zµ]+),? *`)
-	otherForms   = text.Pattern(`(?i)^(?:\d{1,9}:\d\d:\d\d|P(?:\d{1,9}W)?(?:\d{1,9}D)?(?:T(?:\d{1,9}H)?(?:\d{1,9}M)?(?:\d{1,9}(?:[.,]\d{1,9})?S)?)?)$`)
-	durations    = []unit{
-		{day, "d day days"}, {time.Hour, "h hr hrs hour hours"}, {time.Minute, "m min mins minute minutes"}, {time.Second, "s sec secs second seconds"},
-		{time.Millisecond, "ms msec millis milli millisecond milliseconds"}, {time.Microsecond, "µs us usec micros micro microsecond microseconds"},
-		{time.Nanosecond, "ns nsec nanos nano nanosecond nanoseconds"}, {7 * day, "w wk wks week weeks"},
-	}
-)
+var otherForms = text.Pattern(`(?i)^(?:\d{1,9}:\d\d:\d\d|P(?:\d{1,9}W)?(?:\d{1,9}D)?(?:T(?:\d{1,9}H)?(?:\d{1,9}M)?(?:\d{1,9}(?:[.,]\d{1,9})?S)?)?)$`)
 
 // ParseDuration reads 90s, 1m 30s, or 2 minutes. Of the forms 1:30:00 and PT90S it only knows that they are some time above 0.
 func ParseDuration(written string) (duration time.Duration, ok bool) {
@@ -275,38 +259,6 @@ func ParseDuration(written string) (duration time.Duration, ok bool) {
 	if otherForms().MatchString(written) {
 		return time.Nanosecond, true
 	}
-	for written != "" {
-		part := durationPart().FindStringSubmatch(written)
-		if part == nil {
-			return 0, false
-		}
-		i := slices.IndexFunc(durations, func(u unit) bool { return slices.Contains(strings.Fields(u.names), part[3]) })
-		if i < 0 {
-			return 0, false
-		}
-		n, err := strconv.ParseFloat(part[1]+"."+part[2]+"0", 64)
-		if err != nil || n*float64(durations[i].length) > float64(1<<62) {
-			return 0, false
-		}
-		duration += time.Duration(n * float64(durations[i].length))
-		written = written[len(part[0]):]
-		ok = true
-	}
-	return duration, ok
-}
-
-// FormatDuration writes a duration as Restate does: 1m 30s.
-func FormatDuration(duration time.Duration) string {
-	var parts []string
-	for _, d := range durations {
-		if n := duration / d.length; n > 0 {
-			name, _, _ := strings.Cut(d.names, " ")
-			parts = append(parts, fmt.Sprintf("%d%s", n, name))
-			duration %= d.length
-		}
-	}
-	if len(parts) == 0 {
-		return "0s"
-	}
-	return strings.Join(parts, " ")
+	duration, rest := text.CutDuration(written)
+	return duration, written != "" && rest == ""
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"restate-lint/snapshots/settings"
+	"restate-lint/snapshots/text"
 )
 
 // The right side is what restate-server 1.8.1 prints for the left one.
@@ -11,8 +12,8 @@ func TestSettingsAreWrittenAsRestateDoes(t *testing.T) {
 	for written, want := range map[string]string{
 		"300s": "5m", "90s": "1m 30s", "1h30m": "1h 30m", "36h": "1d 12h", "1.5s": "1s 500ms", "100us": "100µs", "30days": "30d", "2 minutes": "2m", "5m 0s": "5m",
 	} {
-		if duration, ok := settings.ParseDuration(written); !ok || settings.FormatDuration(duration) != want {
-			t.Errorf("%s: %s, want %s", written, settings.FormatDuration(duration), want)
+		if duration, ok := settings.ParseDuration(written); !ok || text.FormatDuration(duration) != want {
+			t.Errorf("%s: %s, want %s", written, text.FormatDuration(duration), want)
 		}
 	}
 	for _, written := range []string{"300", "1month", "5 m x", "s", "-1s", "999999999d"} {
