@@ -26,28 +26,24 @@ func readLog(node fmt.Stringer, says string) Step {
 // logged adds to a finding what a server log says about a node, or about a partition on any node: why it does not work, and since when. Nobody
 // has to read that log any more.
 func (p *Pass) logged(f *Finding, node cluster.NodeID, partition *cluster.PartitionID) {
-	i := slices.IndexFunc(p.Snapshot.Troubles, func(t serverlog.Trouble) bool {
-		if t.Reason == "" || t.Reason == serverlog.NoLog {
-			return false
-		}
+	i := slices.IndexFunc(p.Snapshot.Troubles, func(t serverlog.Message) bool {
 		if partition != nil {
-			return t.Kind == serverlog.ProcessorFailed && t.ID == uint32(*partition) && (node == 0 || t.Node == node)
+			return t.Kind == serverlog.ProcessorFailed && t.ID == uint32(*partition) && (node == 0 || t.By.Node.ID == node)
 		}
-		return t.Kind != serverlog.ProcessorFailed && t.Kind != serverlog.NotExtended && t.Node == node
+		return t.Kind != serverlog.ProcessorFailed && t.By.Node.ID == node
 	})
 	if i < 0 {
 		return
 	}
 	t := &p.Snapshot.Troubles[i]
-	since := time.Unix(0, int64(t.Since)).UTC()
-	f.Why = strings.TrimSpace(fmt.Sprintf("The log of %v says why, since %s UTC: %v. %s", t.Node, since.Format(time.DateTime), t.Reason, f.Why))
-	f.see(t.At, "the log says why")
+	f.Why = strings.TrimSpace(fmt.Sprintf("The log of %v says why, since %s UTC: %v. %s", t.By.Node.ID, t.At.UTC().Format(time.DateTime), t.Reason, f.Why))
+	f.see(t.Source.At(t.Offset, ""), "the log says why")
 	f.Steps = slices.DeleteFunc(slices.Clone(f.Steps), func(s Step) bool { return s.Need == condition.ReadNodeLog })
 	if t.Reason == serverlog.ForeignSnapshots {
 		f.Steps = append(p.steps(condition.TheirSnapshots, condition.About{}), f.Steps...)
 	}
-	if t.Invocation != "" {
-		f.Steps = p.steps(condition.EndInvocation, condition.About{Partitions: []cluster.PartitionID{*partition}, Text: t.Invocation})
+	if t.About != "" {
+		f.Steps = p.steps(condition.EndInvocation, condition.About{Partitions: []cluster.PartitionID{*partition}, Text: t.About})
 	}
 	if repair, known := repairs[t.Reason]; known {
 		f.Steps = append([]Step{repair}, f.Steps...)
@@ -56,7 +52,7 @@ func (p *Pass) logged(f *Finding, node cluster.NodeID, partition *cluster.Partit
 
 // blamesOther reports whether a server logs why it does not start a partition, and the reason is not the missing log.
 func (p *Pass) blamesOther(partition *snapshots.Partition) bool {
-	return slices.ContainsFunc(p.Snapshot.Troubles, func(t serverlog.Trouble) bool {
-		return t.Kind == serverlog.ProcessorFailed && t.ID == uint32(partition.ID) && t.Reason != "" && t.Reason != serverlog.NoLog
+	return slices.ContainsFunc(p.Snapshot.Troubles, func(t serverlog.Message) bool {
+		return t.Kind == serverlog.ProcessorFailed && t.ID == uint32(partition.ID)
 	})
 }

@@ -70,8 +70,8 @@ type Snapshot struct {
 	Manifest *Manifest
 	// ServerLogs are what servers wrote into their logs, as far as it tells something.
 	ServerLogs []*serverlog.Log
-	// Troubles are what was wrong when these logs end, causes before their effects.
-	Troubles []serverlog.Trouble
+	// Troubles say why something does not work when these logs end.
+	Troubles []serverlog.Message
 
 	epochs map[cluster.PartitionID]*Epoch
 	// remembered are the documents that were not captured, as a node remembered them.

@@ -128,7 +128,7 @@ func (b *band) at(t timeline.Time) float64 {
 
 // mark is one that has its length beside it.
 func (b *band) mark(class, what string, from, to timeline.Time, atLeast bool) mark {
-	m := mark{Class: class, From: b.at(from), Width: b.at(cmp.Or(to, b.To)) - b.at(from), Length: timeline.Length(cmp.Or(to, b.To) - from)}
+	m := mark{Class: class, From: b.at(from), Width: b.at(cmp.Or(to, b.To)) - b.at(from), Length: wording.Length(cmp.Or(to, b.To) - from)}
 	m.Title = fmt.Sprintf("%s from %s to %s (%s)", what, b.Clock(from), b.Clock(to), m.Length)
 	if to == 0 {
 		m.Title = fmt.Sprintf("%s from %s on", what, b.Clock(from))
@@ -240,7 +240,7 @@ func (b *band) partitions() {
 
 // nodes draws a lane for each of a few nodes. Of many, those that always ran share one.
 func (b *band) nodes() {
-	var always []string
+	var always []cluster.NodeID
 	var silent []timeline.Node
 	for _, n := range b.Nodes {
 		switch {
@@ -261,16 +261,17 @@ func (b *band) nodes() {
 }
 
 func (b *band) node(n timeline.Node) {
-	l := lane{Label: n.ID, Detail: n.Name, Title: strings.TrimSpace(n.ID + " " + n.Name)}
+	id := n.ID.String()
+	l := lane{Label: id, Detail: n.Name, Title: strings.TrimSpace(id + " " + n.Name)}
 	var marks []mark
 	for _, away := range n.Away {
-		class, what := "off", n.ID+" was down"
+		class, what := "off", id+" was down"
 		if away.Cause.Paused() {
-			class, what = "ice", n.ID+" did not answer"
+			class, what = "ice", id+" did not answer"
 		}
 		marks = append(marks, b.mark(class, what, away.From, away.To, away.AtLeast))
 		if away.Up > away.To && away.To != 0 {
-			marks = append(marks, mark{Class: "up", From: b.at(away.To), Width: b.at(away.Up) - b.at(away.To), Title: n.ID + " was starting"})
+			marks = append(marks, mark{Class: "up", From: b.at(away.To), Width: b.at(away.Up) - b.at(away.To), Title: id + " was starting"})
 		}
 	}
 	if !n.Log {

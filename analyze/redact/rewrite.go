@@ -341,7 +341,12 @@ func (r *rewriter) log(source *text.Source, logs []*serverlog.Log) (out []byte, 
 			}
 		}
 	}
-	_, err = serverlog.Each(source, func(line serverlog.Line) {
+	file, err := source.OpenRegular()
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	_, err = serverlog.ReadFrom(file, source, func(line serverlog.Line) {
 		if !r.spend(10) {
 			return
 		}

@@ -19,7 +19,7 @@ var sentences = []string{"Headline", "Do", "Danger", "Proof", "Title", "Says", "
 
 // answering are the packages that make answers of what others have read. They have little reason to search a text.
 var answering = []string{
-	"snapshots/worlds", "snapshots/condition", "analyze", "analyze/config", "analyze/format", "analyze/recovery", "analyze/upgrade", "golden", "internal/commands",
+	"snapshots/worlds", "snapshots/condition", "snapshots/timeline", "analyze", "analyze/config", "analyze/format", "analyze/recovery", "analyze/upgrade", "golden", "internal/commands",
 }
 
 // searchers are all functions of these packages that may, by whose text it is. A text that the program wrote for itself is no such reason.
@@ -28,7 +28,7 @@ var searchers = map[string]string{
 		analyze.domainOf analyze.nodeOf config.Matches config.matches format.filePath format.inside golden.Baseline golden.Baselines golden.file
 		commands.arrange commands.complete commands.findFlag commands.formatOf commands.isCapture commands.isTree commands.nodeWords commands.removable
 		commands.selectionOf commands.share commands.timesStdin commands.today commands.unknownCommand commands.unknownFlag commands.viewOf commands.wishesOf
-		upgrade.ParseTarget`,
+		timeline.Called upgrade.ParseTarget`,
 	"it comes from a file": `
 		analyze.DecodeReport analyze.UnmarshalText analyze.identify analyze.outermost analyze.restore analyze.unpack config.oneLine config.validPattern
 		golden.Apply golden.captureOf golden.check format.excerpt format.newHTMLProblem commands.appendListed commands.helpOf

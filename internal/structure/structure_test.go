@@ -120,6 +120,7 @@ func TestPackagesAreSmall(t *testing.T) {
 func TestOneModelTakesLessCode(t *testing.T) {
 	for files, before := range map[string]int{
 		"snapshots/condition/.*|analyze/(whatif|removable.*|causes)": 3_322,
+		"snapshots/(serverlog|timeline)/.*|internal/wording/length":  3_229,
 	} {
 		if now := lines(t, files); now >= before {
 			t.Errorf("%s have %d lines, and had %d", files, now, before)

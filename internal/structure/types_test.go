@@ -11,7 +11,7 @@ import (
 
 // An answer holds ids, states and releases as their types, which print themselves.
 func TestAnswersHoldTypes(t *testing.T) {
-	answers := regexp.MustCompile(`^(rules|analyze|analyze/recovery|analyze/upgrade|snapshots/condition)$`)
+	answers := regexp.MustCompile(`^(rules|analyze|analyze/(recovery|upgrade)|snapshots/(condition|timeline))$`)
 	typed := regexp.MustCompile(`^(nodes?|logs?|loglets?|partitions?|segment|sequencer|leader|roles|liveness|(\w+_)?state|releases?|from|to|rollback_to|running)$`)
 	found := 0
 	for _, p := range loaded(t) {
@@ -44,7 +44,7 @@ func TestAnswersHoldTypes(t *testing.T) {
 // Ids and releases are parsed where a capture, a saved report or a person says them, and never again.
 func TestWhatJudgesParsesNoID(t *testing.T) {
 	parses := regexp.MustCompile(`/snapshots/cluster\.Parse(NodeID|GenerationalNodeID|LogletID|Release)$`)
-	judges := regexp.MustCompile(`^(rules|analyze|golden|snapshots/(condition|worlds|references))`)
+	judges := regexp.MustCompile(`^(rules|analyze|golden|snapshots/(condition|worlds|references|timeline))`)
 	ofPeople := regexp.MustCompile(`analyze.(nodes|saved|config.suppress|upgrade.releases)\.go$`)
 	found := 0
 	for _, p := range loaded(t) {
@@ -64,10 +64,10 @@ func TestWhatJudgesParsesNoID(t *testing.T) {
 
 // Package references says who refers to a node, and package cluster what a majority is. Rules and answers ask them.
 func TestNobodyKeepsASecondIndexOrCountsMajorities(t *testing.T) {
-	majority := regexp.MustCompile(`/ ?2 ?\+ ?1$|\+ ?1\) ?/ ?2$`)
+	majority := regexp.MustCompile(`/ ?2 ?\+ ?1$|\+ ?1\) ?/ ?2$|Nodes\) ?- ?1\) ?/ ?2$`)
 	describes := regexp.MustCompile(`analyze.describer\.go$`) // one loglet, member by member
 	for _, p := range loaded(t) {
-		if path(p) != "rules" && path(p) != "analyze" && path(p) != "analyze/upgrade" {
+		if path(p) != "rules" && path(p) != "analyze" && path(p) != "analyze/upgrade" && path(p) != "snapshots/timeline" {
 			continue
 		}
 		for _, file := range p.Syntax {

@@ -6,6 +6,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"math/bits"
@@ -113,6 +114,22 @@ func (id NodeID) MarshalText() ([]byte, error) { return []byte(id.String()), nil
 func (id *NodeID) UnmarshalJSON(text []byte) (err error) {
 	*id, err = ParseNodeID(strings.Trim(string(text), `"`))
 	return err
+}
+
+// An OptionalNodeID is the id of a node, or 0 for none.
+type OptionalNodeID NodeID
+
+// MarshalText prints the id in reports: "N4", and nothing for no node.
+func (id OptionalNodeID) MarshalText() ([]byte, error) {
+	if id == 0 {
+		return nil, nil
+	}
+	return NodeID(id).MarshalText()
+}
+
+// UnmarshalText reads it from a saved report.
+func (id *OptionalNodeID) UnmarshalText(text []byte) error {
+	return (*NodeID)(id).UnmarshalJSON([]byte(cmp.Or(string(text), "0")))
 }
 
 // ParseNodeID reads "N4" or "4".

@@ -55,7 +55,7 @@ func (g *gatherer) gather(given string) error {
 	if dir == standardInput {
 		in := bufio.NewReaderSize(g.stdin, logHead)
 		if head, _ := in.Peek(logHead); serverlog.IsLog(head) {
-			logs, err := serverlog.ReadFrom(in, text.Held(stdinName, nil))
+			logs, err := serverlog.ReadFrom(in, text.Held(stdinName, nil), nil)
 			g.logs = append(g.logs, logs...)
 			return err
 		}

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/text"
 )
 
 // Join puts together what each server wrote: into rotated files, standard output and standard error, or what a tool split up. All logs are of
@@ -105,7 +104,7 @@ func (l *Log) findProcesses() {
 			process.Name, process.looks = cmp.Or(m.By.Name, process.Name), false
 		case Up:
 			process.works, process.looks = true, false
-		case NotJoined, Unprovisioned:
+		case NotJoined:
 			process.looks = true
 		case Ending, Failed:
 			ending = true
@@ -252,34 +251,12 @@ func (l *Log) correct(ahead Time) {
 	}
 }
 
-// A Trouble is something that was wrong when the logs end. Its kind is one of
-//
-//   - Failed: the server ends at each start;
-//   - NotJoined: it does not find its cluster;
-//   - ProcessorFailed: it does not start partition ID;
-//   - StoreClosed: its log server takes no records;
-//   - NotExtended: log ID takes no records, and gets no new segment.
-type Trouble struct {
-	Kind Kind
-	Node cluster.NodeID // 0 if it is not known
-	ID   uint32
-	// Since and Last are when the logs have it first and last, and Count how often.
-	Since, Last Time
-	Count       int
-	Reason      Reason
-	// Invocation is what ends partition ID again and again; empty if the logs do not name one.
-	Invocation string
-	// At is the last message about it.
-	At text.Position
-
-	over bool // unless it comes back
-}
-
 // comesBack is how soon an invocation ends its partition again, at most: Restate starts the partition anew after up to half a minute.
 const comesBack = 5 * Minute
 
-// Troubles lists what was wrong when the logs end, causes before their effects and then by time.
-func Troubles(logs []*Log) (troubles []Trouble) {
+// Troubles says why something does not work when the logs end, the oldest first: a server ends at each start (Failed), does not start a
+// partition (ProcessorFailed), or takes no records (StoreClosed). Each is the last message about it, stands for all before, and has a reason.
+func Troubles(logs []*Log) (troubles []Message) {
 	for _, log := range logs {
 		final := log.Processes[len(log.Processes)-1]
 		goesOn := func(other *Log) bool {
@@ -290,41 +267,37 @@ func Troubles(logs []*Log) (troubles []Trouble) {
 			troubles = append(troubles, log.troubles(final)...)
 		}
 	}
-	isEffect := map[Reason]int{NoLog: 1}
-	slices.SortStableFunc(troubles, func(a, b Trouble) int {
-		return cmp.Or(isEffect[a.Reason]-isEffect[b.Reason], cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Since, b.Since), cmp.Compare(a.ID, b.ID))
+	slices.SortStableFunc(troubles, func(a, b Message) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.At, b.At), cmp.Compare(a.ID, b.ID))
 	})
 	return troubles
 }
 
 // troubles lists what is wrong with the last process of a server, in any order.
-func (l *Log) troubles(final *Process) []Trouble {
-	all := make(map[repetition]Trouble)
+func (l *Log) troubles(final *Process) []Message {
+	all, over := make(map[repetition]Message), make(map[repetition]bool)
 	for _, m := range l.Messages {
 		for _, kind := range solves[m.Kind] {
-			t := all[repetition{kind: kind, id: m.ID}]
-			t.over = true
-			all[repetition{kind: kind, id: m.ID}] = t
+			over[repetition{kind: kind, id: m.ID}] = true
 		}
-		lasts := m.Kind == ProcessorFailed || m.Kind == NotExtended || m.Kind == StoreClosed || m.Kind == NotJoined && final.Node.ID == 0
-		if neverWorked := m.Kind == Failed && !m.By.works && !final.works; !neverWorked && !(lasts && m.By == final) {
+		lasts := (m.Kind == ProcessorFailed || m.Kind == StoreClosed) && m.By == final
+		if neverWorked := m.Kind == Failed && !m.By.works && !final.works; !neverWorked && !lasts {
 			continue
 		}
-		t := all[repetition{kind: m.Kind, id: m.ID}]
-		if t.Kind == 0 || t.over && (m.About == "" || m.About != t.Invocation) {
-			t = Trouble{Kind: m.Kind, Node: m.By.Node.ID, ID: m.ID, Since: m.At}
+		key := repetition{kind: m.Kind, id: m.ID}
+		if before, known := all[key]; known && (!over[key] || m.About != "" && m.About == before.About) {
+			m.absorbs(before, 1<<62)
+			m.About = cmp.Or(m.About, before.About)
+			if before.Reason != "" && before.Reason != noLog {
+				m.Reason = before.Reason
+			}
 		}
-		t.Last, t.Count = max(t.Last, m.Last), t.Count+int(m.Count)
-		t.At, t.over = m.Source.At(m.Offset, ""), false
-		t.Invocation = cmp.Or(m.About, t.Invocation)
-		if t.Reason == "" || t.Reason == NoLog {
-			t.Reason = m.Reason
-		}
-		all[repetition{kind: m.Kind, id: m.ID}] = t
+		all[key], over[key] = m, false
 	}
-	return slices.DeleteFunc(slices.Collect(maps.Values(all)), func(t Trouble) bool {
-		return t.over && (t.Invocation == "" || t.Count < 2 || final.Last-t.Last > comesBack)
+	maps.DeleteFunc(all, func(key repetition, m Message) bool {
+		return m.Reason == "" || m.Reason == noLog || over[key] && (m.About == "" || m.Count < 2 || final.Last-m.Last > comesBack)
 	})
+	return slices.Collect(maps.Values(all))
 }
 
 // Alone are the names of the servers that look for a cluster and have not joined one; "The server" for one without a name.

@@ -18,8 +18,8 @@ func TestTheInvocationThatEndsAPartition(t *testing.T) {
 		{panicked + "|" + exited + "crashed|" + start + " partition_id=1|" + panicked + "|" + exited + "crashed|" + start + " partition_id=1", poison},
 		{exited + "cannot apply " + poison + ": no journal|" + start + " partition_id=1|" + exited + "cannot apply " + poison + ": no journal", poison},
 		{panicked + "|" + exited + "crashed|" + start + " partition_id=1", "none"},                                         // it was over after the first time
-		{exited + "crashed|" + start + " partition_id=1|" + exited + "crashed", ""},                                        // nobody is named
-		{panicked + "|||" + exited + "crashed", ""},                                                                        // something else had crashed, some seconds before
+		{exited + "crashed|" + start + " partition_id=1|" + exited + "crashed", "none"},                                    // nobody is named
+		{panicked + "|||" + exited + "crashed", "none"},                                                                    // something else had crashed, some seconds before
 		{strings.Repeat(exited+"cannot apply "+poison+"|"+start+" partition_id=1|", 3) + strings.Repeat("|", 400), "none"}, // it has worked for long
 	} {
 		log := []byte("2026-12-22T07:00:00.000000Z  INFO restate_node: My Node ID is N1:2\n")
@@ -31,7 +31,7 @@ func TestTheInvocationThatEndsAPartition(t *testing.T) {
 		}
 		got := "none"
 		for _, trouble := range Troubles(read(t, log)) {
-			got = trouble.Invocation
+			got = trouble.About
 		}
 		if got != example.want {
 			t.Errorf("%.200s: got %q, want %q", example.messages, got, example.want)

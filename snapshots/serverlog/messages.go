@@ -17,15 +17,14 @@ type Kind uint8
 
 // The kinds of messages.
 const (
-	Starting      Kind = iota + 1 // the first message of a process
-	Joined                        // which node the process is
-	Unprovisioned                 // the process found no data in its directory
-	NotJoined                     // the cluster does not answer, or does not exist
-	Up                            // the process does all its work
-	Stopping                      // somebody stops the process
-	Ending                        // it stops for whatever reason, and is wrong about others from then on
-	Ended                         // the last message of a process that stopped in order
-	Failed                        // why a process ends
+	Starting  Kind = iota + 1 // the first message of a process
+	Joined                    // which node the process is
+	NotJoined                 // the process has no cluster: that does not answer, or does not exist
+	Up                        // the process does all its work
+	Stopping                  // somebody stops the process
+	Ending                    // it stops for whatever reason, and is wrong about others from then on
+	Ended                     // the last message of a process that stopped in order
+	Failed                    // why a process ends
 
 	Died         // the writer takes Peer for dead, and heard of it last before Wait; Number is 1 if it had just heard of it again
 	Left         // Peer is gone after it said good-bye
@@ -80,7 +79,7 @@ type form struct {
 var forms = map[string]form{
 	"Starting Restate Server ":              {kind: Starting},
 	"My Node ID is N":                       {kind: Joined},
-	"Cluster has not been provisioned, yet": {kind: Unprovisioned},
+	"Cluster has not been provisioned, yet": {kind: NotJoined},
 	"Failed to join the ":                   {kind: NotJoined},
 	"Restate node roles [":                  {kind: Up},
 	"Received signal, starting shutdown":    {kind: Stopping},
@@ -170,8 +169,8 @@ const (
 	OtherWasQuicker Reason = "another node was quicker"
 	// Continues is no trouble: the partition goes on from a snapshot.
 	Continues Reason = "the log was trimmed, and it continues from a snapshot"
-	// NoLog is an effect: whatever keeps the log from being created is the cause.
-	NoLog Reason = "its log does not exist yet"
+	// noLog is an effect: whatever keeps the log from being created is the cause.
+	noLog Reason = "its log does not exist yet"
 	// Replaced says that a second process was started as the same node. Restate ends the first one then.
 	Replaced Reason = "a second process was started as the same node"
 	// People can repair these.
@@ -210,7 +209,7 @@ var reasons = []struct {
 	{"store for partition", "its local store is ahead of the log, and has to be replaced"},
 	{"not enough candidate nodes", "there are too few log servers for the configured replication"},
 	{"cannot find the tail", "too few log servers answer"},
-	{"no log exists", NoLog},
+	{"no log exists", noLog},
 }
 
 // reasonOf finds the reason in an error message.

@@ -22,21 +22,18 @@ const (
 
 // Read reads a log, whatever a tool put before its lines or around them. There is one Log for each writer. Its memory grows with what the log
 // tells, not with its size. The error says why it could not be read to its end.
-func Read(source *text.Source) ([]*Log, error) { return Each(source, nil) }
-
-// Each is Read that also hands out all messages, in order. Their fields follow them, whatever the format of the log.
-func Each(source *text.Source, do func(Line)) ([]*Log, error) {
+func Read(source *text.Source) ([]*Log, error) {
 	f, err := source.OpenRegular()
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	return readAll(f, &output{source: source, each: do})
+	return ReadFrom(f, source, nil)
 }
 
-// ReadFrom reads a log as it comes. The source is where it comes from.
-func ReadFrom(log io.Reader, source *text.Source) ([]*Log, error) {
-	return readAll(log, &output{source: source})
+// ReadFrom reads a log as it comes from a source. It hands out all messages, in order, unless each is nil.
+func ReadFrom(log io.Reader, source *text.Source, each func(Line)) ([]*Log, error) {
+	return readAll(log, &output{source: source, each: each})
 }
 
 // IsLog reports whether a file that starts like this is a log of a server.

@@ -14,7 +14,7 @@ import (
 // event is something that happened once to a node, or to none.
 func (n *node) event(at Time, kind, format string, arguments ...any) Event {
 	what := fmt.Sprintf(format, arguments...)
-	return Event{Time: at, Last: at, Count: 1, Node: n.ID, Name: n.called, Kind: kind, What: what, Title: strings.TrimSpace(n.called + " " + what)}
+	return Event{Time: at, Last: at, Count: 1, Node: cluster.OptionalNodeID(n.ID), Name: n.called, Kind: kind, What: what, Title: strings.TrimSpace(n.called + " " + what)}
 }
 
 // events tells what happened.
@@ -32,8 +32,8 @@ func (v *view) events() []Event {
 		list = append(list, e)
 	}
 	for _, e := range v.Changes {
-		if id, _ := cluster.ParseNodeID(e.Node); e.Kind == removed && e.Time != 0 && v.From != 0 { // no log tells of removals
-			list = append(list, cmp.Or(v.nodes[id], &node{Node: Node{ID: e.Node}, called: e.Name}).event(e.Time, removed, "%s", e.What))
+		if id := cluster.NodeID(e.Node); e.Kind == removed && e.Time != 0 && v.From != 0 { // no log tells of removals
+			list = append(list, cmp.Or(v.nodes[id], &node{Node: Node{ID: id}, called: e.Name}).event(e.Time, removed, "%s", e.What))
 		}
 	}
 	changed := v.kinds[serverlog.MembersChanged]
@@ -57,13 +57,13 @@ func (v *view) eventsOf(n *node) (list []Event) {
 			e.Last, e.Count = max(away.To, away.Failed), away.Starts
 			list, why = append(list, e), ""
 		case away.Cause.Paused() && away.To != 0:
-			what += " for " + Length(away.length())
+			what += " for " + wording.Length(away.length())
 		case away.AtLeast:
 			what = "started after a crash that nobody saw"
 		case away.To == 0 && v.To-away.From > minute:
 			what += ", and did not come back"
 		case away.length() <= briefly:
-			what += ", back after " + Length(away.length()) + n.changed(away.To)
+			what += ", back after " + wording.Length(away.length()) + n.changed(away.To)
 		}
 		list = append(list, n.event(away.From, string(away.Cause), "%s%s", what, why))
 		if away.To-away.From > briefly && !away.Cause.Paused() {
@@ -71,7 +71,7 @@ func (v *view) eventsOf(n *node) (list []Event) {
 		}
 	}
 	if side := map[bool]string{true: "ahead of", false: "behind"}[n.ahead > 0]; n.Log && n.ahead != 0 {
-		list = append(list, n.event(n.processes[0].First, "clock", "had a clock %s %s the others: its times are corrected", Length(n.ahead.Abs()), side))
+		list = append(list, n.event(n.processes[0].First, "clock", "had a clock %s %s the others: its times are corrected", wording.Length(n.ahead.Abs()), side))
 	}
 	if n.speaks() == 0 && n.processes[0].First > v.From+minute {
 		list = append(list, n.event(n.processes[0].First, joined, "joined as a new node"))
@@ -228,8 +228,8 @@ func (v *view) links() (list []Event) {
 		}
 		for _, id := range blamed {
 			by, of := v.node(m.By.Node.ID), v.node(id)
-			if by.id != 0 && of.id != 0 && !by.isAway(m.At, 0) && !of.isAway(m.At+sameMoment, sameMoment+briefly) {
-				blames = append(blames, blame{Interval{From: from, To: m.Last}, by.id, id, m.Kind == serverlog.WriteFailed})
+			if by.ID != 0 && of.ID != 0 && !by.isAway(m.At, 0) && !of.isAway(m.At+sameMoment, sameMoment+briefly) {
+				blames = append(blames, blame{Interval{From: from, To: m.Last}, by.ID, id, m.Kind == serverlog.WriteFailed})
 			}
 		}
 	}
@@ -244,7 +244,7 @@ func (v *view) links() (list []Event) {
 			both, harms = both || b.by != cut[0].by, harms || b.harms
 		}
 		if both && harms {
-			e := new(node).event(span.From, cutLink, "%s and %s did not reach each other for %s", v.node(nodes[0]).called, v.node(nodes[1]).called, Length(span.length()))
+			e := new(node).event(span.From, cutLink, "%s and %s did not reach each other for %s", v.node(nodes[0]).called, v.node(nodes[1]).called, wording.Length(span.length()))
 			e.Last = span.To
 			list = append(list, e)
 		}

@@ -31,7 +31,7 @@ func TestNodesAreBounded(t *testing.T) {
 		lines = append(lines, fmt.Sprintf("%f INFO restate_node::failure_detector: N%d:1 transitioned from Alive to Dead(gossip-age=10)", 20+float64(i/2)/1e6, 2+i/2))
 	}
 	got := timeline.New(readLog(t, lines...))
-	if len(got.Nodes) != 1024 || !slices.ContainsFunc(got.Holes, func(hole string) bool { return strings.Contains(hole, "more than 1,024 nodes") }) {
+	if len(got.Nodes) != 1024 || !slices.ContainsFunc(got.Holes, func(hole string) bool { return strings.Contains(hole, "1,024 nodes or more") }) {
 		t.Errorf("%d nodes, and not known: %q", len(got.Nodes), got.Holes)
 	}
 	if told := got.Told(0); len(told) != 1 || !strings.HasSuffix(told[0].Name, " and 1,016 more") {
@@ -45,5 +45,18 @@ func TestANodeIsNamedOnceInAnEvent(t *testing.T) {
 		if e.Name != "N2" {
 			t.Errorf("%q %s", e.Name, e.What)
 		}
+	}
+}
+
+// Events that are told together lose nothing at a comma, be it in a name or between the numbers of logs.
+func TestCommasCutNothingOff(t *testing.T) {
+	const what = "logs 0, 2 reconfigured by hand"
+	got := timeline.Timeline{Events: []timeline.Event{
+		{Time: 1, Last: 1, Count: 1, Kind: "reconfigured", What: what},
+		{Time: 2, Last: 2, Count: 1, Kind: "cut off", Name: "east, 1", What: "was cut off from the others"},
+		{Time: 5e9, Last: 5e9, Count: 1, Kind: "reconfigured", What: what},
+	}}
+	if told := got.Told(2); len(told) != 2 || told[0].Title != what || told[1].Title != "east, 1 was cut off from the others" {
+		t.Errorf("%+v", told)
 	}
 }

@@ -26,9 +26,6 @@ func (t *Timeline) conclude() {
 	inVain := slices.IndexFunc(t.Events, func(e Event) bool { return e.Kind == notStarting && len(e.Partitions) == 0 })
 	t.Cause = ""
 	switch {
-	case t.unread != "":
-		t.Headline = "Not known. " + t.unread
-		return
 	case t.To == 0:
 		t.Headline = "Without server logs, it is not known which partitions answered."
 	case t.total == 0 && inVain >= 0:
@@ -73,8 +70,8 @@ func (t *Timeline) over() string {
 	return " Since " + t.Clock(since) + map[bool]string{false: ", all", true: ", the chosen partitions"}[len(t.Partitions) < t.total] + " answer."
 }
 
-// noticed is how long an outage lasts that people ask about, and mostOthers how many of them are listed.
-const noticed, mostOthers = 10 * second, 4
+// noticed is how long an outage lasts that people ask about.
+const noticed = 10 * second
 
 // others says when there were more outages than the worst one.
 func (t *Timeline) others(all []outage, worst outage) string {
@@ -82,13 +79,11 @@ func (t *Timeline) others(all []outage, worst outage) string {
 	span := worst.span()
 	for _, o := range all {
 		if _, most := o.lengths(t.To); o.span().To != 0 && !o.span().overlaps(span) && most >= noticed {
-			more = append(more, "at "+t.Clock(o[0].From)+" for "+Length(most))
+			more = append(more, "at "+t.Clock(o[0].From)+" for "+wording.Length(most))
 		}
 	}
 	if len(more) == 0 {
 		return ""
-	} else if rest := len(more) - mostOthers; rest > 0 {
-		more = append(more[:mostOthers], fmt.Sprintf("%d more", rest))
 	}
 	return wording.Agree(len(more), " Another outage was ", " Other outages were ") + wording.And(more) + "."
 }
@@ -106,12 +101,12 @@ func (t *Timeline) sentence(o outage) string {
 	case !slices.ContainsFunc(o, func(s silence) bool { return s.To != 0 }):
 		return fmt.Sprintf("%s since %s.", lasts, at)
 	case len(o) > 8 || most-least < 2*second && span.To != 0:
-		return fmt.Sprintf("%s for %s%s, from %s on.", what, atLeast[span.AtLeast], between(least, most), at)
+		return fmt.Sprintf("%s for %s%s, from %s on.", what, atLeast[span.AtLeast], wording.Between(least, most), at)
 	}
 	var parts []string
 	all := groups(o, Interval.length, second)
 	for _, group := range all {
-		how := " for " + atLeast[group[0].AtLeast] + Length(group[0].length())
+		how := " for " + atLeast[group[0].AtLeast] + wording.Length(group[0].length())
 		if group[0].To == 0 {
 			how = " until the end of the logs"
 		}
@@ -125,7 +120,7 @@ func (t *Timeline) cause(o outage) string {
 	span := o.span()
 	during := func(kind string, in Interval, least Time) int {
 		return slices.IndexFunc(t.Events, func(e Event) bool {
-			return e.Kind == kind && e.Node == "" && e.Last-e.Time >= least && in.overlaps(Interval{From: e.Time, To: e.Last})
+			return e.Kind == kind && e.Node == 0 && e.Last-e.Time >= least && in.overlaps(Interval{From: e.Time, To: e.Last})
 		})
 	}
 	began := within(t.away, span.From-sameMoment, span.From+sameMoment+1)
@@ -138,8 +133,8 @@ func (t *Timeline) cause(o outage) string {
 		text = t.leaving(began, span.From)
 	case cut >= 0:
 		text = t.Events[cut].What
-	case len(o) > 1:
-		text = strings.Replace(text, "Its log", "One log after the other", 1)
+	case len(o) > 1 && span.Why == waits:
+		text = "One log after the other waited for its next attempt"
 	}
 	if len(within(t.NoMajority, span.From-sameMoment, span.From+sameMoment+1)) > 0 {
 		text += ", and the metadata store lost its majority"
@@ -165,7 +160,7 @@ func (t *Timeline) leaving(near []Absence, at Time) string {
 		inTurn = inTurn || a.From-first.From > second && min(first.end(), last.end()) <= a.From
 		names, last = append(names, a.name), a
 	}
-	verb := strings.Replace(verbs[cause], "was", "were", 1)
+	verb := plural(verbs[cause])
 	if len(names) > 1 && !inTurn {
 		slices.Sort(names)
 		return wording.And(names) + " " + verb + " at the same moment"
@@ -191,7 +186,7 @@ func (t *Timeline) leaving(near []Absence, at Time) string {
 	if cause == Stopped && last.To != 0 {
 		verb, until = "were restarted", last.To
 	}
-	return wording.And(names) + " " + verb + " one after the other within " + Length(until-first.From)
+	return wording.And(names) + " " + verb + " one after the other within " + wording.Length(until-first.From)
 }
 
 // A silence is a time in which one partition did not answer.
@@ -254,8 +249,8 @@ func (o outage) subject(total int) string {
 	if len(o) == 2 {
 		return "partitions " + wording.And(idsOf(o))
 	}
-	if name := wording.Numbered("partition", idsOf(o)); strings.Count(name, ",") < 4 {
-		return name
+	if len(cluster.Ranges(idsOf(o))) <= 4 {
+		return wording.Numbered("partition", idsOf(o))
 	}
 	return fmt.Sprintf("%d of %s", len(o), wording.Count(total, "partition"))
 }
@@ -273,26 +268,16 @@ func (t *Timeline) effects() {
 	for _, o := range groups(silencesOf(t.Partitions), Interval.begins, sameMoment) {
 		least, most := o.lengths(t.To)
 		told := most > briefly && t.answers(o)
-		what := o.subject(t.total) + " did not answer for " + between(least, most)
+		what := o.subject(t.total) + " did not answer for " + wording.Between(least, most)
 		if lasts := o.span().To == 0 || told; lasts && t.whole && len(o) == t.total {
 			what = "no partition answers"
 		} else if lasts {
 			what = o.subject(t.total) + " " + wording.Agree(len(o), "stops", "stop")
 		}
 		if e := t.closest(o[0].From); e != nil {
-			e.Effect, e.Harm = listed(e.Effect, "; ", what), true
+			e.Effect, e.Harm = also(e.Effect, what), true
 		}
 	}
-}
-
-// listed adds those parts to a list that it does not have yet.
-func listed(list, separator, more string) string {
-	for part := range strings.SplitSeq(more, separator) {
-		if !strings.Contains(separator+list+separator, separator+part+separator) && part != "" {
-			list = strings.TrimPrefix(list+separator+part, separator)
-		}
-	}
-	return list
 }
 
 // closest returns the event that a silence began with; nil if there is none.
@@ -336,7 +321,7 @@ func (t *Timeline) answers(o outage) bool {
 				parts[len(parts)-1] += " or soon after"
 			}
 		}
-		e.Effect = listed(e.Effect, "; ", strings.Join(parts, ", "))
+		e.Effect = also(e.Effect, strings.Join(parts, ", "))
 	}
 	return len(again) > 0
 }

@@ -102,7 +102,7 @@ func (v *view) changes(before, now *snapshots.Snapshot) (list []Event) {
 			when = Time(at.UnixNano())
 		}
 		if of != nil {
-			n.ID, n.called = of.ID.String(), of.String()
+			n.ID, n.called = of.ID, of.String()
 		}
 		list = append(list, n.event(when, kind, format, arguments...))
 	}

@@ -72,7 +72,7 @@ func (v *view) holes(logs []*serverlog.Log) []string {
 	say(v.strangers > 0 && !mixed, wording.Counted(v.strangers, "log", "does not say which node wrote it", "do not say which nodes wrote them"), mayMiss, " More lines may tell it.")
 	say(v.strangers == 0 && len(missing) > 0, wording.Say(missing, "has no log here: what it led is not known.", "have no log here: what they led is not known."))
 	say(v.since != 0, "There are too many events: those before ", v.since.UTC().Format(time.DateTime), " are left out. Cut the logs to see them.")
-	say(v.crowded, "The logs name more than ", wording.Count(mostNodes, "node"), ": the others are left out.")
+	say(len(v.all) == mostNodes, "The logs name ", wording.Count(mostNodes, "node"), " or more: any others are left out.")
 	say(len(rough) > 0, "The ", wording.Agree(len(rough), "log of ", "logs of "), wording.Say(rough, "has", "have"), " times in whole seconds: outages under 3 s may be missing.")
 	calm := len(v.away) == 0 && slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Warnings > 0 }) // a server has no reason to warn then
 	say(!calm && len(quiet) > 0, "The ", wording.Agree(len(quiet), "log", "logs"), " of ", wording.Say(quiet, "has", "have"), " no warning at all. The levels were lost, or standard error is missing", mayMiss)
@@ -147,13 +147,17 @@ const mostNames = 8
 // Told are the events as people want them: what happened to several nodes at once is one, and there are at most so many. If there are
 // more, events of the same kind are told together, with their count and span: routine first, and last what harmed somebody. All are told if most
 // is 0.
-func (t *Timeline) Told(most int) []Event {
-	var told []Event
-	for _, same := range runs(t.Events, second, func(e Event) (string, Interval) { return e.Kind + e.What, Interval{From: e.Time, To: e.Time} }) {
-		told = append(told, together(same))
-	}
+func (t *Timeline) Told(most int) (told []Event) {
 	kinds := slices.Clone(routine)
-	for _, e := range told {
+	for _, same := range runs(t.Events, second, func(e Event) (string, Interval) { return e.Kind + e.What, Interval{From: e.Time, To: e.Time} }) {
+		e := same[0]
+		e.names = []string{e.Name}
+		for _, other := range same[1:] {
+			e.names = append(e.names, other.Name)
+			e.Effect, e.Harm = also(e.Effect, other.Effect), e.Harm || other.Harm
+		}
+		e.names = slices.Compact(slices.Sorted(slices.Values(e.names)))
+		told = append(told, e)
 		if !slices.Contains(kinds, e.Kind) {
 			kinds = append(kinds, e.Kind)
 		}
@@ -172,13 +176,12 @@ func (t *Timeline) Told(most int) []Event {
 		if e.Last > e.Time+briefly && e.Count > 1 {
 			e.What += fmt.Sprintf(", %s until %s", wording.Count(e.Count, "time"), t.Clock(e.Last))
 		}
-		if rest, was := strings.CutPrefix(e.What, "was "); was && strings.Contains(e.Name, ", ") {
-			e.What = "were " + rest
+		if kind := Cause(e.Kind); len(e.names) > 1 && (kind == removed || kind == CutOff || kind == Slow) {
+			e.What = plural(e.What)
 		}
-		names := strings.Split(e.Name, ", ")
-		e.Title = strings.TrimSpace(wording.And(names) + " " + e.What)
-		if len(names) > mostNames {
-			e.Name = wording.And(names)
+		e.Name, e.Title = strings.Join(e.names, ", "), strings.TrimSpace(wording.And(e.names)+" "+e.What)
+		if len(e.names) > mostNames {
+			e.Name = wording.And(e.names)
 		}
 	}
 	return told
@@ -186,17 +189,6 @@ func (t *Timeline) Told(most int) []Event {
 
 // Routine reports whether an event is of a kind that happens every day, and harmed nobody.
 func (e *Event) Routine() bool { return !e.Harm && slices.Contains(routine, e.Kind) }
-
-// together is one event for the same that happened to several nodes.
-func together(same []Event) Event {
-	e := same[0]
-	e.Node, e.Name = "", ""
-	for _, other := range slices.SortedStableFunc(slices.Values(same), func(a, b Event) int { return cmp.Compare(a.Name, b.Name) }) {
-		e.Node, e.Name = listed(e.Node, ", ", other.Node), listed(e.Name, ", ", other.Name)
-		e.Effect, e.Harm = listed(e.Effect, "; ", other.Effect), e.Harm || other.Harm
-	}
-	return e
-}
 
 // folded tells events of a kind together that happened within some time of each other, and either harmed somebody or not.
 func folded(events []Event, kind string, harm bool, within Time) (list []Event) {
@@ -211,8 +203,10 @@ func folded(events []Event, kind string, harm bool, within Time) (list []Event) 
 			first := &list[last]
 			first.Count, first.Last = first.Count+e.Count, e.Last
 			first.Effect = map[bool]string{true: "each time, partitions did not answer"}[harm]
-			first.What, _, _ = strings.Cut(first.What, ", ")
-			first.Name = listed(first.Name, ", ", e.Name)
+			first.names = append(first.names, slices.DeleteFunc(e.names, func(name string) bool { return slices.Contains(first.names, name) })...)
+			if e.What != first.What { // nodes were away for different times
+				first.What = cmp.Or(verbs[Cause(kind)], first.What)
+			}
 		}
 	}
 	return list
@@ -236,25 +230,28 @@ func (t *Timeline) Select(s Selection) {
 		t.Partitions[i].Unknown = slices.DeleteFunc(t.Partitions[i].Unknown, out)
 	}
 	t.NoMajority = slices.DeleteFunc(t.NoMajority, out)
-	if out(Interval{From: t.From, To: t.To}) {
-		t.unread = "The logs have nothing from that time: they go from " + t.Clock(t.From) + " to " + t.Clock(t.To) + "."
-	} else if s.Since != 0 && s.Since < t.From {
+	read := Interval{From: t.From, To: t.To}
+	if !out(read) && s.Since != 0 && s.Since < t.From {
 		t.Holes = append(t.Holes, "The logs begin at "+t.Clock(t.From)+": what happened before is missing.")
 	}
+	unread := "Not known. The logs have nothing from that time: they go from " + t.Clock(t.From) + " to " + t.Clock(t.To) + "."
 	t.From, t.To = max(t.From, s.Since), min(t.To, window.end())
 	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool { return len(e.Partitions) > 0 && !slices.ContainsFunc(e.Partitions, chosen) })
 	t.effects()
 	t.conclude()
+	if out(read) {
+		t.Headline, t.Cause = unread, ""
+	}
 	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool {
-		isIt := func(given string) bool { return slices.Contains(t.Called(given), e.Node) }
+		isIt := func(given string) bool { return slices.Contains(t.Called(given), cluster.NodeID(e.Node)) }
 		return out(Interval{From: e.Time, To: e.Last}) || len(s.Nodes) > 0 && !slices.ContainsFunc(s.Nodes, isIt)
 	})
 }
 
 // Called are the ids of the nodes with an id or a name.
-func (t *Timeline) Called(name string) (ids []string) {
+func (t *Timeline) Called(name string) (ids []cluster.NodeID) {
 	for _, n := range t.Nodes {
-		if strings.EqualFold(n.ID, name) || n.Name == name {
+		if strings.EqualFold(n.ID.String(), name) || n.Name == name {
 			ids = append(ids, n.ID)
 		}
 	}

@@ -18,7 +18,7 @@ func (v *view) findAbsences() {
 		by, peer := v.node(m.By.Node.ID), v.node(m.Peer.ID)
 		switch m.Kind {
 		case serverlog.Stopping, serverlog.PeerStopping:
-			v.node(cmp.Or(m.Peer.ID, by.id)).leaves(m.At, Stopped)
+			v.node(cmp.Or(m.Peer.ID, by.ID)).leaves(m.At, Stopped)
 		case serverlog.Ending, serverlog.Failed:
 			ending[m.By] = ending[m.By] || m.Kind == serverlog.Ending
 			away := by.leaves(m.At, Ended)
@@ -54,7 +54,7 @@ func (v *view) findAbsences() {
 	}
 	for _, n := range v.all {
 		for _, away := range n.Away {
-			away.node, away.name = n.id, n.called
+			away.node, away.name = n.ID, n.called
 			v.away = append(v.away, away)
 		}
 		v.Nodes = append(v.Nodes, n.Node)
@@ -111,7 +111,7 @@ func (v *view) starts(n *node, at Time) {
 	away, p := Absence{Interval: Interval{From: at, To: at, AtLeast: true}, Cause: Crashed}, n.processes[i-1].Process
 	// If all crashed at almost the same time, the last thing that they wrote is that they lost each other.
 	for _, m := range some(v.kinds[serverlog.Disconnected], p.Last-second, at) {
-		if away.AtLeast && (m.By == p || m.Peer.ID == n.id) && m.By.Last < m.At+second {
+		if away.AtLeast && (m.By == p || m.Peer.ID == n.ID) && m.By.Last < m.At+second {
 			away.From, away.AtLeast = m.At, false
 		}
 	}
@@ -157,7 +157,7 @@ func (v *view) witnesses(dead *node, at Time) (count int, more bool) {
 
 // died takes over that a node is dead for another one, if most of those agree that can tell.
 func (v *view) died(m message, by, peer *node) {
-	if last := peer.lastAway(never); peer.id == 0 || last != nil && last.To == 0 && last.Up == 0 && !last.AtLeast {
+	if last := peer.lastAway(never); peer.ID == 0 || last != nil && last.To == 0 && last.Up == 0 && !last.AtLeast {
 		return // it is away already
 	}
 	returns := some(peer.heard[serverlog.Returned], m.At, never)
@@ -261,7 +261,7 @@ func (v *view) findGaps() {
 func (v *view) expect(said message) {
 	same := func(m message) bool { return m.Peer.ID == said.Peer.ID && m.Kind != serverlog.Disconnected }
 	for _, n := range v.all {
-		runs := n.Log && n.id != said.Peer.ID && !n.isAway(said.At+2*sameMoment, briefly) && said.At+sameMoment < v.To
+		runs := n.Log && n.ID != said.Peer.ID && !n.isAway(said.At+2*sameMoment, briefly) && said.At+sameMoment < v.To
 		if runs && !slices.ContainsFunc(within(n.messages, said.At-sameMoment, said.At+2*sameMoment), same) {
 			n.lacks(said.At)
 		}
@@ -274,18 +274,19 @@ func (v *view) lostMajority() []Interval {
 	changed := v.kinds[serverlog.MembersChanged]
 	for _, a := range v.away {
 		i := before(changed, a.From+1)
-		if i == 0 {
+		if i == 0 || len(changed[i-1].Nodes) == 0 {
 			continue
 		}
-		var returns []Time // of the members that are away
-		for _, id := range changed[i-1].Nodes {
+		members := changed[i-1].Nodes
+		var returns []Time // of those that are away
+		for _, id := range members {
 			if n := v.node(id); n.isAway(a.From, 0) {
 				returns = append(returns, n.lastAway(a.From).end())
 			}
 		}
 		slices.Sort(returns)
-		if tooMany := len(returns) - (len(changed[i-1].Nodes)-1)/2; tooMany > 0 {
-			back := returns[tooMany-1]
+		if lacking := cluster.Majority(len(members)) - (len(members) - len(returns)); lacking > 0 {
+			back := returns[lacking-1]
 			if won := within(v.kinds[serverlog.MajorityWon], back, back+briefly); len(won) > 0 {
 				back = won[0].At
 			}

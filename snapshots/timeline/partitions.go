@@ -68,7 +68,7 @@ func (v *view) partition(id uint32) Partition {
 		}
 		for _, m := range within(about, r.From, r.end()) {
 			switch {
-			case r.id == 0 || r.id != m.By.Node.ID || r.isAway(m.At, 0): // others replace a node that is cut off
+			case r.ID == 0 || r.ID != m.By.Node.ID || r.isAway(m.At, 0): // others replace a node that is cut off
 			case m.Kind == serverlog.WriteFailed:
 				s := v.unwritten(m, reigns)
 				add(s, (s.To != 0 || s.From >= v.complete) && !v.mayHide(s, r.node) && (!v.whole || next.epoch <= r.epoch+2))
@@ -86,11 +86,11 @@ func (v *view) partition(id uint32) Partition {
 func (v *view) certain(r, next reign, about []message) Time {
 	during := within(about, r.From+sameMoment, r.end())
 	ofOther := func(m message) bool {
-		return m.Kind == serverlog.Improving && (m.By.Node.ID != r.id || m.By.First > r.From)
+		return m.Kind == serverlog.Improving && (m.By.Node.ID != r.ID || m.By.First > r.From)
 	}
 	// An election that fails uses up an epoch. Else somebody led unseen, and may have been the one that left.
 	skips := next.epoch > r.epoch+2 || next.epoch != 0 && len(within(r.Away, r.From, r.end())) == 0 && len(within(v.away, r.From, r.end())) > 0
-	leads := func(m message) bool { return m.fails() || m.Kind == serverlog.WriteFailed && m.By.Node.ID == r.id }
+	leads := func(m message) bool { return m.fails() || m.Kind == serverlog.WriteFailed && m.By.Node.ID == r.ID }
 	switch gap := firstOverlap(v.gaps, r.Interval); {
 	case next.follows(r):
 	case r.From < v.complete || skips && !slices.ContainsFunc(during, leads) || slices.ContainsFunc(during, ofOther):
@@ -191,7 +191,7 @@ func (v *view) shownReigns(about []message) (reigns []reign) {
 			add(max(m.By.First, by.lastAway(m.At).To), by)
 		case leader == nil:
 			add(max(m.By.First, v.From), by)
-		case leader.id != by.id && !leader.isAway(m.At, 0):
+		case leader.ID != by.ID && !leader.isAway(m.At, 0):
 			reigns = append(reigns, reign{Interval: Interval{From: m.At}, node: by, heard: true})
 		}
 	}
@@ -238,7 +238,7 @@ func (v *view) lastToLeave(nodes []cluster.NodeID, at Time) *Absence {
 // stood still goes on leading, unless it was replaced. One that stops leads until it ends its processor.
 func (v *view) leaderless(r reign, about []message) (silences []Interval) {
 	stopped := func(messages []message) int {
-		return slices.IndexFunc(messages, func(m message) bool { return m.Kind == serverlog.ProcessorStopped && m.By.Node.ID == r.id })
+		return slices.IndexFunc(messages, func(m message) bool { return m.Kind == serverlog.ProcessorStopped && m.By.Node.ID == r.ID })
 	}
 	for _, away := range within(r.Away, r.From, r.end()) {
 		if away.To == r.From {
@@ -257,7 +257,7 @@ func (v *view) leaderless(r reign, about []message) (silences []Interval) {
 		}
 	}
 	// Where servers do not name leaders, it may have followed by then.
-	if during := within(about, r.From+1, cmp.Or(r.To, v.To-briefly)); r.id != 0 && r.epoch != 0 && stopped(during) >= 0 {
+	if during := within(about, r.From+1, cmp.Or(r.To, v.To-briefly)); r.ID != 0 && r.epoch != 0 && stopped(during) >= 0 {
 		silences = append(silences, Interval{From: during[stopped(during)].At, To: r.To, Why: r.called + " gave it up"})
 	}
 	return silences

@@ -3,8 +3,6 @@ package timeline
 
 import (
 	"cmp"
-	"fmt"
-	"math"
 	"slices"
 	"sort"
 	"strings"
@@ -34,11 +32,10 @@ type Timeline struct {
 	// Holes say what the logs do not show, in sentences.
 	Holes []string `json:"holes"`
 
-	total  int       // of partitions, also of those that are left out
-	whole  bool      // the logs have everything from their beginning on
-	unread string    // why the logs say nothing about the chosen time
-	alone  []string  // servers that have not joined a cluster
-	away   []Absence // of all nodes, in the order of time
+	total int       // of partitions, also of those that are left out
+	whole bool      // the logs have everything from their beginning on
+	alone []string  // servers that have not joined a cluster
+	away  []Absence // of all nodes, in the order of time
 }
 
 // Clock is a time of the day in UTC, with the date if the timeline is long.
@@ -51,8 +48,8 @@ func (t *Timeline) Clock(at Time) string {
 
 // A Node is what happened to a node.
 type Node struct {
-	ID   string `json:"node"`
-	Name string `json:"name"`
+	ID   cluster.NodeID `json:"node"`
+	Name string         `json:"name"`
 	// Since is when the logs have it first.
 	Since Time `json:"since"`
 	// Log is true if there is a log of the node.
@@ -64,10 +61,10 @@ type Node struct {
 // An Event is something that happened.
 type Event struct {
 	Time Time `json:"time"`
-	// Node is that to which it happened, such as N2; empty for the cluster, its logs and partitions. Name is what people call it.
-	Node string `json:"node"`
-	Name string `json:"name,omitempty"`
-	Kind string `json:"event"`
+	// Node is that to which it happened, and Name what people call it. The cluster, its logs and partitions have neither.
+	Node cluster.OptionalNodeID `json:"node"`
+	Name string                 `json:"name,omitempty"`
+	Kind string                 `json:"event"`
 	// Title says it in a sentence without a full stop, and What without the node.
 	Title string `json:"title"`
 	What  string `json:"what"`
@@ -79,6 +76,8 @@ type Event struct {
 	// Count is how often it happened until Last.
 	Count int  `json:"count"`
 	Last  Time `json:"last"`
+
+	names []string // of all nodes, where several events are told as one
 }
 
 func (e Event) begins() Time { return e.Time }
@@ -97,36 +96,6 @@ const (
 
 // routine are the kinds of events that may be told together, the least important first.
 var routine = []string{savedByHand, reconfigured, fewServers, written, started, left, joined, string(Stopped)}
-
-// Length is a duration as people say it: "1.5 s", "62 s", "9 min", "3 h". It is exact to half a second below 3 s.
-func Length(d Time) string { return between(d, d) }
-
-func measure(d Time) (number, unit string) {
-	seconds := float64(d) / float64(second)
-	switch {
-	case seconds < 2.75:
-		return strings.TrimSuffix(fmt.Sprintf("%.1f", max(math.Round(2*seconds)/2, 0.5)), ".0"), "s"
-	case seconds < 99.5:
-		return fmt.Sprintf("%.0f", seconds), "s"
-	case d < 100*minute:
-		return fmt.Sprintf("%.0f", seconds/60), "min"
-	case d < 48*hour:
-		return fmt.Sprintf("%.0f", seconds/3600), "h"
-	}
-	return fmt.Sprintf("%.0f", seconds/3600/24), "days"
-}
-
-// between is the range of two durations: "9 to 13 min", "62 s".
-func between(least, most Time) string {
-	from, unit := measure(least)
-	to, toUnit := measure(most)
-	if unit != toUnit {
-		from += " " + unit
-	} else if from == to {
-		return to + " " + unit
-	}
-	return from + " to " + to + " " + toUnit
-}
 
 // A Time is a moment, or the distance between two.
 type Time = serverlog.Time
@@ -249,6 +218,12 @@ var verbs = map[Cause]string{
 	Stopped: "stopped on purpose", Crashed: "crashed", Ended: "ended", Frozen: "froze",
 	CutOff: "was cut off from the others", Slow: "was too slow for the others", Unreached: "could not be reached",
 }
+
+// plural says of several nodes what was done to one.
+func plural(what string) string { return strings.Replace(what, "was", "were", 1) }
+
+// also puts two effects together. Either may be empty.
+func also(effect, other string) string { return strings.Trim(effect+"; "+other, "; ") }
 
 // Paused reports whether a process may have gone on with its work afterwards.
 func (c Cause) Paused() bool { return c == Frozen || c == CutOff || c == Slow || c == Unreached }

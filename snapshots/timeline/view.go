@@ -23,7 +23,6 @@ type view struct {
 	complete  Time       // from then on there is a log of every node
 	gaps      []Interval // of all logs, merged
 	nameless  bool       // some server may not write who leads a partition
-	crowded   bool       // the logs name more than mostNodes: the rest is left out
 	strangers int        // logs that do not say which node wrote them
 }
 
@@ -39,7 +38,6 @@ func (p process) begins() Time { return p.First }
 // A node is what the logs say of one.
 type node struct {
 	Node
-	id              cluster.NodeID
 	called          string    // its name, with the id if that does not tell it apart
 	processes       []process // nil if there is no log
 	messages        []message
@@ -95,7 +93,7 @@ func newView(t *Timeline, logs []*serverlog.Log, captures []*snapshots.Snapshot)
 		if n.Log && n.processes[0].Begins {
 			n.Since = n.processes[0].First
 		}
-		n.called = cmp.Or(n.Name, n.ID)
+		n.called = cmp.Or(n.Name, n.ID.String())
 		if n.Name != "" && named[n.Name] > 1 {
 			n.called = fmt.Sprintf("%s (%s)", n.Name, n.ID)
 		}
@@ -129,10 +127,10 @@ func (v *view) addLog(log *serverlog.Log) {
 
 func (v *view) index(m message) {
 	by, peer := v.add(m.By.Node.ID), v.add(m.Peer.ID)
-	if by.id != 0 {
+	if by.ID != 0 {
 		by.messages, by.wrote[m.Kind] = append(by.messages, m), append(by.wrote[m.Kind], m)
 	}
-	if peer.id != 0 {
+	if peer.ID != 0 {
 		peer.heard[m.Kind] = append(peer.heard[m.Kind], m)
 	}
 	v.kinds[m.Kind] = append(v.kinds[m.Kind], m)
@@ -149,10 +147,8 @@ func (v *view) index(m message) {
 
 // add returns a node, and adds it if it is new and there is room.
 func (v *view) add(id cluster.NodeID) *node {
-	if isNew := id != 0 && v.nodes[id] == nil; isNew && len(v.nodes) == mostNodes {
-		v.crowded = true
-	} else if isNew {
-		v.nodes[id] = &node{Node: Node{ID: id.String(), Away: []Absence{}}, id: id, wrote: make(byKind), heard: make(byKind)}
+	if id != 0 && v.nodes[id] == nil && len(v.nodes) < mostNodes {
+		v.nodes[id] = &node{Node: Node{ID: id, Away: []Absence{}}, wrote: make(byKind), heard: make(byKind)}
 	}
 	return v.node(id)
 }
