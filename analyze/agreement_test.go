@@ -106,7 +106,7 @@ func stepsAgree(t *testing.T, s *snapshots.Snapshot, now *condition.Condition) {
 	var plans [][]condition.Step
 	for _, f := range analyze.Check(s, rules.All(), analyze.Options{}).Findings {
 		plans = append(plans, f.Steps)
-		if f.Rule == "metadata-quorum" && len(now.Silent) == 0 && len(now.Weak) > 0 && strings.Contains(f.Steps[0].Do, "restart") {
+		if f.Rule == "metadata-quorum" && len(now.Silent) == 0 && len(now.Weak) > 0 && strings.Contains(f.Steps[0].Do.String(), "restart") {
 			t.Errorf("the network may be cut, and somebody is told: %s", f.Steps[0].Do)
 		}
 		for _, called := range calledDead.FindAllStringSubmatch(f.Title, -1) {

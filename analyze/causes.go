@@ -7,6 +7,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/worlds"
 )
 
@@ -255,15 +256,19 @@ func (r *Result) Problems() (problems []*Problem) {
 	}
 	type group struct {
 		rule string
-		idle bool   // notes that cause nothing: nobody has to read them
-		todo string // what to do about a setting
+		idle bool // notes that cause nothing: nobody has to read them
+		todo int  // what to do about a setting, counted from 1
 	}
+	var todo []condition.Text
 	counting, groups := slices.Collect(r.Counting), make(map[group][]*rules.Finding)
 	explained := effects.follow(counting)
 	for _, f := range counting {
 		of := group{rule: f.Rule, idle: f.Severity == rules.Note && len(effects[f.Fingerprint]) == 0}
 		if f.Subject.Document == "restate.toml" && len(f.Steps) > 0 {
-			of.todo = f.Steps[0].Do
+			if !slices.ContainsFunc(todo, f.Steps[0].Do.Same) {
+				todo = append(todo, f.Steps[0].Do)
+			}
+			of.todo = 1 + slices.IndexFunc(todo, f.Steps[0].Do.Same)
 		}
 		if !explained[f] {
 			groups[of] = append(groups[of], f)

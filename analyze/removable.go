@@ -172,7 +172,7 @@ func (r *remover) removal(id cluster.NodeID) NodeRemoval {
 		}
 		steps = append(steps, needs.Steps(r.snapshot)...)
 	case node != nil && node.Unreadable:
-		steps = []condition.Step{{Do: "See what it is.", Command: "restatectl nodes list"}}
+		steps = []condition.Step{{Do: condition.Say("See what it is."), Command: condition.Say("restatectl nodes list")}}
 	case named.Needed():
 		steps = rules.ToLeave(r.now, r.references, named, true).Steps(r.snapshot)
 	}

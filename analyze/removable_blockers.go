@@ -87,10 +87,10 @@ func (r *remover) inTheWay(node *snapshots.Node, named *references.Node, registe
 	var b blockers
 	if registered {
 		if r.now.Service == condition.Outage {
-			b.when(true, BlockedByOutage, "the cluster has an outage: "+r.now.Headline)
+			b.when(true, BlockedByOutage, "the cluster has an outage: "+r.now.Headline.String())
 		} else if r.restKnown {
 			without := condition.From(r.now.Evidence(), node.ID)
-			b.when(without.Service == condition.Outage, BlockedByOutage, "without it, the cluster would have an outage: "+without.Headline)
+			b.when(without.Service == condition.Outage, BlockedByOutage, "without it, the cluster would have an outage: "+without.Headline.String())
 		}
 		b.partitions(BlockedByMissingSnapshot, slices.DeleteFunc(slices.Clone(named.Current), func(id cluster.PartitionID) bool {
 			return !slices.Contains(r.now.Snapshots.Missing, id)

@@ -123,8 +123,8 @@ func lines(removal analyze.NodeRemoval) []string { return condition.Lines(remova
 // typed are the commands of the steps.
 func typed(removal analyze.NodeRemoval) (commands []string) {
 	for _, step := range removal.Steps {
-		if step.Command != "" {
-			commands = append(commands, step.Command)
+		if step.Command.String() != "" {
+			commands = append(commands, step.Command.String())
 		}
 	}
 	return commands
@@ -670,10 +670,10 @@ func TestNodesRestartWhenTheyAreSpare(t *testing.T) {
 			t.Fatal(err)
 		}
 		place := func(part string) int {
-			return slices.IndexFunc(answer.Nodes[0].Steps, func(s condition.Step) bool { return strings.Contains(s.Do+s.Command, part) })
+			return slices.IndexFunc(answer.Nodes[0].Steps, func(s condition.Step) bool { return strings.Contains(s.Do.String()+s.Command.String(), part) })
 		}
 		restart := place("restart them one by one")
-		if len(answer.Condition.Silent) != dead || restart < place("logs reconfigure") || restart > place("--trim-log") || (answer.Nodes[0].Steps[restart].Danger == "") != (dead == 1) {
+		if len(answer.Condition.Silent) != dead || restart < place("logs reconfigure") || restart > place("--trim-log") || (answer.Nodes[0].Steps[restart].Danger.String() == "") != (dead == 1) {
 			t.Errorf("without %v: the steps are %+v", answer.Condition.Silent, answer.Nodes[0].Steps)
 		}
 	}
@@ -712,7 +712,7 @@ func TestLeavingRealClusters(t *testing.T) {
 			}
 			steps := removal.Steps
 			if now := answer.Condition.Steps; len(now) > 0 && len(steps) >= len(now) && slices.EqualFunc(steps[:len(now)], now, condition.Step.Same) {
-				steps = slices.Concat([]condition.Step{{Do: "All steps of the condition."}}, steps[len(now):])
+				steps = slices.Concat([]condition.Step{{Do: condition.Say("All steps of the condition.")}}, steps[len(now):])
 			}
 			list := strings.Join(condition.Lines(steps, "- "), "\n  ")
 			if alike := numbers.ReplaceAllString(list, ""); places[alike] != "" {

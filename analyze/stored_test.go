@@ -53,7 +53,7 @@ func TestStoresGiveTheFindingsOfTheirDocuments(t *testing.T) {
 			}
 			result := Check(snapshot, rules.All(), Options{})
 			result.Name, result.CapturedAt = "", time.Time{}                                        // only a capture has a date
-			result.Condition.Headline, result.Condition.Topic, result.Condition.Steps = "", "", nil // with data directories, the cluster may be down
+			result.Condition.Headline, result.Condition.Topic, result.Condition.Steps = nil, "", nil // with data directories, the cluster may be down
 			if err := result.Hash(); err != nil {
 				t.Fatal(err)
 			}

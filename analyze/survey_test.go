@@ -91,7 +91,7 @@ func TestAnswersNeverContradictTheCondition(t *testing.T) {
 				t.Errorf("%s is %s, but without it: %s", got.Node, got.Verdict, loss.Condition.Headline)
 			}
 		}
-		if strings.Contains(now.Headline, "Any one node can be lost.") && !survives {
+		if strings.Contains(now.Headline.String(), "Any one node can be lost.") && !survives {
 			t.Errorf("some node cannot be lost: %s", now.Headline)
 		}
 	})

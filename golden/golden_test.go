@@ -12,6 +12,7 @@ import (
 	"restate-lint/golden"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/reading"
 )
 
@@ -170,7 +171,7 @@ func TestHostileTextIsEscapedAndSurvivesTheFile(t *testing.T) {
 		Outcomes:    []analyze.Outcome{{Rule: "r", State: analyze.Found}},
 		Findings: []rules.Finding{{
 			Rule: "r", Severity: rules.Note, Fingerprint: "r@node/" + hostile, Title: hostile,
-			Observed: hostile, Steps: []rules.Step{{Do: hostile, Command: hostile, Danger: hostile}},
+			Observed: hostile, Steps: []rules.Step{condition.Words{Do: hostile, Command: hostile, Danger: hostile}.Verbatim()},
 		}},
 	}
 	current := golden.Of(result)

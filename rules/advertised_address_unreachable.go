@@ -66,6 +66,6 @@ func addressFinding(pass *Pass, node *snapshots.Node, severity Severity, why str
 		Expected: "an address that the other nodes reach, such as http://host:5122/",
 		Why:      why,
 		At:       node.AddressAt,
-		Steps:    []Step{restart(pass, "Set advertised-address of "+node.String()+" and restart it.", node)},
+		Steps:    []Step{restart(pass, say("Set advertised-address of {} and restart it.", node), node)},
 	}
 }

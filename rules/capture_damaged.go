@@ -170,7 +170,7 @@ func reportStores(pass *Pass) {
 				Expected: "a store that can be read as a whole, as Restate writes it",
 				Why:      "What was read may be older than what the cluster had last, or incomplete.",
 				At:       pass.Snapshot.ProblemAt(store, problem),
-				Steps:    do(cmp.Or(problem.Remedy, "Copy the store again, as a whole and while nothing writes to it.")),
+				Steps:    do("Copy the store again, as a whole and while nothing writes to it."),
 			})
 		}
 	}
@@ -180,7 +180,6 @@ func reportStores(pass *Pass) {
 			f.Title += fmt.Sprintf(", and %d more", len(same)-1)
 		}
 		f.Observed = strings.Join(mapped(same[:min(len(same), 10)], func(f Finding) string { return f.Observed }), "; ")
-		f.Steps = mapped(grouped(same, func(f Finding) string { return f.Steps[0].Do }), func(alike []Finding) Step { return alike[0].Steps[0] })
 		pass.Report(f)
 	}
 }

@@ -28,7 +28,7 @@ var _ = register(Rule{
 					Expected: "two copies",
 					Why:      "If the disk of a node is lost, so are its records. While it is down, its partitions stop.",
 					At:       config.At("default-replication"),
-					Steps:    do("Set " + config.Written("default-replication") + " to 2 on all nodes."),
+					Steps:    do("Set {} to 2 on all nodes.", config.Written("default-replication")),
 				})
 			}
 		}
@@ -45,13 +45,13 @@ func checkVolume(pass *Pass, config *settings.Server) {
 		f.Title, f.Why = serverName(config)+" keeps its data in "+c.Lost, "It is deleted with the container."
 		f.At = config.At("base-dir")
 		directory, _ := config.Get("base-dir").(string)
-		f.Steps = do("Mount a volume at the data directory, " + snapshots.Untrusted(path.Join("/", cmp.Or(directory, "restate-data"))).String() + ".")
+		f.Steps = do("Mount a volume at the data directory, {}.", snapshots.Untrusted(path.Join("/", cmp.Or(directory, "restate-data"))))
 	case c.Volume != "" && c.Renamed && !c.Open && !config.Has("node-name"):
 		f.Title, f.Why = serverName(config)+" does not find its data again in a new container", "The node is called like its host, which gets another name each time. It starts an empty cluster beside the old data."
 		f.Expected, f.At = "a name that stays", config.At("node-name")
-		f.Steps = do("Set " + config.Written("node-name") + ". If there is data already, use the name of its directory on the volume.")
+		f.Steps = do("Set {}. If there is data already, use the name of its directory on the volume.", config.Written("node-name"))
 		if c.Nodes > 1 {
-			f.Steps = do("Give each node a service of its own, with its own " + config.Written("node-name") + ".")
+			f.Steps = do("Give each node a service of its own, with its own {}.", config.Written("node-name"))
 		}
 	default:
 		return

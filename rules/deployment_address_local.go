@@ -30,7 +30,7 @@ var _ = register(Rule{
 			Expected: "an address that leads to the same service from every node",
 			Why:      "A request works or fails with the node that leads its partition.",
 			At:       local[0].EndpointAt,
-			Steps:    []Step{{Do: "Register the services again, with an address that all nodes reach.", Command: "restate deployments register URI"}},
+			Steps:    []Step{{Do: say("Register the services again, with an address that all nodes reach."), Command: say("restate deployments register URI")}},
 		})
 	},
 })

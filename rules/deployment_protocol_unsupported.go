@@ -44,7 +44,7 @@ var _ = register(Rule{
 				Subject:  Subject{Deployment: deployment.ID.String()},
 				Observed: fmt.Sprintf("protocol %s, %s", protocols(deployment), cmp.Or(deployment.SDK, "an unknown SDK")),
 				At:       deployment.ProtocolAt,
-				Steps:    []Step{{Do: "Register the services with a newer SDK.", Command: "restate deployments register URI"}, {Do: "Remove the old deployment once it is drained.", Command: "restate deployments remove " + id}},
+				Steps:    []Step{{Do: say("Register the services with a newer SDK."), Command: say("restate deployments register URI")}, {Do: say("Remove the old deployment once it is drained."), Command: say("restate deployments remove {}", id)}},
 			}
 			switch {
 			case !pass.requires(deployment.ProtocolEnd > 0, snapshots.SchemaRegistry):
@@ -53,7 +53,7 @@ var _ = register(Rule{
 				f.Title = fmt.Sprintf("%s is too old for deployment %s", name, deployment.ID)
 				f.Expected = fmt.Sprintf("protocol V%d or lower", highest)
 				f.Why = "All its requests fail."
-				f.Steps = []Step{{Do: "Register the services with an older SDK.", Command: "restate deployments register URI"}}
+				f.Steps = []Step{{Do: say("Register the services with an older SDK."), Command: say("restate deployments register URI")}}
 			case deployment.ProtocolEnd >= firstProtocol || !release.IsZero() && !release.AtLeast(1, 5, 0):
 				continue
 			default:

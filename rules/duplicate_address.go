@@ -30,7 +30,7 @@ var _ = register(Rule{
 				Expected: "an address of its own for every node",
 				Why:      "Only one of them answers there.",
 				At:       same[0].AddressAt,
-				Steps:    []Step{{Do: "See which of them runs.", Command: "restatectl status"}, restart(pass, "Set advertised-address of "+same[1].String()+" to its own address and restart it.", same[1])},
+				Steps:    []Step{{Do: say("See which of them runs."), Command: say("restatectl status")}, restart(pass, say("Set advertised-address of {} to its own address and restart it.", same[1]), same[1])},
 			}
 			down := those(same, func(n *snapshots.Node) bool { return pass.Condition.IsSilent(n.ID) })
 			if now := same[len(same)-1]; len(down) == len(same)-1 && !pass.Condition.IsSilent(now.ID) && down[0].Name != now.Name {

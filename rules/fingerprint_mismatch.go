@@ -50,7 +50,7 @@ var _ = register(Rule{
 				Why:      "Or the cluster was set up anew under its old name.",
 				At:       first.FingerprintAt,
 				Related:  see(own.FingerprintAt, "the cluster"),
-				Steps:    []Step{{Do: "Do not start a server with this data directory: give the node its own."}, {Do: "Find out whose it is, and keep it: it may be the only copy of its cluster."}},
+				Steps:    []Step{{Do: say("Do not start a server with this data directory: give the node its own.")}, {Do: say("Find out whose it is, and keep it: it may be the only copy of its cluster.")}},
 			}
 			if fingerprint == 0 {
 				f.Subject.Part = "cluster-name"

@@ -10,6 +10,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/condition"
 )
 
 var _ = register(Rule{
@@ -31,7 +32,7 @@ var _ = register(Rule{
 					Expected: "a node that is in use, or none",
 					Why:      "Restate still picks it for logs and partitions. If it does not run, nobody answers there.",
 					At:       node.At,
-					Steps:    []Step{{Do: "See whether it runs.", Command: "restatectl status"}, {Do: "If it does not, remove it.", Command: fmt.Sprintf("restatectl nodes remove --nodes %v", node.ID)}},
+					Steps:    []Step{{Do: say("See whether it runs."), Command: say("restatectl status")}, {Do: say("If it does not, remove it."), Command: condition.Remove.Command(condition.Nodes(node.ID))}},
 				})
 			case containerName(node.Name):
 				pass.Report(Finding{
@@ -41,7 +42,7 @@ var _ = register(Rule{
 					Expected: "a name that survives the container",
 					Why:      "If the container is replaced, it registers as a new node, and this one is left behind.",
 					At:       node.NameAt,
-					Steps:    do("Set node-name = " + node.Name.Literal() + " in the configuration of " + node.ID.String() + "."),
+					Steps:    do("Set node-name = {} in the configuration of {}.", node.Name.Literal(), node.ID),
 				})
 			}
 		}

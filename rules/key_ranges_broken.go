@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
 )
 
 var _ = register(Rule{
@@ -24,11 +23,11 @@ var _ = register(Rule{
 		for partition := range table.All() {
 			switch {
 			case partition != table.Get(partition.ID):
-				pass.Report(undecodableTable(partition, "twice", "is listed twice", "two entries of one id"))
+				reportTable(pass, undecodableTable(partition, "twice", "is listed twice", "two entries of one id"))
 			case partition.Start > partition.End:
 				f := undecodableTable(partition, "reversed", "owns no key", fmt.Sprintf("its range starts at %d and ends at %d", partition.Start, partition.End))
 				f.Expected, f.Why = "a range of at least one key", "No request goes to this partition."
-				pass.Report(f)
+				reportTable(pass, f)
 			default:
 				ranges = append(ranges, partition)
 			}
@@ -87,7 +86,12 @@ func reportSome(pass *Pass, noun string, flaws []Finding) {
 		flaws[0].Title += fmt.Sprintf("; there are %d more such %s", more, noun)
 		flaws[0].Subject = subjectDocument(snapshots.PartitionTable, "many-"+noun)
 	}
+	reportTable(pass, flaws...)
+}
+
+func reportTable(pass *Pass, flaws ...Finding) {
 	for _, f := range flaws {
+		f.Steps = repair(pass, snapshots.PartitionTable)
 		pass.Report(f)
 	}
 }
@@ -98,7 +102,6 @@ func hole(first, last uint64, where string) Finding {
 		Observed: fmt.Sprintf("a hole %s, from %d to %d", where, first, last),
 		Expected: "a partition for every key",
 		Why:      "Requests for these keys fail.",
-		Steps:    repairTable,
 	}
 }
 
@@ -110,14 +113,7 @@ func undecodableTable(partition *snapshots.Partition, part, says, observed strin
 		Expected: "one partition for every key",
 		Why:      "No server can read this table. All use the older one in their memory.",
 		At:       partition.At,
-		Steps:    repairTable,
 	}
-}
-
-// repairTable are the steps for a table that somebody edited. What is right may be nowhere but in the memory of the nodes.
-var repairTable = []Step{
-	{Do: "Save the good table, which only the memory of the servers has.", Command: "restatectl sql --json 'SELECT * FROM partitions' > sql-partitions.json", Danger: "Do not restart the servers before the good table is saved.", Risk: condition.OfRestart},
-	{Do: "Have the partition table repaired together with Restate's developers, from this or from a backup."},
 }
 
 // keys says which keys a stretch has: one, so many, or just some.

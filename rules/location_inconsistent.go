@@ -29,7 +29,7 @@ var _ = register(Rule{
 			Why:      "Copies cannot be spread over zones before every node has one.",
 			At:       without[0].LocationAt,
 			Related:  see(with[0].LocationAt, "%v has the location %q", with[0].ID, with[0].Location.String()),
-			Steps:    []Step{restart(pass, "Set the option `location` of "+wording.And(without)+" and restart them.", without...)},
+			Steps:    []Step{restart(pass, say("Set the option `location` of {} and restart them.", wording.And(without)), without...)},
 		})
 	},
 })

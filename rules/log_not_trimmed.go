@@ -59,8 +59,8 @@ func reportOverdue(pass *Pass) {
 			Why:      "Its log is not trimmed any further. If the snapshot repository does not answer, new copies cannot start either.",
 			At:       leader.At(),
 			Steps: []Step{
-				{Do: fmt.Sprintf("See whether %v can write to worker.snapshots.destination. Its log says what is wrong.", leader.Node.ID)},
-				{Command: fmt.Sprint("restatectl snapshots create ", partition.ID)},
+				{Do: say("See whether {} can write to worker.snapshots.destination. Its log says what is wrong.", leader.Node.ID)},
+				{Command: createSnapshot(partition.ID)},
 			},
 		})
 	}
@@ -97,7 +97,7 @@ func reportStale(pass *Pass) {
 			Expected: "about " + usual.UTC().Format(time.RFC3339),
 			Why:      "Its log is not trimmed any further, and a new copy has much to read.",
 			At:       latest.At,
-			Steps:    []Step{{Command: fmt.Sprint("restatectl snapshots create ", latest.Partition)}},
+			Steps:    []Step{{Command: createSnapshot(latest.Partition)}},
 		})
 	}
 }

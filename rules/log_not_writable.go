@@ -38,10 +38,10 @@ func notWritable(pass *Pass, log *snapshots.Log, stopped bool) Finding {
 		Together: "cannot be written",
 		Expected: "a log that takes records",
 		At:       log.SegmentAt(i),
-		Steps:    []Step{{Do: "Give the log a new segment.", Command: reconfigure(pass, log.ID)}, {Do: "See whether it has an open one.", Command: fmt.Sprint("restatectl logs describe ", log.ID)}},
+		Steps:    []Step{{Do: say("Give the log a new segment."), Command: reconfigure(log.ID)}, {Do: say("See whether it has an open one."), Command: describe(log.ID)}},
 	}
 	if i == 0 && tail.Kind == snapshots.SealMarker { // restatectl panics on such a chain
-		f.Steps[0] = Step{Do: fmt.Sprintf("Restart the node that leads partition %d.", pass.Snapshot.Partitions.IDOfLog(log.ID))}
+		f.Steps[0] = Step{Do: say("Restart the node that leads partition {}.", pass.Snapshot.Partitions.IDOfLog(log.ID))}
 	}
 	if tail.Kind == snapshots.SealMarker {
 		f.Observed = fmt.Sprintf("closed at LSN %d", tail.BaseLSN)
@@ -65,7 +65,7 @@ func notWritable(pass *Pass, log *snapshots.Log, stopped bool) Finding {
 		f.Related = relatedMembers(pass, members, cannot)
 		back := those(members, func(m cluster.Member) bool { return m.AcceptsWrites(release) && now.IsSilent(m.Node) })
 		if first := append(now.First(), startAgain(pass, cluster.IDs(back))...); len(first) > 0 {
-			f.Steps[0].Do = "If the log still takes no writes then, give it a new segment."
+			f.Steps[0].Do = say("If the log still takes no writes then, give it a new segment.")
 			f.Steps = slices.Concat(first, f.Steps)
 		}
 	case cmp.Or(log.Seal, new(snapshots.Seal)).Permanent:
@@ -75,7 +75,7 @@ func notWritable(pass *Pass, log *snapshots.Log, stopped bool) Finding {
 		f.Severity = Warning
 		f.Says, f.Together = "is closed for the moment", "are closed for the moment"
 		f.Why = "The next write opens it again."
-		f.Steps = slices.Insert(f.Steps, 0, Step{Do: "Wait a minute. Go on if it stays closed."})
+		f.Steps = slices.Insert(f.Steps, 0, Step{Do: say("Wait a minute. Go on if it stays closed.")})
 	case now.Metadata.State == condition.Stopped:
 		f.Why = "It is closed. It gets no new segment while the metadata store has no majority."
 		f.Steps = append(now.First(), f.Steps...)
@@ -84,7 +84,7 @@ func notWritable(pass *Pass, log *snapshots.Log, stopped bool) Finding {
 	}
 	if slices.ContainsFunc(pass.Snapshot.Live.ProcessorsOf(pass.Snapshot.Partitions.IDOfLog(log.ID)), aheadOfLog) {
 		f.Why += " Its partition has processed more than the log holds. Settle that before anything is written."
-		f.Steps = []Step{{Command: "restate-lint explain partition-not-working"}}
+		f.Steps = []Step{{Command: say("restate-lint explain partition-not-working")}}
 	}
 	return f
 }

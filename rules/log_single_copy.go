@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"fmt"
 	"slices"
 
 	"restate-lint/snapshots"
@@ -52,7 +51,7 @@ var _ = register(Rule{
 			pass.Report(f)
 		}
 		kind := func(kind snapshots.LogletKind) bool { return provider != nil && provider.Kind == kind }
-		toReplicated := fmt.Sprintf("restatectl config set --log-provider replicated --log-replication %d", min(2, max(len(writers), 1)))
+		toReplicated := say("restatectl config set --log-provider replicated --log-replication {}", min(2, max(len(writers), 1)))
 		report("in-memory", inMemory, kind(snapshots.InMemory), Finding{
 			Title: "Logs are kept in the memory of one node",
 			Why:   "Every restart loses what they hold. This is for tests only.",
@@ -80,9 +79,9 @@ var _ = register(Rule{
 			f := Finding{Title: "Every record is stored on one node only", Why: "If its disk fails, the records are lost."}
 			byDefault := defaultReplication(pass).Copies() == 1
 			if byDefault {
-				f.Steps = []Step{{Command: "restatectl config set --log-replication 2 --partition-replication 2", Proof: "restatectl logs list shows {node: 2} for each log, after a while."}}
+				f.Steps = []Step{{Command: say("restatectl config set --log-replication 2 --partition-replication 2"), Proof: say("restatectl logs list shows {node: 2} for each log, after a while.")}}
 				if len(writers) == 2 {
-					f.Steps[0].Danger = "With two copies on two nodes, both are needed to write. Start a third node first."
+					f.Steps[0].Danger = say("With two copies on two nodes, both are needed to write. Start a third node first.")
 				}
 			}
 			report("", single, byDefault, f)

@@ -42,11 +42,11 @@ var _ = register(Rule{
 				Expected: "at most three quarters of the limit for RocksDB",
 				Why:      "The server is killed when it reaches the limit.",
 				At:       config.At(rocksdbMemory),
-				Steps:    do("Lower " + wording.And(names) + ", or raise the limit."),
+				Steps:    do("Lower {}, or raise the limit.", wording.And(names)),
 			}
 			room := min(limit/4*3, limit-min(sum-rocksdb, limit)) >> 20 << 20 // a rounded size must not be above it
 			if rocksdb > limit/10*9 && room > limit/4 {
-				f.Steps = do("Set " + names[0] + " to " + settings.FormatSize(room) + " or less, or raise the limit.")
+				f.Steps = do("Set {} to {} or less, or raise the limit.", names[0], settings.FormatSize(room))
 			}
 			pass.Report(f)
 		}

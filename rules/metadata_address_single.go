@@ -44,7 +44,7 @@ var _ = register(Rule{
 				Expected: "the addresses of all metadata servers",
 				Why:      "If it restarts while " + members[only].ID.String() + " is down, it does not come back.",
 				At:       setting.At(),
-				Steps:    []Step{restart(pass, "Add the addresses of "+wording.And(others)+" to metadata-client.addresses of "+node.String()+", and restart it.", node)},
+				Steps:    []Step{restart(pass, say("Add the addresses of {} to metadata-client.addresses of {}, and restart it.", wording.And(others), node), node)},
 			}
 			if pass.Condition.IsSilent(node.ID) && pass.Condition.IsSilent(members[only].ID) {
 				f.Why = members[only].ID.String() + " is down. If " + node.ID.String() + " runs, it waits for that."

@@ -45,7 +45,7 @@ func reportValues(pass *Pass) {
 			f.Severity = Warning
 			f.Title = what + " is " + oddity.Value + ", which is not known"
 			f.Why = "A newer Restate may have written it. Releases that do not know it cannot read the document."
-			f.Steps = []Step{{Do: "Check with a newer restate-lint, if the cluster runs a newer Restate."}, {Command: captureAgain(oddity.Document)}}
+			f.Steps = []Step{{Do: say("Check with a newer restate-lint, if the cluster runs a newer Restate.")}, {Command: captureAgain(oddity.Document)}}
 		default:
 			continue
 		}
@@ -98,7 +98,7 @@ func reportChains(pass *Pass) {
 				Why:      consequence(log, i),
 				At:       at(i),
 				Place:    i,
-				Steps:    repairChain(pass.Snapshot),
+				Steps:    repairChain(pass),
 			})
 		}
 	}
@@ -112,19 +112,17 @@ func corruptLog(pass *Pass, log *snapshots.Log, part, observed, expected string)
 		Expected: expected,
 		Why:      "Restate and restatectl panic on it.",
 		At:       log.At(),
-		Steps:    repairChain(pass.Snapshot),
+		Steps:    repairChain(pass),
 	}
 }
 
-// repairChain are the steps for a chain that somebody edited. What is right may be nowhere but in the memory of the nodes.
-func repairChain(s *snapshots.Snapshot) []Step {
+// repairChain are the steps for a chain that somebody edited.
+func repairChain(pass *Pass) []Step {
+	s := pass.Snapshot
 	if view := s.Live.View(snapshots.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
 		return do("Have the log metadata repaired together with Restate's developers. The servers use the damaged version, too.")
 	}
-	return []Step{
-		{Do: "Save the good version, which only the memory of the servers has.", Command: "restatectl sql --json 'SELECT * FROM logs' > sql-logs.json", Danger: "Do not restart the servers before the good version is saved.", Risk: condition.OfRestart},
-		{Do: "Have the log metadata repaired together with Restate's developers, from this or from a backup."},
-	}
+	return repair(pass, snapshots.BifrostConfig)
 }
 
 // consequence is what Restate makes of an unsound segment, as far as that is known.

@@ -58,7 +58,7 @@ var _ = register(Rule{
 			}
 			switch d.Kind {
 			case snapshots.SchemaRegistry:
-				f.Steps = []Step{{Command: "restate deployments list"}, {Command: "restate deployments remove ID"}}
+				f.Steps = []Step{{Command: say("restate deployments list")}, {Command: say("restate deployments remove ID")}}
 			case snapshots.BifrostConfig:
 				f.Steps = trimSteps(pass, condition.Trim)
 			}

@@ -29,7 +29,7 @@ var _ = register(Rule{
 			Expected: "a majority of members that answer",
 			Why:      "Nothing in the cluster can be changed. If a leader fails now, nobody replaces it.",
 			At:       wholeDocument(pass.Snapshot.Nodes.Document),
-			Steps:    []Step{{Command: "restatectl metadata-server list-servers"}},
+			Steps:    []Step{{Command: say("restatectl metadata-server list-servers")}},
 		}
 		if len(members) > 0 {
 			f.At = members[0].MetadataAt

@@ -54,7 +54,7 @@ func viewFinding(document *snapshots.Document, view *snapshots.View, unreadable 
 		Why:      "The cluster changed between the two captures, or the nodes cannot read the newer version.",
 		At:       wholeDocument(document),
 		Related:  see(view.At(), "%v, as the node saw it", view.Version),
-		Steps:    []Step{{Do: "Capture the document again, and then the tables.", Command: captureAgain(document)}},
+		Steps:    []Step{{Do: say("Capture the document again, and then the tables."), Command: captureAgain(document)}},
 	}
 	if unreadable {
 		f.Severity = Error
@@ -106,7 +106,7 @@ func conflictOf(pass *Pass, store *stores.Store, conflict stores.Conflict) Findi
 		Why:      "That cannot happen by itself. One directory is of another cluster, an old copy, or damaged.",
 		At:       pass.Snapshot.ProblemAt(store, stores.Problem{Source: member.Directory}),
 		Related:  see(pass.Snapshot.ProblemAt(store, stores.Problem{Source: used.Directory}), "%s is used, whose log is the most advanced", memberName(raft, used)),
-		Steps:    []Step{{Do: "Do not start these servers together."}, {Do: "Find out which of the directories is of another cluster or an old copy, and check without it."}},
+		Steps:    []Step{{Do: say("Do not start these servers together.")}, {Do: say("Find out which of the directories is of another cluster or an old copy, and check without it.")}},
 	}
 	if ownName(member) == ownName(used) {
 		f.Title = "Two directories of metadata server " + ownName(used) + " disagree"
@@ -120,7 +120,7 @@ func conflictOf(pass *Pass, store *stores.Store, conflict stores.Conflict) Findi
 		f.Observed = fmt.Sprintf("%s is of %s, and %s, which is used, of %s", memberName(raft, member), clusterName(member), memberName(raft, used), clusterName(used))
 		f.Expected = "the directories of one cluster"
 		f.Why = "These are directories of two clusters. Nothing of the other one is taken into account."
-		f.Steps = []Step{{Do: "Do not start these servers together."}, {Do: "Check the directories of each cluster by themselves."}}
+		f.Steps = []Step{{Do: say("Do not start these servers together.")}, {Do: say("Check the directories of each cluster by themselves.")}}
 	}
 	return f
 }
@@ -143,8 +143,8 @@ func uncommitted(pass *Pass, store *stores.Store) Finding {
 		Why:      "What was written there was never acknowledged. It may be dropped when the servers start again.",
 		At:       pass.Snapshot.ProblemAt(store, stores.Problem{Source: used.Directory}),
 		Steps: []Step{
-			{Do: "Copy the directories of all metadata servers while they are stopped, and keep the copies."},
-			{Do: fmt.Sprintf("Start at least %d of %s, each with its own directory: they settle the end of the log among themselves.", cluster.Majority(len(used.Voters)), voterList(used.Voters))},
+			{Do: say("Copy the directories of all metadata servers while they are stopped, and keep the copies.")},
+			{Do: say("Start at least {} of {}, each with its own directory: they settle the end of the log among themselves.", cluster.Majority(len(used.Voters)), voterList(used.Voters))},
 		},
 	}
 	if keys := changedSince(store, raft.Committed); len(keys) > 0 {

@@ -40,7 +40,7 @@ var _ = register(Rule{
 			Subject:  subjectDocument(snapshots.NodesConfig, "snapshots"),
 			Expected: "one destination on all workers",
 			At:       slices.Concat(without, with)[0].At(),
-			Steps:    []Step{restart(pass, "Set destination in [worker.snapshots] of all workers and restart them one by one."), {Command: "restatectl snapshots create"}},
+			Steps:    []Step{restart(pass, say("Set destination in [worker.snapshots] of all workers and restart them one by one.")), {Command: say("restatectl snapshots create")}},
 		}
 		switch {
 		case len(without) > 0 && len(with) > 0:

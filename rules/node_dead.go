@@ -55,7 +55,7 @@ var _ = register(Rule{
 			switch {
 			case node.Storage == cluster.StorageDataLoss:
 				f.Why = "Its log server lost its data and refuses to start."
-				f.Steps = []Step{{Command: "restate-lint explain log-server-data-loss"}}
+				f.Steps = []Step{{Command: say("restate-lint explain log-server-data-loss")}}
 			case node.Storage == cluster.StorageDisabled:
 				f.Steps = pass.steps(condition.TakeOut, condition.Nodes(node.ID))
 			default:

@@ -27,7 +27,7 @@ var _ = register(Rule{
 				if !joins && !never || metadataElsewhere(config) {
 					continue
 				}
-				set := "Set " + config.Written(snapshots.MetadataAddresses) + " to the addresses of all metadata servers"
+				written := config.Written(snapshots.MetadataAddresses)
 				f := Finding{
 					Subject:  subjectServer(config, snapshots.MetadataAddresses),
 					Title:    name + " would not find the other nodes",
@@ -35,7 +35,7 @@ var _ = register(Rule{
 					Expected: "the addresses of all metadata servers",
 					Why:      "It waits for a cluster, and looks for it only at itself.",
 					At:       config.At(snapshots.MetadataAddresses),
-					Steps:    do(set + "."),
+					Steps:    do("Set {} to the addresses of all metadata servers.", written),
 				}
 				if never {
 					f.Why = "It has no metadata of its own without the role metadata-server, and crashes at the start."
@@ -45,7 +45,7 @@ var _ = register(Rule{
 				}
 				if several {
 					f.Title = name + " would not find each other"
-					f.Steps = do(set + ", or to one name that leads to all of them.")
+					f.Steps = do("Set {} to the addresses of all metadata servers, or to one name that leads to all of them.", written)
 				}
 				pass.Report(f)
 			}

@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/condition"
 )
 
 var _ = register(Rule{
@@ -76,8 +77,8 @@ func wentBack(log *snapshots.Log, earlier, later int, node *snapshots.Node) Find
 			{Message: fmt.Sprintf("%v is registered as %v", node.ID, node.Generation), At: node.GenerationAt},
 		},
 		Steps: []Step{
-			{Command: fmt.Sprintf("restatectl nodes set-storage-state --nodes %v --storage-state read-only", node.ID)},
-			{Do: "Join again under a new node name once nothing names " + node.ID.String() + "."},
+			{Command: condition.NoNewRecords.Command(condition.Nodes(node.ID))},
+			{Do: say("Join again under a new node name once nothing names {}.", node.ID)},
 		},
 	}
 }

@@ -38,7 +38,7 @@ var _ = register(Rule{
 				Expected: "about as many starts as the others",
 				Why:      "It may crash again and again.",
 				At:       node.GenerationAt,
-				Steps:    []Step{readLog(node, "")},
+				Steps:    []Step{readLog(node, nil)},
 			}
 			if i < len(nodes)-1 {
 				f.Severity = Note

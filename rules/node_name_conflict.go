@@ -69,7 +69,7 @@ func sameName(nodes []*snapshots.Node) Finding {
 		Expected: "a name of its own for every node",
 		Why:      "A node finds its entry by its name, so only one of them can run.",
 		At:       nodes[0].NameAt,
-		Steps:    []Step{{Do: "See which of them runs.", Command: "restatectl status"}, {Do: "Give every machine its own node-name."}},
+		Steps:    []Step{{Do: say("See which of them runs."), Command: say("restatectl status")}, {Do: say("Give every machine its own node-name.")}},
 	}
 	for _, other := range shown(nodes)[1:] {
 		f.see(other.NameAt, "%v has the same name", other.ID)

@@ -20,7 +20,7 @@ var _ = register(Rule{
 		for partition := range pass.Snapshot.InUse().Partitions.All() {
 			said := pass.Snapshot.Live.ProcessorsOf(partition.ID)
 			leaders := those(said, func(p snapshots.Processor) bool { return p.Effective == cluster.Leader && p.Broken == "" })
-			f := Finding{Subject: Subject{Partition: &partition.ID}, Expected: "one leader that works", At: partition.At, Steps: []Step{{Command: "restatectl partitions list"}}}
+			f := Finding{Subject: Subject{Partition: &partition.ID}, Expected: "one leader that works", At: partition.At, Steps: []Step{listPartitions}}
 			if len(said) > 0 {
 				f.At = said[0].At()
 			}
@@ -67,8 +67,8 @@ func whyStopped(pass *Pass, partition *snapshots.Partition, said []snapshots.Pro
 		f.Says, f.Together = "is down: its log has lost records", "are down: their logs have lost records"
 		f.Why = fmt.Sprintf("The partition has processed more than log %d holds. Or somebody created the log anew.", partition.Log)
 		f.Steps = append([]Step{
-			{Do: "Copy the data directories of " + idList(nodesOf(said)) + ".", Danger: "Deleting data now can make the loss final."},
-			{Do: "See what the log has.", Command: fmt.Sprint("restatectl logs describe ", partition.Log)},
+			{Do: say("Copy the data directories of {}.", idList(nodesOf(said))), Danger: say("Deleting data now can make the loss final.")},
+			{Do: say("See what the log has."), Command: describe(partition.Log)},
 		}, alternatives(
 			way{"the log lost records", do("Bring back the log servers that had them.")},
 			way{"somebody created the log anew on purpose", do("Move the old partition store away, so that the copy starts from a snapshot.")},
@@ -78,11 +78,11 @@ func whyStopped(pass *Pass, partition *snapshots.Partition, said []snapshots.Pro
 	case pass.Condition.Logs.State(partition.Log) == condition.Stopped:
 		f.Says, f.Together = "is down", "are down"
 		f.Why = fmt.Sprintf("Log %d cannot be written. %s", partition.Log, f.Why)
-		f.Steps = []Step{{Command: fmt.Sprint("restatectl logs describe ", partition.Log)}}
+		f.Steps = []Step{{Command: describe(partition.Log)}}
 	case len(said) == 0:
 	case every(said, starting):
 		f.Why += " All its copies are still starting."
-		f.Steps = []Step{readLog(said[0].Node.ID, "It says why the partition does not start.")}
+		f.Steps = []Step{readLog(said[0].Node.ID, say("It says why the partition does not start."))}
 	case epoch != nil && epoch.LeadershipFreeze != nil:
 		f.Steps = pass.steps(condition.UnfreezeLeadership, condition.Partitions(partition.ID))
 	default:

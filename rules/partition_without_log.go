@@ -29,7 +29,7 @@ var _ = register(Rule{
 					Expected: "a log for every partition",
 					Why:      "All requests for its keys wait.",
 					At:       partition.At,
-					Steps:    []Step{{Command: "restatectl metadata get -k bifrost_config > bifrost_config.json"}, {Do: "Stop the workers before they write to an empty log, and have the metadata repaired together with Restate's developers."}},
+					Steps:    []Step{{Command: getKey(snapshots.BifrostConfig)}, {Do: say("Stop the workers before they write to an empty log, and have the metadata repaired together with Restate's developers.")}},
 				})
 			}
 		}
@@ -72,6 +72,6 @@ func reportOrphans(pass *Pass) {
 		Expected: "a partition for every log",
 		Why:      "Nobody trims them, and the nodes that they list cannot be removed.",
 		At:       pass.Snapshot.Logs.Get(orphans[0]).At(),
-		Steps:    []Step{{Command: "restatectl metadata get -k partition_table > partition_table.json"}},
+		Steps:    []Step{{Command: getKey(snapshots.PartitionTable)}},
 	})
 }

@@ -60,7 +60,7 @@ func reportSetting(pass *Pass, config *settings.Server, setting string, f Findin
 	f.Title = cmp.Or(f.Title, written+" "+f.Says)
 	f.Why = cmp.Or(f.Why, "The server does not start with it.")
 	if f.Steps == nil {
-		f.Steps = do("Set " + written + " to " + f.Expected + ".")
+		f.Steps = do("Set {} to {}.", written, f.Expected)
 	}
 	pass.Report(f)
 }

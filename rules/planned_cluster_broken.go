@@ -58,7 +58,7 @@ func checkPlanned(pass *Pass, all []*settings.Server) {
 				Title:    "No node has the role " + string(role),
 				Expected: written + " with " + string(role) + " on some nodes",
 				Why:      "The partitions do not start.",
-				Steps:    do("Add " + string(role) + " to " + written + ", or leave it out: nodes have all roles by default."),
+				Steps:    do("Add {} to {}, or leave it out: nodes have all roles by default.", role, written),
 			})
 		}
 	}
@@ -73,7 +73,7 @@ func checkPlanned(pass *Pass, all []*settings.Server) {
 					Title:    "Other nodes cannot reach " + name + " at " + snapshots.Untrusted(at.host).String(),
 					Expected: "an address that the other nodes reach",
 					Why:      "They connect to themselves there, and consider this node dead.",
-					Steps:    do("Set " + config.Written("advertised-address") + " to an address that the other nodes reach."),
+					Steps:    do("Set {} to an address that the other nodes reach.", config.Written("advertised-address")),
 				})
 			}
 		}
@@ -84,7 +84,7 @@ func checkPlanned(pass *Pass, all []*settings.Server) {
 					Title:    written + " has port " + at.port + ", which is not for nodes",
 					Expected: "the advertised addresses of the metadata servers",
 					Why:      "The node waits for the cluster, and does not find it there.",
-					Steps:    do("Write the port of advertised-address in " + written + ". It is 5122 by default."),
+					Steps:    do("Write the port of advertised-address in {}. It is 5122 by default.", written),
 				})
 			}
 		}
@@ -94,7 +94,7 @@ func checkPlanned(pass *Pass, all []*settings.Server) {
 				Title:    fmt.Sprintf("%s needs %d nodes, and there are %d", written, copies, nodes),
 				Expected: "no more copies than nodes",
 				Why:      "Nothing can be written without enough nodes.",
-				Steps:    do(fmt.Sprintf("Lower %s, or add nodes.", written)),
+				Steps:    do("Lower {}, or add nodes.", written),
 			})
 		}
 		if c := config.Container; c != nil && c.Nowhere != "" {
@@ -106,7 +106,7 @@ func checkPlanned(pass *Pass, all []*settings.Server) {
 				Title:    "Nothing is called " + c.Nowhere.String() + ", where " + name + " shall be",
 				Expected: "the name of a service",
 				Why:      "Nobody reaches the node there.",
-				Steps:    do("Write the name of the node's service in " + config.Written(setting) + "."),
+				Steps:    do("Write the name of the node's service in {}.", config.Written(setting)),
 			})
 		}
 		if c := config.Container; c != nil && c.Provisioned && config.NoTOML.Source == nil && (!config.Off(autoProvision) || !config.InFile(autoProvision)) {
@@ -134,7 +134,7 @@ func sameSetting(pass *Pass, all []*settings.Server, setting, why string) {
 			Title:    wording.And(mapped(same, serverName)) + " have the same " + written + ", " + snapshots.Untrusted(value).String(),
 			Expected: "another one for each node",
 			Why:      why,
-			Steps:    do("Give each node a " + written + " of its own."),
+			Steps:    do("Give each node a {} of its own.", written),
 		})
 	}
 }

@@ -40,7 +40,7 @@ var _ = register(Rule{
 					f.Says, f.Together = fmt.Sprintf("is down: it is frozen on %s, and %s", idList(on), wording.Agree(len(on), idList(on)+" "+one, "they "+several)), ""
 					f.Why = "No other node may take over."
 					move := pass.steps(condition.UnfreezePlacement, condition.Partitions(id))
-					move[0].Do = "If that is not possible, let other nodes run the partition."
+					move[0].Do = say("If that is not possible, let other nodes run the partition.")
 					f.Steps = append(startAgain(pass, on), move...)
 				}
 				pass.Report(f)

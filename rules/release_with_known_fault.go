@@ -8,6 +8,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/schema"
 )
 
@@ -37,7 +38,7 @@ var _ = register(Rule{
 			}
 			if !fault.fixed.IsZero() {
 				f.Expected = fmt.Sprintf("Restate %v or newer", fault.fixed)
-				f.Steps = append(slices.Clip(f.Steps), Step{Do: fmt.Sprintf("Restart %s with Restate %v or newer%s.", wording.And(affected), fault.fixed, inTurn(affected))})
+				f.Steps = append(slices.Clip(f.Steps), Step{Do: say("Restart {} with Restate {} or newer{}.", wording.And(affected), fault.fixed, inTurn(affected))})
 			}
 			if f.Observed != "" {
 				pass.Report(f)
@@ -108,7 +109,7 @@ var knownFaults = []fault{
 		issue: "5377", since: patch(7, 8), severity: Note,
 		says:  "%s can say that it trimmed a log, and do nothing",
 		why:   "The node that trims does not know yet where the log ends. Old segments stay.",
-		until: []Step{{Do: "Trim the logs, again after some minutes, until the old segments are gone.", Command: "restatectl snapshots create --trim-log"}},
+		until: []Step{{Do: say("Trim the logs, again after some minutes, until the old segments are gone."), Command: condition.Trim.Command(condition.About{})}},
 		meets: func(pass *Pass) string {
 			const many = 10 // segments, of which a log has fewer when trimming works
 			return logsWith(pass, "many segments: ", func(log *snapshots.Log) bool { return len(log.Segments) > many })
@@ -143,14 +144,14 @@ var knownFaults = []fault{
 		issue: "6065", severity: Warning,
 		says:  "Nodes on %s can disagree on which deployment serves a service",
 		why:   "Two deployments have the service at the same revision. Some new invocations then go to the wrong one.",
-		until: []Step{{Do: "Register the deployment that should serve it once more. It gets a revision of its own.", Command: "restate deployments register --force URI"}},
+		until: []Step{{Do: say("Register the deployment that should serve it once more. It gets a revision of its own."), Command: say("restate deployments register --force URI")}},
 		meets: sharedRevisions,
 	},
 	{
 		issue: "5587", since: patch(8, 1), severity: Note,
 		says:  "%s loses signals to invocations that have not started",
 		why:   "A signal is lost if its invocation is scheduled, or waits for another one.",
-		until: []Step{{Do: "Set experimental-enable-preflight-signal-recording = true in restate.toml of all nodes.", Danger: "There is no way back to older releases then."}},
+		until: []Step{{Do: say("Set experimental-enable-preflight-signal-recording = true in restate.toml of all nodes."), Danger: say("There is no way back to older releases then.")}},
 		meets: func(pass *Pass) string {
 			if deployed(pass) == "" {
 				return ""

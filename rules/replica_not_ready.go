@@ -27,11 +27,11 @@ var _ = register(Rule{
 		report := func(id cluster.PartitionID, node cluster.NodeID, says, together, observed, why string, at snapshots.Position) {
 			f := Finding{
 				Subject: Subject{Partition: &id}, Says: says, Together: together, Observed: observed, Expected: "copies that are ready on all their nodes", Why: why, At: at,
-				Steps: []Step{{Command: "restatectl partitions list"}},
+				Steps: []Step{listPartitions},
 			}
 			if node != 0 {
 				f.Subject.Node = new(node)
-				f.Steps = append(f.Steps, readLog(node, "It says why the copy does not start."))
+				f.Steps = append(f.Steps, readLog(node, say("It says why the copy does not start.")))
 				pass.logged(&f, node, &id)
 			}
 			pass.Report(f)

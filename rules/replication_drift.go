@@ -45,7 +45,7 @@ func checkDeclared(pass *Pass) {
 			Why:      "Restate reads this setting only when it creates a cluster. New records have fewer copies than somebody relies on.",
 			At:       at,
 			Related:  see(pass.Snapshot.Logs.DefaultProvider.At, "the default log replication is %v", configured),
-			Steps:    []Step{{Command: "restatectl config set --log-replication " + argument + " --partition-replication " + argument}},
+			Steps:    []Step{{Command: say("restatectl config set --log-replication {} --partition-replication {}", argument, argument)}},
 		})
 		return true
 	}
@@ -91,7 +91,7 @@ func checkLogDrift(pass *Pass) {
 		Why:      "New records have fewer copies, or copies in fewer zones, than somebody relies on.",
 		At:       behind[0].ReplicationAt(len(behind[0].Segments) - 1),
 		Related:  see(pass.Snapshot.Logs.DefaultProvider.At, "the default log replication is %v", configured),
-		Steps:    []Step{{Command: reconfigure(pass, logIDs(behind)...)}},
+		Steps:    []Step{{Command: reconfigure(logIDs(behind)...)}},
 	})
 }
 
@@ -116,7 +116,7 @@ func checkPartitionDrift(pass *Pass) {
 			Why:      "They have fewer copies, or copies in fewer zones, than somebody relies on.",
 			At:       first.Current.ReplicationAt,
 			Related:  see(table.ReplicationAt, "the partition replication is %v", table.Replication),
-			Steps:    []Step{{Do: "Restate 1.4 to 1.7.2 needs this. Later releases do it by themselves.", Command: fmt.Sprintf("restatectl partitions reconfigure --id %d", first.Partition)}},
+			Steps:    []Step{{Do: say("Restate 1.4 to 1.7.2 needs this. Later releases do it by themselves."), Command: say("restatectl partitions reconfigure --id {}", first.Partition)}},
 		}
 		if first.PlacementFreeze != nil {
 			f.Subject.Part = "frozen"

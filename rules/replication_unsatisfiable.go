@@ -8,6 +8,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/condition"
 )
 
 var _ = register(Rule{
@@ -60,15 +61,15 @@ func checkLogReplication(pass *Pass) {
 		}
 		f.Why = "Restate accepted this setting, then closed the logs."
 		f.see(closed[0].SegmentAt(len(closed[0].Segments)-1), "log %d is closed", closed[0].ID)
-		f.Steps = append(f.Steps, Step{Do: "Open logs that are still closed then.", Command: reconfigure(pass, logIDs(closed)...)})
+		f.Steps = append(f.Steps, Step{Do: say("Open logs that are still closed then."), Command: reconfigure(logIDs(closed)...)})
 	}
 	if len(selection.Missing) > 0 {
 		f.Title += needsMore(selection.Missing)
 	} else {
 		f.Title += idList(selection.Unlocated) + " has no zone, and the default replication needs one"
 		f.Steps = alternatives(
-			way{"give each node a zone", do("Set the option `location` of " + idList(selection.Unlocated) + " and restart.")},
-			way{"go on without these nodes", []Step{{Command: "restatectl nodes set-storage-state --nodes " + wording.Joined(selection.Unlocated, ",") + " --storage-state read-only"}}},
+			way{"give each node a zone", do("Set the option `location` of {} and restart.", idList(selection.Unlocated))},
+			way{"go on without these nodes", []Step{{Command: condition.NoNewRecords.Command(condition.Nodes(selection.Unlocated...))}}},
 		)
 	}
 	pass.Report(f)
@@ -108,8 +109,7 @@ func checkPartitionReplication(pass *Pass) {
 	}
 	ways := lowerReplication(pass, cluster.RoleWorker, table.Replication, candidates)
 	if cluster.SelectReplicas(pass.Snapshot.Nodes.Members(idsOf(slices.Concat(candidates, left))), table.Replication).Possible() {
-		ids := wording.Joined(idsOf(left), ",")
-		ways = append([]way{{"take the workers back", []Step{{Command: "restatectl nodes set-worker-state --nodes " + ids + " --worker-state active"}}}}, ways...)
+		ways = append([]way{{"take the workers back", []Step{{Command: condition.KeepWorker.Command(condition.Nodes(idsOf(left)...))}}}}, ways...)
 	}
 	f.Steps = alternatives(ways...)
 	if cluster.SelectReplicas(soon, table.Replication).Possible() {
@@ -139,17 +139,20 @@ func lowerReplication(pass *Pass, role cluster.Role, replication cluster.Replica
 		if max(replication.Zone, replication.Region) > 1 && max(lower.Zone, lower.Region) <= 1 {
 			when += ", and let copies lie together"
 		}
-		ways = append(ways, way{when, []Step{{Command: "restatectl config set --" + what + "-replication " + replicationArgument(lower)}}})
+		command := say("restatectl config set --{}-replication {}", what, replicationArgument(lower))
+		if role == cluster.RoleLogServer && lower.Zone+lower.Region > 0 { // as the plan has it
+			command = condition.LowerReplication.Command(condition.About{Text: lower.String()})
+		}
+		ways = append(ways, way{when, []Step{{Command: command}}})
 	}
 	if replication.Zone == 0 && replication.Region == 0 {
 		if len(ways) == 0 {
-			ways = append(ways, way{"have more " + server, do("Add " + server + ".")})
+			ways = append(ways, way{"have more " + server, do("Add {}.", server)})
 		}
 		return ways
 	}
 	return append(ways, way{"have more " + server, []Step{
-		{Do: fmt.Sprintf("Add %s where there are none yet: there %s in %s and %s.", server,
-			wording.Agree(len(candidates), "is ", "are ")+wording.Count(len(candidates), "node"), domainList(candidates, cluster.ZoneScope), domainList(candidates, cluster.RegionScope))},
+		{Do: say("Add {} where there are none yet: there {} in {} and {}.", server, wording.Agree(len(candidates), "is ", "are ")+wording.Count(len(candidates), "node"), domainList(candidates, cluster.ZoneScope), domainList(candidates, cluster.RegionScope))},
 	}})
 }
 

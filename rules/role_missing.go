@@ -54,7 +54,7 @@ var _ = register(Rule{
 				Expected: fmt.Sprintf("nodes with the role %s", duty.role),
 				Why:      duty.why,
 				At:       nodes[0].RolesAt,
-				Steps:    do(fmt.Sprintf("Add %s to the roles of some nodes and restart them.", duty.role)),
+				Steps:    do("Add {} to the roles of some nodes and restart them.", duty.role),
 			})
 		}
 	},

@@ -3,6 +3,7 @@ package rules
 import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/condition"
 )
 
 var _ = register(Rule{
@@ -17,7 +18,7 @@ var _ = register(Rule{
 		}
 		workers := workerStatesRecorded(pass)
 		for _, node := range nodes {
-			report := func(says, observed, why string, at snapshots.Position, remedy string) {
+			report := func(says, observed, why string, at snapshots.Position, remedy condition.Row) {
 				pass.Report(Finding{
 					Subject:  subjectNode(node),
 					Says:     says,
@@ -26,19 +27,19 @@ var _ = register(Rule{
 					Why:      why,
 					At:       at,
 					Related:  see(node.RolesAt, "the roles of %v", node.ID),
-					Steps:    do(remedy),
+					Steps:    do(remedy, node),
 				})
 			}
-			logServer, read := node.Has(cluster.RoleLogServer), "Read the log of "+node.String()+". It says why the role does not start."
+			logServer, read := node.Has(cluster.RoleLogServer), condition.Row("Read the log of {}. It says why the role does not start.")
 			switch {
 			case logServer && node.Storage == cluster.StorageProvisioning:
 				report("never started as a log server", "storage state provisioning", "It has the role, but no log writes to it.", node.StorageAt, read)
 			case logServer && node.Storage == cluster.StorageDisabled && (node.Worker == cluster.WorkerActive || node.IsMetadataMember()):
 				report("cannot start again: its log server is disabled", "storage state disabled", "The log server refuses to start, and the whole process with it.",
-					node.StorageAt, "Take log-server from the roles of "+node.String()+" before its next restart.")
+					node.StorageAt, "Take log-server from the roles of {} before its next restart.")
 			case !logServer && node.Storage == cluster.StorageReadWrite:
 				report("is picked for new log segments, but is no log server", "storage state read-write", "It never answers as a log server.",
-					node.StorageAt, "Add log-server to the roles of "+node.String()+" and restart it.")
+					node.StorageAt, "Add log-server to the roles of {} and restart it.")
 			}
 			if isWorker(node) && node.Worker == cluster.WorkerProvisioning && workers {
 				report("never started as a worker", "worker state provisioning", "It has the role, but takes no partitions.", node.WorkerAt, read)

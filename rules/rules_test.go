@@ -255,8 +255,8 @@ func complete(t *testing.T, f rules.Finding) {
 	case strings.Contains(f.Title, "\n") || strings.HasSuffix(f.Title, ".") || strings.Contains(f.Message, "%!"):
 		t.Errorf("%s: bad text: %q", f.Fingerprint, f.Message)
 	}
-	for _, step := range f.Steps {
-		switch {
+	for i := range f.Steps {
+		switch step := f.Steps[i].Words(); {
 		case step.Command == "" && step.Do == "" || step.Do != "" && !strings.HasSuffix(step.Do, ".") || step.Do != "" && strings.ToUpper(step.Do[:1]) != step.Do[:1]:
 			t.Errorf("%s: a step is a command or a sentence: %+v", f.Fingerprint, step)
 		case step.Command != "" && !strings.HasPrefix(step.Command, "restate"):

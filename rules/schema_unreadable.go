@@ -25,7 +25,7 @@ var _ = register(Rule{
 			f.Steps = do("Start all nodes with Restate 1.8.1 or newer again.")
 			if pass.Target.IsZero() && len(blind) < len(pass.nodes()) {
 				f.Severity = Warning
-				f.Steps = do(fmt.Sprintf("Start %s with Restate 1.8.1 or newer again.", wording.And(blind)))
+				f.Steps = do("Start {} with Restate 1.8.1 or newer again.", wording.And(blind))
 				f.Title = fmt.Sprintf("%s cannot start partitions: Restate %v cannot read the service registry", wording.And(blind), release)
 			}
 			f.Observed, f.Expected = "the compact form of Restate 1.8", "a form that all nodes can read"

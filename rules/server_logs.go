@@ -14,13 +14,13 @@ import (
 
 // repairs are what to do about the reasons that servers log.
 var repairs = map[serverlog.Reason]Step{
-	serverlog.DiskFull:      {Do: "Free space on its disk, then restart the server."},
-	serverlog.NewerMetadata: {Do: "Start the newer release on all nodes again."},
+	serverlog.DiskFull:      {Do: say("Free space on its disk, then restart the server.")},
+	serverlog.NewerMetadata: {Do: say("Start the newer release on all nodes again.")},
 }
 
 // readLog is the step to read the log of a node.
-func readLog(node fmt.Stringer, says string) Step {
-	return Step{Need: condition.ReadNodeLog, Do: strings.TrimSpace("Read the log of " + node.String() + ". " + says)}
+func readLog(node fmt.Stringer, says condition.Text) Step {
+	return Step{Need: condition.ReadNodeLog, Do: slices.Concat(say("Read the log of {}.", node), says)}
 }
 
 // logged adds to a finding what a server log says about a node, or about a partition on any node: why it does not work, and since when. Nobody
@@ -45,8 +45,8 @@ func (p *Pass) logged(f *Finding, node cluster.NodeID, partition *cluster.Partit
 	if t.About != "" {
 		f.Steps = p.steps(condition.EndInvocation, condition.About{Partitions: []cluster.PartitionID{*partition}, Text: t.About})
 	}
-	if repair, known := repairs[t.Reason]; known {
-		f.Steps = append([]Step{repair}, f.Steps...)
+	if remedy, known := repairs[t.Reason]; known {
+		f.Steps = append([]Step{remedy}, f.Steps...)
 	}
 }
 

@@ -49,9 +49,9 @@ var _ = register(Rule{
 				if len(settings) == 0 {
 					continue
 				}
-				sentence := "Restart " + id.String() + " to apply the file. If nothing changes, it reads another file (see --config-file and RESTATE_CONFIG), or a variable or flag sets the value."
+				sentence := say("Restart {} to apply the file. If nothing changes, it reads another file (see --config-file and RESTATE_CONFIG), or a variable or flag sets the value.", id)
 				if file := readsFile(pass.Snapshot, id); file != "" {
-					sentence = id.String() + " reads " + file + ". If that is this file, restart it. If not, change that one. If nothing changes then, a variable or flag sets the value."
+					sentence = say("{} reads {}. If that is this file, restart it. If not, change that one. If nothing changes then, a variable or flag sets the value.", id, file)
 				}
 				pass.Report(Finding{
 					Subject:  Subject{Node: &id, NodeName: config.NodeName},

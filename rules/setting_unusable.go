@@ -46,7 +46,7 @@ func checkValues(pass *Pass, config *settings.Server) {
 	for _, setting := range slices.Sorted(maps.Keys(missing)) {
 		if settings.Ignored(setting, release) == "" {
 			names := wording.And(mapped(missing[setting], func(name string) string { return config.Spelt(name, setting) }))
-			f := Finding{Says: "needs " + names, Expected: names + " as well", Steps: do("Set " + names + " as well.")}
+			f := Finding{Says: "needs " + names, Expected: names + " as well", Steps: do("Set {} as well.", names)}
 			reportSetting(pass, config, setting, dropsKind(config, setting, f))
 		}
 	}
@@ -72,7 +72,7 @@ func hasPlaceholder(pass *Pass, config *settings.Server, setting string) bool {
 		if found := settings.Placeholder.FindString(text); found != "" {
 			f := Finding{Says: "has a placeholder that nobody filled in: " + settings.ShownPlaceholder(found), Expected: "the real value", Why: unreached}
 			if variable, ok := strings.CutPrefix(found, "$("); ok && !config.InFile(setting) && settings.Searchable.MatchString(found) {
-				f.Steps = do("Declare " + strings.TrimSuffix(variable, ")") + " in env, and " + config.Written(setting) + " below it. Kubernetes fills in variables only there.")
+				f.Steps = do("Declare {} in env, and {} below it. Kubernetes fills in variables only there.", strings.TrimSuffix(variable, ")"), config.Written(setting))
 			}
 			reportSetting(pass, config, setting, f)
 			return true

@@ -12,6 +12,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/settings"
 )
 
@@ -35,24 +36,25 @@ var _ = register(Rule{
 func checkRelations(pass *Pass, config *settings.Server) {
 	special := []contradiction{{
 		setting: sharedPort(config), says: "has a port that the server uses already", expected: "three different ports",
-		do: "Choose another port: 5122 is for nodes, 9070 for the admin API, 8080 for requests.",
+		do: say("Choose another port: 5122 is for nodes, 9070 for the admin API, 8080 for requests."),
 	}, {
 		setting: slowHeartbeat(config), says: "is wrong: raft-heartbeat-tick must be below raft-election-tick", expected: "fewer ticks for a heartbeat, such as 2 and 10",
-		do: "Raise raft-election-tick, or lower raft-heartbeat-tick.",
+		do: say("Raise raft-election-tick, or lower raft-heartbeat-tick."),
 	}}
 	for _, c := range slices.Concat(special, contradictions) {
 		if c.setting != "" && config.Has(c.setting) && c.in(config) {
-			reportSetting(pass, config, c.setting, Finding{Severity: c.severity, Says: c.says, Expected: c.expected, Why: cmp.Or(c.why, stops), Steps: do(c.do)})
+			reportSetting(pass, config, c.setting, Finding{Severity: c.severity, Says: c.says, Expected: c.expected, Why: cmp.Or(c.why, stops), Steps: []Step{{Do: c.do}}})
 		}
 	}
 }
 
 // A contradiction is a setting that is wrong while others have certain values. Unless it says why, the server ends at the start.
 type contradiction struct {
-	setting, is             string
-	while                   values
-	severity                Severity
-	says, expected, why, do string
+	setting, is         string
+	while               values
+	severity            Severity
+	says, expected, why string
+	do                  condition.Text
 }
 
 // values are patterns by settings or variables, as fits takes them. What nobody set is "none".
@@ -108,14 +110,14 @@ func ofS3(table string, used values) []contradiction {
 	}
 	return []contradiction{{
 		setting: table + "aws-endpoint-url", is: "^(?i:http):", while: while(values{table + "aws-allow-http": "^(none|false)$"}),
-		says: "begins with http://, which aws-allow-http must allow", expected: table + "aws-allow-http = true", do: "Set " + table + "aws-allow-http to true.",
+		says: "begins with http://, which aws-allow-http must allow", expected: table + "aws-allow-http = true", do: say("Set {}aws-allow-http to true.", table),
 	}, {
 		setting: table + "aws-access-key-id", while: while(values{table + "aws-secret-access-key": unset}),
-		says: "has no aws-secret-access-key beside it", expected: "both, or none of them", do: "Set " + table + "aws-secret-access-key as well.",
+		says: "has no aws-secret-access-key beside it", expected: "both, or none of them", do: say("Set {}aws-secret-access-key as well.", table),
 	}, {
 		setting: table + "aws-endpoint-url", severity: Warning,
 		while: while(values{table + "aws-region": unset, table + "aws-profile": unset, "AWS_REGION": unset, "AWS_DEFAULT_REGION": unset, "AWS_PROFILE": unset}),
-		says:  "has no aws-region beside it", expected: "a region", why: "The server ends at the start, unless it runs in AWS.", do: "Set " + table + "aws-region as well.",
+		says:  "has no aws-region beside it", expected: "a region", why: "The server ends at the start, unless it runs in AWS.", do: say("Set {}aws-region as well.", table),
 	}}
 }
 
@@ -123,7 +125,7 @@ func ofS3(table string, used values) []contradiction {
 func needsDestination(interval string) contradiction {
 	return contradiction{
 		setting: snapshotsIn + interval, while: values{snapshots.SnapshotDestination: unset},
-		says: "needs a destination", expected: "worker.snapshots.destination as well", do: "Set worker.snapshots.destination, or take the interval out.",
+		says: "needs a destination", expected: "worker.snapshots.destination as well", do: say("Set worker.snapshots.destination, or take the interval out."),
 	}
 }
 
@@ -132,52 +134,52 @@ var contradictions = slices.Concat(
 	ofS3(metadataIn, values{snapshots.MetadataStore: "^object-store$", metadataIn + "path": inS3}),
 	[]contradiction{needsDestination("snapshot-interval"), needsDestination("snapshot-interval-num-records"), {
 		setting: snapshots.SnapshotDestination, is: "!" + bucket,
-		says: "leads to no bucket", expected: "an address that begins with s3://, gs:// or az://", do: "Write the address of a bucket, such as s3://bucket/path.",
+		says: "leads to no bucket", expected: "an address that begins with s3://, gs:// or az://", do: say("Write the address of a bucket, such as s3://bucket/path."),
 	}, {
 		setting: snapshots.SnapshotDestination, is: `^(?i:adl|az|azure|abfss?)://[^/.]*(?:/|$)`, while: values{azureAccount: unset},
-		says: "needs " + azureAccount, expected: "the name of the storage account in " + azureAccount, do: "Set " + azureAccount + " in the environment of the container.",
+		says: "needs " + azureAccount, expected: "the name of the storage account in " + azureAccount, do: say("Set {} in the environment of the container.", azureAccount),
 	}, {
 		setting: metadataIn + "path", is: "!^(s3|gs)://.", while: values{snapshots.MetadataStore: "^object-store$"},
-		says: "leads to no bucket", expected: "an address that begins with s3:// or gs://", do: "Write the address of a bucket, such as s3://bucket/path.",
+		says: "leads to no bucket", expected: "an address that begins with s3:// or gs://", do: say("Write the address of a bucket, such as s3://bucket/path."),
 	}, {
 		setting: metadataIn + "path", while: values{snapshots.MetadataStore: unset},
 		says: "is ignored without metadata-client.type: the server keeps its metadata on its own disk", expected: `metadata-client.type = "object-store"`,
-		why: "Without a type, the server takes its own store, and says nothing.", do: `Set metadata-client.type to "object-store", or take the path out.`,
+		why: "Without a type, the server takes its own store, and says nothing.", do: say(`Set metadata-client.type to "object-store", or take the path out.`),
 	}, {
 		setting: snapshots.MetadataStore, is: "^(object-store|etcd|dynamo-db)$", while: values{"roles": "none|metadata-server"},
 		says: "does not go with the role metadata-server, which nodes have by default", expected: "roles without metadata-server",
-		do: `Set roles = ["http-ingress", "admin", "worker", "log-server"].`,
+		do: say(`Set roles = ["http-ingress", "admin", "worker", "log-server"].`),
 	}, {
 		setting: metadataIn + "address", while: values{snapshots.MetadataAddresses: "!" + unset},
-		says: "stands beside metadata-client.addresses", expected: "one of them", do: "Take metadata-client.address out.",
+		says: "stands beside metadata-client.addresses", expected: "one of them", do: say("Take metadata-client.address out."),
 	}, {
 		setting: "tls.require-client-auth", is: "true", while: values{"tls.allowed-subject-names": unset},
-		says: "needs tls.allowed-subject-names", expected: "the names of the clients", do: "Set tls.allowed-subject-names.",
+		says: "needs tls.allowed-subject-names", expected: "the names of the clients", do: say("Set tls.allowed-subject-names."),
 	}, {
 		setting: "advertised-address", is: `^:?\d+$`,
-		says: "has a port, and no host", expected: "an address such as http://host:5122", why: "Nobody reaches the node there.", do: "Write the whole address, such as http://host:5122.",
+		says: "has a port, and no host", expected: "an address such as http://host:5122", why: "Nobody reaches the node there.", do: say("Write the whole address, such as http://host:5122."),
 	}, {
 		setting: "advertised-address", is: "^(?i:http):", while: values{"tls.mode": "^require$"},
-		says: "begins with http://, and tls.mode is require", expected: "an address that begins with https://", do: "Write https:// in advertised-address.",
+		says: "begins with http://, and tls.mode is require", expected: "an address that begins with https://", do: say("Write https:// in advertised-address."),
 	}, {
 		setting: "advertised-address", is: "^(?i:https):", while: values{"tls.mode": "^(off|none)$"},
 		says: "begins with https://, and TLS is off", expected: "http://, or [tls] with a mode, cert-file, key-file and ca-files", why: "The server runs, and answers on no port.",
-		do: "Write http:// in advertised-address, or set tls.mode to require and the files of the certificate in [tls].",
+		do: say("Write http:// in advertised-address, or set tls.mode to require and the files of the certificate in [tls]."),
 	}, {
 		setting: "tls.ca-files", is: `^\[\]$`, while: values{"tls.mode": "!^(off|none)$"},
-		says: "is empty", expected: "the certificate of whoever signed those of the nodes", do: "Write the file of that certificate in tls.ca-files.",
+		says: "is empty", expected: "the certificate of whoever signed those of the nodes", do: say("Write the file of that certificate in tls.ca-files."),
 	}, {
 		setting: "bifrost.default-provider", is: "in-memory",
-		says: "is in-memory, which keeps nothing", expected: "replicated", why: "The partitions do not start.", do: "Set bifrost.default-provider to replicated.",
+		says: "is in-memory, which keeps nothing", expected: "replicated", why: "The partitions do not start.", do: say("Set bifrost.default-provider to replicated."),
 	}, {
 		setting: "log-filter", is: "!" + levels,
-		says: "has a level that does not exist", expected: "error, warn, info, debug, trace or off", do: "Write levels as in warn,restate=info.",
+		says: "has a level that does not exist", expected: "error, warn, info, debug, trace or off", do: say("Write levels as in warn,restate=info."),
 	}, {
 		setting: "tracing-endpoint", is: `!^[\w+.-]+://`,
-		says: "is no URL", expected: "an address such as http://host:4317", do: "Write the address with http:// or https://.",
+		says: "is no URL", expected: "an address such as http://host:4317", do: say("Write the address with http:// or https://."),
 	}, {
 		setting: "default-thread-stack-size", is: `^(\d{1,4}|[1-6]?\d ?[kK]i?[bB]?)$`,
-		says: "is too small", expected: "a stack such as 2MB", why: "The server crashes at the start.", do: "Set it to 2MB, or take it out.",
+		says: "is too small", expected: "a stack such as 2MB", why: "The server crashes at the start.", do: say("Set it to 2MB, or take it out."),
 	}},
 )
 
@@ -260,7 +262,7 @@ func checkProbes(pass *Pass, config *settings.Server) {
 				Expected: l.health + " at port " + probe.Port,
 				Why:      "The container never counts as healthy. It is restarted again and again, or gets no requests.",
 				At:       config.Source.At(probe.Start, ""),
-				Steps:    do("Ask for " + l.health + " at port " + probe.Port + " instead."),
+				Steps:    do("Ask for {} at port {} instead.", l.health, probe.Port),
 			})
 		}
 	}

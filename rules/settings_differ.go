@@ -51,7 +51,7 @@ func compareSettings(pass *Pass, nodes []nodeSettings) {
 				Expected: "one value on all nodes",
 				Why:      "Nodes that must work in the same way do not.",
 				At:       groups[len(groups)-1][0].at(key), // the last value is not empty
-				Steps:    []Step{restart(pass, "Set "+key+" to the same value on all nodes, and restart them one after the other.")},
+				Steps:    []Step{restart(pass, say("Set {} to the same value on all nodes, and restart them one after the other.", key))},
 			})
 		}
 	}
@@ -73,7 +73,7 @@ func checkProvision(pass *Pass, nodes []nodeSettings) {
 	if len(alike(nodes, "metadata-client.path")) < 2 && !ownStore(several[0].values[snapshots.MetadataStore]) {
 		return // nodes with the same etcd or bucket make one cluster, whichever starts first
 	}
-	off := "Set " + cmp.Or(several[0].provisions, autoProvision) + " = false"
+	written := cmp.Or(several[0].provisions, autoProvision)
 	f := Finding{
 		Subject:  subjectSetting(autoProvision),
 		Title:    nodeNames(several) + " may each start a cluster of their own",
@@ -81,10 +81,10 @@ func checkProvision(pass *Pass, nodes []nodeSettings) {
 		Expected: "auto-provision on one node at most",
 		Why:      "A node that starts with an empty disk does not join the others then.",
 		At:       several[0].at(autoProvision),
-		Steps:    do(off + " on all nodes but one."),
+		Steps:    do("Set {} = false on all nodes but one.", written),
 	}
 	if several[0].several {
-		f.Steps = []Step{{Do: off + "."}, {Do: "Once all nodes run, make the cluster.", Command: "restatectl provision"}}
+		f.Steps = []Step{{Do: say("Set {} = false.", written)}, {Do: say("Once all nodes run, make the cluster."), Command: say("restatectl provision")}}
 	}
 	if pass.Snapshot.OnlySettings() && len(pass.Snapshot.Manifests) > 0 {
 		f.Severity = Error

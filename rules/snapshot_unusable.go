@@ -31,9 +31,9 @@ var _ = register(Rule{
 				}
 				f.Subject = Subject{Partition: &id}
 				f.Why = "No new copy can start from it, or it starts with wrong data."
-				f.Steps = []Step{{Do: "Check worker.snapshots.destination: each cluster needs a prefix of its own."}, {Command: fmt.Sprintf("restatectl snapshots create %d", id)}}
+				f.Steps = []Step{{Do: say("Check worker.snapshots.destination: each cluster needs a prefix of its own.")}, {Command: createSnapshot(id)}}
 				if name, fingerprint := s.Foreign(o); name || fingerprint {
-					f.Steps[0] = Step{Do: "Give this cluster a worker.snapshots.destination of its own, and restart its nodes.", Danger: "Delete no snapshot: the other cluster needs them."}
+					f.Steps[0] = Step{Do: say("Give this cluster a worker.snapshots.destination of its own, and restart its nodes."), Danger: say("Delete no snapshot: the other cluster needs them.")}
 				}
 				pass.Report(f)
 			}
@@ -139,7 +139,7 @@ func missingFolders(pass *Pass, latest *repository.LatestSnapshot) {
 			Expected: "the folder of the snapshot, with its metadata.json",
 			Why:      "No new copy of the partition can start from it.",
 			At:       s.At,
-			Steps:    []Step{{Do: "Create a snapshot while a node that holds the partition runs.", Command: fmt.Sprintf("restatectl snapshots create %d", latest.Partition)}, {Command: "restatectl partitions list"}},
+			Steps:    []Step{{Do: say("Create a snapshot while a node that holds the partition runs."), Command: createSnapshot(latest.Partition)}, listPartitions},
 		}
 	}
 	if missing(&latest.PartitionSnapshot) {
@@ -177,7 +177,7 @@ func wrongOrder(pass *Pass, latest *repository.LatestSnapshot) {
 			Expected: "the latest snapshot first, and then older ones",
 			Why:      "Somebody edited latest.json, or two clusters write it.",
 			At:       s.At,
-			Steps:    []Step{{Command: fmt.Sprintf("restatectl snapshots create %d", latest.Partition)}},
+			Steps:    []Step{{Command: createSnapshot(latest.Partition)}},
 		})
 		return
 	}

@@ -39,7 +39,7 @@ var _ = register(Rule{
 				Expected: "a service and handler that are registered",
 				Why:      "The records of the topic are not delivered.",
 				At:       subscription.At,
-				Steps:    []Step{{Command: "restate subscriptions list"}},
+				Steps:    []Step{{Command: say("restate subscriptions list")}},
 			})
 		}
 	},

@@ -36,14 +36,14 @@ var _ = register(Rule{
 			Expected: "one release on all nodes",
 			At:       first.ReleaseAt,
 			Related:  see(last.ReleaseAt, "%v runs %v", last.ID, newest),
-			Steps:    []Step{restart(pass, fmt.Sprintf("Upgrade %s to %v%s.", wording.And(behind), newest, inTurn(behind)), behind...)},
+			Steps:    []Step{restart(pass, say("Upgrade {} to {}{}.", wording.And(behind), newest, inTurn(behind)), behind...)},
 		}
 		switch apart := newest.Minor - oldest.Minor; {
 		case len(nodes.Features) > 0 && oldest.Major == 1 && oldest.Minor < 7:
 			f.Why = fmt.Sprintf("Restate %v deletes the feature %s when it writes metadata. Requests that ran once can then run again.", oldest, strings.Join(nodes.Features, ", "))
 			f.see(nodes.FeaturesAt, "the features of the cluster")
 			old := releases[0]
-			f.Steps = []Step{restart(pass, fmt.Sprintf("Restart %s with Restate 1.7 or later%s.", wording.And(old), inTurn(old)), old...)}
+			f.Steps = []Step{restart(pass, say("Restart {} with Restate 1.7 or later{}.", wording.And(old), inTurn(old)), old...)}
 		case newest.Major != oldest.Major || apart > 1:
 			f.Why = "They may not understand each other. Older nodes can delete settings of the cluster."
 		case apart == 1:
@@ -54,7 +54,7 @@ var _ = register(Rule{
 			f.Title = fmt.Sprintf("%s no release; others run %v", wording.Say(silent, "states", "state"), newest)
 			f.Why = "Such a node runs 1.5 or older, or a node of 1.5 wrote the nodes configuration last."
 			f.At = silent[0].ReleaseAt
-			f.Steps = []Step{{Do: "On each of these nodes, see which release it runs.", Command: "restate-server --version"}}
+			f.Steps = []Step{{Do: say("On each of these nodes, see which release it runs."), Command: say("restate-server --version")}}
 		default:
 			return
 		}

@@ -43,13 +43,15 @@ func conditionText(c *condition.Condition) string { return verdict(c) + after(c)
 func after(c *condition.Condition) string {
 	switch {
 	case c.Service != condition.Working || dataWarnings[c.Data] != "" || c.Topic == condition.AnyNode:
-		return ": " + c.Headline
+		return ": " + c.Headline.String()
 	case c.Basis == condition.Configuration:
-		return ". " + c.Headline
+		return ". " + c.Headline.String()
 	case c.Topic == condition.SingleNode:
 		return " on its only node."
+	case c.Topic == condition.SomeNodes:
+		return ", but " + c.Headline.String()
 	}
-	return ", but " + wording.Clause(c.Headline)
+	return ", but " + wording.Clause(c.Headline.String())
 }
 
 // badness is 0 for a cluster that works and has its data, and at most 3.
@@ -70,7 +72,7 @@ func coloured(c *condition.Condition) span { return badnessStyles[badness(c)].of
 
 // verdict is "Without N3: OUTAGE, DATA AT RISK. 2 of 4 logs cannot be written. …".
 func (p *page) verdict(label string, c *condition.Condition) *block {
-	return p.labelled(0, label+":", coloured(c), ". ", c.Headline)
+	return p.labelled(0, label+":", coloured(c), ". ", c.Headline.String())
 }
 
 // condition prints the verdict. Unless the cluster is healthy, or nothing is known of it, the facts follow. What to do is never left out.

@@ -181,7 +181,7 @@ func missingIn(r *analyze.Result) []*block {
 	if len(flags) > 0 {
 		slices.Sort(flags)
 		command := "restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh > capture.tar"
-		p.add(block{Kind: stepsBlock, Steps: []condition.Step{{Do: "A new capture has them:", Command: command}}})
+		p.add(block{Kind: stepsBlock, Steps: []condition.Step{{Do: condition.Say("A new capture has them:"), Command: condition.Verbatim(command)}}})
 	}
 	p.crashes(r)
 	p.unread(r)

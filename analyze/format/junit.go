@@ -65,7 +65,7 @@ func junitSuites(options Options, r *analyze.Result, notes []note) []junitSuite 
 		case n.check == gapCheck, r.Condition.Service == condition.UndecidedService && n.severity > 0:
 			test.Skipped = &junitProblem{Message: n.text}
 		case r.Condition.Service == condition.Outage && failOn <= rules.Error:
-			test.Failure = &junitProblem{string(condition.Outage), r.Condition.Headline, junitText{n.text}}
+			test.Failure = &junitProblem{string(condition.Outage), r.Condition.Headline.String(), junitText{n.text}}
 		default:
 			test.Out = &junitText{n.text}
 		}

@@ -48,7 +48,7 @@ func markdownBlock(b *block) (lines []string) {
 		return markdownTable([]string{"", "", ""}, rows)
 	case stepsBlock:
 		for i, step := range b.Steps {
-			lines = append(lines, markdownStep(cmp.Or(b.number(i), "- "), step)...)
+			lines = append(lines, markdownStep(cmp.Or(b.number(i), "- "), step.Words())...)
 		}
 		return lines
 	case eventsBlock:
@@ -97,7 +97,7 @@ func markdownTable(head []string, rows [][]string) (lines []string) {
 }
 
 // markdownStep is an item with a paragraph for each part of a step. A danger stands before the command.
-func markdownStep(mark string, step condition.Step) (lines []string) {
+func markdownStep(mark string, step condition.Words) (lines []string) {
 	add := func(text string, part ...string) {
 		if strings.TrimSpace(text) == "" {
 			return

@@ -41,7 +41,7 @@ type Row struct {
 }
 
 func rowsOf(r *analyze.Result) []Row {
-	rows := []Row{{Row: string(conditionCheck), Title: r.Condition.Headline, Step: firstStep(r.Condition.Steps)}}
+	rows := []Row{{Row: string(conditionCheck), Title: r.Condition.Headline.String(), Step: firstStep(r.Condition.Steps)}}
 	for i := range r.Findings {
 		f, kind := &r.Findings[i], "finding"
 		if f.Suppressed != nil {

@@ -1,7 +1,6 @@
 package format
 
 import (
-	"cmp"
 	"strings"
 
 	"restate-lint/analyze"
@@ -79,7 +78,9 @@ func firstStep(steps []condition.Step) string {
 	}
 	first := steps[0]
 	for _, step := range steps {
-		first.Danger = cmp.Or(first.Danger, step.Danger)
+		if first.Danger == nil {
+			first.Danger = step.Danger
+		}
 	}
 	return strings.Join(condition.Lines([]condition.Step{first}, ""), " ")
 }

@@ -153,15 +153,15 @@ func (p *page) firstStep(f *rules.Finding) {
 	}
 	first := f.Steps[0]
 	switch {
-	case first.Command == "" && first.Danger == "":
-		first.Proof = ""
-	case first.Command != "" && first.Risk != condition.OfCommand:
-		first.Proof = ""
+	case first.Command == nil && first.Danger == nil:
+		first.Proof = nil
+	case first.Command != nil && first.Risk != condition.OfCommand:
+		first.Proof = nil
 		if p.plan == nil || len(p.plan) > 0 { // something else says what it is for
-			first.Do = ""
+			first.Do = nil
 		}
-		if first.Danger == f.NoRestart() {
-			first.Danger = ""
+		if first.Risk == condition.OfRestart {
+			first.Danger = nil
 		}
 	}
 	p.add(block{Kind: stepsBlock, indent: besideSeverity, Steps: []condition.Step{{Danger: f.NoRestart()}, first}})
@@ -169,10 +169,10 @@ func (p *page) firstStep(f *rules.Finding) {
 
 // sameStep reports whether two steps do the same, perhaps to more nodes.
 func sameStep(a, b condition.Step) bool {
-	if a.Command != "" || b.Command != "" {
-		return a.Command == b.Command
+	if a.Command != nil || b.Command != nil {
+		return a.Command.Same(b.Command)
 	}
-	return a.Do == b.Do || a.Need != "" && a.Need == b.Need
+	return a.Do.Same(b.Do) || a.Need != "" && a.Need == b.Need
 }
 
 // rulesShown bounds the list of rules that were not checked for lack of one document.

@@ -38,7 +38,7 @@ func (s *screen) block(b *block) {
 		s.facts(b.Facts)
 	case b.Kind == stepsBlock:
 		for i, step := range b.Steps {
-			s.step(prefix+b.number(i), step)
+			s.step(prefix+b.number(i), step.Words())
 		}
 	case b.Kind == eventsBlock:
 		s.events(b.Timeline, b.Events)
@@ -120,7 +120,7 @@ func (s *screen) facts(list []fact) {
 }
 
 // step prints a danger before the command, and the command on a line of its own.
-func (s *screen) step(prefix string, step condition.Step) {
+func (s *screen) step(prefix string, step condition.Words) {
 	if step.Do != "" {
 		s.wrapped(prefix, wording.Sentence(step.Do))
 		prefix = under(prefix)

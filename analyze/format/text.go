@@ -74,7 +74,7 @@ func (p *pagePrinter) result(r *analyze.Result) error {
 		_, err := p.w.Write(p.write(page))
 		return err
 	}
-	e := entry{badness: badness(r.Condition), verdict: verdict(r.Condition), line: r.Name.String() + ": " + r.Condition.Headline}
+	e := entry{badness: badness(r.Condition), verdict: verdict(r.Condition), line: r.Name.String() + ": " + r.Condition.Headline.String()}
 	e.Add(r)
 	if !p.Named || p.All || e.badness > 0 || len(p.problems(r)) > 0 || e.Crashed > 0 {
 		e.report = p.write(page)

@@ -131,13 +131,12 @@ func (r *Plan) onlyStart() {
 	unseen := r.unseen()
 	if len(unseen) == 0 || len(r.left) == 0 {
 		r.Headline += "No recovery is needed: " + works
-		r.Steps = append(r.Steps, condition.Step{Do: "If more disks are gone for good, ask again, and name all their nodes with --lost."})
+		r.Steps = append(r.Steps, condition.Step{Do: condition.Say("If more disks are gone for good, ask again, and name all their nodes with --lost.")})
 		return
 	}
 	r.Headline += "There is no copy of " + wording.And(s.Nodes.Names(unseen)) + " here. No recovery is needed if the " + wording.Agree(len(unseen), "disk is", "disks are") +
 		" intact: " + works
 	r.Steps = slices.Insert(r.Steps, 0, condition.Step{
-		Do: wording.Agree(len(unseen), "Is that disk", "Are these disks") + " gone for good? Then ask again with --lost " + wording.Joined(slices.Concat(r.Lost, unseen), ",") +
-			", and leave out the other steps.",
+		Do: condition.Say("{} gone for good? Then ask again with --lost {}, and leave out the other steps.", wording.Agree(len(unseen), "Is that disk", "Are these disks"), wording.Joined(slices.Concat(r.Lost, unseen), ",")),
 	})
 }

@@ -55,9 +55,9 @@ func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request)
 		r.Partitions = []PartitionLeft{}
 		r.Headline += " The plan depends on what is left: more copies are needed."
 		for _, what := range missing {
-			r.Steps = append(r.Steps, condition.Step{Do: "Copy " + what})
+			r.Steps = append(r.Steps, condition.Step{Do: condition.Say("Copy {}", what)})
 		}
-		r.Steps = append(r.Steps, condition.Step{Do: "Ask again."})
+		r.Steps = append(r.Steps, condition.Step{Do: condition.Say("Ask again.")})
 		return r, nil
 	}
 	r.kept = r.kept && !r.outdated(r.services) && !r.outdated(r.rules)
@@ -67,7 +67,7 @@ func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request)
 	}
 	r.Actions = r.actions(request)
 	for _, a := range r.Actions {
-		r.Steps = append(r.Steps, r.step(a, request))
+		r.Steps = append(r.Steps, r.step(a, request).Verbatim())
 	}
 	r.Files, err = r.files()
 	return r, err

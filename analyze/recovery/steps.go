@@ -89,13 +89,13 @@ func (r *Plan) replication() (logs, partitions cluster.Replication) {
 }
 
 // step says an action in words.
-func (r *Plan) step(a Action, request Request) (step condition.Step) {
+func (r *Plan) step(a Action, request Request) (step condition.Words) {
 	s := r.captured
 	nodes := s.Nodes.Names(a.Nodes)
 	script := "sh " + request.Dir + "/" + a.Kind.script()
 	switch a.Kind {
 	case WriteFiles:
-		step = condition.Step{Do: "Write the files that the steps need.", Command: request.Write}
+		step = condition.Words{Do: "Write the files that the steps need.", Command: request.Write}
 	case LookForDisks:
 		if len(nodes) == 0 {
 			nodes = []string{"any node"}
@@ -108,7 +108,7 @@ func (r *Plan) step(a Action, request Request) (step condition.Step) {
 	case StopSurvivors:
 		step = r.stop(a)
 	case KeepCopies:
-		step = condition.Step{Do: "Put all copies into a safe place, and keep them.", Danger: "Do not go on without them."}
+		step = condition.Words{Do: "Put all copies into a safe place, and keep them.", Danger: "Do not go on without them."}
 	case RestoreBackups:
 		var places []string
 		for _, id := range a.Nodes {
@@ -130,16 +130,16 @@ func (r *Plan) step(a Action, request Request) (step condition.Step) {
 			step.Do += " Also set worker.snapshots.destination: new nodes begin with snapshots."
 		}
 	case SavePartitions:
-		step = condition.Step{Do: "Save all partitions: new nodes begin with that.", Command: "restatectl snapshots create", Proof: `It prints "Snapshot created" for each partition, and no ERROR.`}
+		step = condition.Words{Do: "Save all partitions: new nodes begin with that.", Command: "restatectl snapshots create", Proof: `It prints "Snapshot created" for each partition, and no ERROR.`}
 	case SkipGaps:
-		step = condition.Step{Do: "Some partitions wait for records that only their snapshots have. Let them go on with these, and repeat that while one is Catching Up.", Command: script}
+		step = condition.Words{Do: "Some partitions wait for records that only their snapshots have. Let them go on with these, and repeat that while one is Catching Up.", Command: script}
 	case TrimLogs:
-		step = condition.Step{
+		step = condition.Words{
 			Do: "Let the nodes that are behind go on with the new snapshots.", Command: script,
 			Danger: "Not before all partitions are saved: it trims the logs.", Risk: condition.OfCommand,
 		}
 	case StartEmpty:
-		step = condition.Step{Do: "Start the other servers, with empty data directories and the same settings.", Proof: "restatectl nodes list --extra shows all of them as Alive and read-write."}
+		step = condition.Words{Do: "Start the other servers, with empty data directories and the same settings.", Proof: "restatectl nodes list --extra shows all of them as Alive and read-write."}
 		var names []string
 		for _, id := range a.Nodes {
 			names = append(names, s.Nodes.Get(id).Name.Literal())
@@ -148,18 +148,18 @@ func (r *Plan) step(a Action, request Request) (step condition.Step) {
 			step.Do = "Start an empty server in the place of each lost node, with the same node-name: " + wording.And(names) + "."
 		}
 	case AddMembers:
-		step = condition.Step{
+		step = condition.Words{
 			Do: "Let " + wording.And(nodes) + " keep the metadata again.", Command: "restatectl metadata-server add-node " + wording.Joined(a.Nodes, ","),
 			Proof: "restatectl status shows all of them as Member.",
 		}
 	case Register:
-		step = condition.Step{Do: "Register all services again. Nothing here has them, and invocations that were running do not go on.", Command: "restate deployments register URL"}
+		step = condition.Words{Do: "Register all services again. Nothing here has them, and invocations that were running do not go on.", Command: "restate deployments register URL"}
 	case MakeRules:
-		step = condition.Step{Do: "Make the rules again.", Command: "sh " + request.Dir + "/rules.sh", Proof: `It prints "done".`}
+		step = condition.Words{Do: "Make the rules again.", Command: "sh " + request.Dir + "/rules.sh", Proof: `It prints "done".`}
 	case Replicate:
 		step = r.replicate()
 	case Compare:
-		step = condition.Step{Do: "See whether all that was promised is there, and what to tell whom.", Command: "restate-lint capture | sh | restate-lint recover --verify " + request.Dir + " -"}
+		step = condition.Words{Do: "See whether all that was promised is there, and what to tell whom.", Command: "restate-lint capture | sh | restate-lint recover --verify " + request.Dir + " -"}
 	}
 	if a.Answers {
 		step.Do += " The cluster answers again then."
@@ -169,7 +169,7 @@ func (r *Plan) step(a Action, request Request) (step condition.Step) {
 }
 
 // newStore says the four actions that make a metadata store.
-func (r *Plan) newStore(a Action, dir string) (step condition.Step) {
+func (r *Plan) newStore(a Action, dir string) (step condition.Words) {
 	s, first := r.captured, "the first server"
 	if !r.anew() {
 		first = r.left[0].node.String()
@@ -202,7 +202,7 @@ func (r *Plan) newStore(a Action, dir string) (step condition.Step) {
 }
 
 // keptStore says the same actions for a store that lives.
-func (r *Plan) keptStore(a Action, dir string) (step condition.Step) {
+func (r *Plan) keptStore(a Action, dir string) (step condition.Words) {
 	s := r.captured
 	first := s.Nodes.Names(r.first())
 	switch {
@@ -223,8 +223,8 @@ func (r *Plan) keptStore(a Action, dir string) (step condition.Step) {
 }
 
 // fill is the step that runs put.sh on a server.
-func fill(dir, server, then string) condition.Step {
-	return condition.Step{
+func fill(dir, server, then string) condition.Words {
+	return condition.Words{
 		Do:      "Copy the folder " + dir + " to " + server + ", and type all commands there. If it does not listen at port 5122, set RESTATECTL_ADDRESS. " + then,
 		Command: "sh " + dir + "/put.sh", Proof: `It prints "done".`,
 	}
@@ -232,14 +232,14 @@ func fill(dir, server, then string) condition.Step {
 
 // replicate is the step to more copies. A setting changes a log only when the leader of its partition gets round to it, which once took more than four
 // minutes. "logs reconfigure" does it at once, but keeps the old replication unless it gets a provider and a new one.
-func (r *Plan) replicate() condition.Step {
+func (r *Plan) replicate() condition.Words {
 	logs, partitions := r.replication()
 	var ids []cluster.LogID
 	for i := range r.Partitions {
 		ids = append(ids, r.Partitions[i].begin.Log)
 	}
 	slices.Sort(ids)
-	step := condition.Step{
+	step := condition.Words{
 		Do: "Keep as many copies as before. Repeat that if it prints an ERROR.",
 		Command: fmt.Sprintf("restatectl --yes config set --log-replication '%v' --partition-replication '%v' && restatectl logs reconfigure%s --provider replicated --replication '%[1]v'",
 			logs, partitions, condition.Arguments(" --log-id ", ids)),
@@ -253,10 +253,10 @@ func (r *Plan) replicate() condition.Step {
 }
 
 // stop is the step for the nodes that still have their disks. The plan is for these disks as they were copied.
-func (r *Plan) stop(a Action) condition.Step {
+func (r *Plan) stop(a Action) condition.Words {
 	nodes := r.captured.Nodes.Names(a.Nodes)
 	them := wording.Agree(len(nodes), "it", "them")
-	step := condition.Step{Do: "If " + wording.Say(nodes, "still runs", "still run") + ", stop " + them + "."}
+	step := condition.Words{Do: "If " + wording.Say(nodes, "still runs", "still run") + ", stop " + them + "."}
 	if slices.ContainsFunc(r.left, func(c *Copy) bool { return !c.backup && c.node.Has(cluster.RoleWorker) }) {
 		step.Do = "If " + wording.Say(nodes, "still runs", "still run") + ", make snapshots, and go on if some fail. Stop " + them + " as always, not with kill -9: all data is on disk then."
 		step.Command = "restatectl snapshots create"

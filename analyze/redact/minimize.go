@@ -41,7 +41,7 @@ func (c *Capture) Minimize(keep string) ([]byte, error) {
 	}
 	m.shrink(&m.files)
 	after := analyze.Check(m.read(), rules.All(), analyze.Options{})
-	comment := after.Condition.Headline
+	comment := after.Condition.Headline.String()
 	if m.want != nil {
 		comment = m.want.Title + "."
 	}
@@ -163,7 +163,7 @@ func (m *minimizer) holds() bool {
 		return false
 	}
 	if m.want == nil {
-		return now.Condition.Headline == before.Condition.Headline
+		return now.Condition.Headline.Same(before.Condition.Headline)
 	}
 	return slices.ContainsFunc(now.Findings, same(m.want))
 }

@@ -97,7 +97,7 @@ func words(r *Report, now *condition.Condition) string {
 	}
 	steps := r.Steps
 	if len(now.Steps) > 0 && len(steps) >= len(now.Steps) && slices.EqualFunc(steps[:len(now.Steps)], now.Steps, condition.Step.Same) {
-		steps = slices.Concat([]condition.Step{{Do: "All steps of the condition."}}, steps[len(now.Steps):])
+		steps = slices.Concat([]condition.Step{{Do: condition.Say("All steps of the condition.")}}, steps[len(now.Steps):])
 	}
 	for i, step := range steps {
 		fmt.Fprintf(&text, "%3d. %s\n", i+1, strings.Join(condition.Lines([]condition.Step{step}, ""), "\n     "))

@@ -26,15 +26,17 @@ var releases = []release{
 	{newest: version(7, 14), from: version(6, 0), back: version(6, 0), proviso: ", unless features of 1.7 are in use"},
 	{
 		newest: version(8, 1), from: version(7, 3), back: version(7, 3), proviso: ", with experimental-enable-vqueues = true on all nodes",
-		before: []condition.Step{{Do: "Let probes ask /health of the admin port. Restate 1.8 has no /cluster-health."}},
+		before: []condition.Step{{Do: say("Let probes ask /health of the admin port. Restate 1.8 has no /cluster-health.")}},
 	},
 }
 
+var say = condition.Say
+
 // vqueuesOn is what Restate 1.7 needs once 1.8 has run.
 var vqueuesOn = condition.Step{
-	Do: "Set experimental-enable-vqueues = true in restate.toml of all nodes. Restate 1.8 has migrated partitions to vqueues. " +
-		"If your invocations have scopes, set experimental-enable-scoped-virtual-objects = true as well.",
-	Danger: "Do not start Restate 1.7 without this setting.",
+	Do: say("Set experimental-enable-vqueues = true in restate.toml of all nodes. Restate 1.8 has migrated partitions to vqueues. " +
+		"If your invocations have scopes, set experimental-enable-scoped-virtual-objects = true as well."),
+	Danger: say("Do not start Restate 1.7 without this setting."),
 }
 
 func version(minor, patch int) cluster.Release {
@@ -97,15 +99,15 @@ var toRelease = []hurdle{
 		id: "local-metadata-store", since: version(6, 0), blocks: true, seen: has("local-metadata-store"),
 		says: "A data directory still has the old metadata store. Restate 1.6 does not start with it.",
 		steps: []condition.Step{
-			{Do: "Start the node once with Restate 1.5 and metadata-server.type = \"replicated\". It takes the metadata over."},
-			{Do: "Move the directory local-metadata-store out of the data directory."},
+			{Do: say("Start the node once with Restate 1.5 and metadata-server.type = \"replicated\". It takes the metadata over.")},
+			{Do: say("Move the directory local-metadata-store out of the data directory.")},
 		},
 		evidence: "restatedev/restate #4040, #4041",
 	},
 	{
 		id: "snapshots-to-files", since: version(6, 0), blocks: true, seen: says("worker.snapshots.destination", "file://"),
 		says:     "Snapshots can no longer be written to file://. Without them logs are not trimmed.",
-		steps:    []condition.Step{{Do: "Set worker.snapshots.destination to an object store in restate.toml."}},
+		steps:    []condition.Step{{Do: say("Set worker.snapshots.destination to an object store in restate.toml.")}},
 		evidence: "Restate release notes 1.6.0",
 	},
 	{
@@ -113,13 +115,13 @@ var toRelease = []hurdle{
 		says: "Each partition migrates once, when it gets its first leader on 1.8. Until then it answers no request. This takes long if it stores many invocations.",
 		steps: []condition.Step{
 			{
-				Do:      "Count the invocations to migrate.",
-				Command: `restate sql "SELECT status, count(*) FROM sys_invocation_status WHERE vqueue_id IS NULL GROUP BY status"`,
+				Do:      say("Count the invocations to migrate."),
+				Command: say(`restate sql "SELECT status, count(*) FROM sys_invocation_status WHERE vqueue_id IS NULL GROUP BY status"`),
 			},
 			{
-				Do: "More than 10 million for a partition? Then upgrade in two steps. First run 1.7.11 or newer with experimental-enable-vqueues = true and " +
-					"experimental-enable-vqueues-migration-skip-completed = true on all nodes. Go on when most of the completed invocations have expired.",
-				Command: `restate sql "SELECT count(*), max(completed_at + completion_retention) FROM sys_invocation_status WHERE vqueue_id IS NULL AND status = 'completed'"`,
+				Do: say("More than 10 million for a partition? Then upgrade in two steps. First run 1.7.11 or newer with experimental-enable-vqueues = true and " +
+					"experimental-enable-vqueues-migration-skip-completed = true on all nodes. Go on when most of the completed invocations have expired."),
+				Command: say(`restate sql "SELECT count(*), max(completed_at + completion_retention) FROM sys_invocation_status WHERE vqueue_id IS NULL AND status = 'completed'"`),
 			},
 		},
 		evidence: "Restate release notes 1.8.0",
@@ -127,22 +129,22 @@ var toRelease = []hurdle{
 	{
 		id: "invocations-limit", since: version(8, 0), seen: limitsInvocations,
 		says:     "worker.invoker.concurrent-invocations-limit counts for the whole node from 1.8 on, no longer for each partition.",
-		steps:    []condition.Step{{Do: "Multiply the value by the number of partitions on a node, or remove the setting. The default is 24000."}},
+		steps:    []condition.Step{{Do: say("Multiply the value by the number of partitions on a node, or remove the setting. The default is 24000.")}},
 		evidence: "Restate release notes 1.8.0",
 	},
 	{
 		id: "old-protocols", since: version(8, 0), seen: oldProtocols,
 		says: "Invocations that started with service protocol 3 or older fail on 1.8 (RT0020).",
 		steps: []condition.Step{{
-			Do:      "Look for such invocations. Let them end, or cancel them.",
-			Command: `restate sql "SELECT id, target FROM sys_invocation_status WHERE pinned_service_protocol_version <= 3"`,
+			Do:      say("Look for such invocations. Let them end, or cancel them."),
+			Command: say(`restate sql "SELECT id, target FROM sys_invocation_status WHERE pinned_service_protocol_version <= 3"`),
 		}},
 		evidence: "Restate release notes 1.8.0",
 	},
 	{
 		id: "grace-period", since: version(8, 2), seen: replicated,
 		says:     "If a node dies, its partitions get new copies after 5 minutes, no longer within seconds.",
-		steps:    []condition.Step{{Do: "Do you need new copies at once? Then set admin.reconfiguration-grace-period = \"0s\" in restate.toml."}},
+		steps:    []condition.Step{{Do: say("Do you need new copies at once? Then set admin.reconfiguration-grace-period = \"0s\" in restate.toml.")}},
 		evidence: "restatedev/restate #5667",
 	},
 	{
@@ -166,8 +168,8 @@ var unfinished = endFirst(" AND pinned_service_protocol_version < 4")
 // endFirst lists the unfinished invocations that are in the way.
 func endFirst(which string) []condition.Step {
 	return []condition.Step{{
-		Do:      "List the invocations that are in the way. Wait until they have ended, or cancel them.",
-		Command: `restate sql "SELECT id, target, status, pinned_deployment_id FROM sys_invocation WHERE status != 'completed'` + which + `"`,
+		Do:      say("List the invocations that are in the way. Wait until they have ended, or cancel them."),
+		Command: say(`restate sql "SELECT id, target, status, pinned_deployment_id FROM sys_invocation WHERE status != 'completed'{}"`, which),
 	}}
 }
 
@@ -176,7 +178,7 @@ var back = []hurdle{
 	{
 		id: "kafka-batch-ingestion", since: version(6, 0), blocks: true, seen: sets("experimental-kafka-batch-ingestion"),
 		says:     "Kafka records are ingested in batches. Older releases cannot read them.",
-		steps:    []condition.Step{{Do: "Switch batch ingestion off, and wait until all its records are processed."}},
+		steps:    []condition.Step{{Do: say("Switch batch ingestion off, and wait until all its records are processed.")}},
 		evidence: "Restate release notes 1.6.0",
 	},
 	{
@@ -214,7 +216,7 @@ var back = []hurdle{
 	{
 		id: "partition-policies", since: version(7, 3), seen: policies,
 		says:     "Leaders or replicas of partitions are frozen or pinned. Older releases forget that.",
-		steps:    []condition.Step{{Do: "Note the policies, and set them again after the next upgrade.", Command: "restatectl partitions list"}},
+		steps:    []condition.Step{{Do: say("Note the policies, and set them again after the next upgrade."), Command: say("restatectl partitions list")}},
 		evidence: "Restate release notes 1.7.0, 1.7.3; restatedev/restate #5137",
 	},
 	{
@@ -236,8 +238,8 @@ var back = []hurdle{
 		id: "schema-in-bilrost-soon", since: version(8, 0), blocks: true, seen: compactSoon,
 		says: "The service registry gets the encoding of 1.8 when it changes next. Older releases cannot read it.",
 		steps: []condition.Step{
-			{Do: "Take experimental-enable-schema-bilrost-encoding out of restate.toml on all nodes, and restart them."},
-			{Do: "Capture again, and ask again."},
+			{Do: say("Take experimental-enable-schema-bilrost-encoding out of restate.toml on all nodes, and restart them.")},
+			{Do: say("Capture again, and ask again.")},
 		},
 		evidence: "Restate release notes 1.8.0",
 	},

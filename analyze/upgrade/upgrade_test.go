@@ -88,7 +88,7 @@ func rows(items []Item) (names []string) {
 func steps(r *Report) string {
 	var all []string
 	for _, step := range r.Steps {
-		all = append(all, step.Do, step.Command)
+		all = append(all, step.Do.String(), step.Command.String())
 	}
 	return strings.Join(all, "\n")
 }
@@ -160,7 +160,7 @@ func TestNoUpgradeToAReleaseThatCannotReadTheRegistry(t *testing.T) {
 func TestARollbackIsDoneWhenTheSettingsAreRight(t *testing.T) {
 	files := oneNode("1.7.12")
 	files["sql-partition_state.json"] = `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","target_mode":"leader","effective_mode":"leader","replay_status":"active","enabled_features":["vqueues"]}]`
-	for setting, want := range map[string]string{"auto-provision": vqueuesOn.Do + "\n\nRestart N1 with Restate 1.7.12.\nrestatectl status", "experimental-enable-vqueues": ""} {
+	for setting, want := range map[string]string{"auto-provision": vqueuesOn.Do.String() + "\n\nRestart N1 with Restate 1.7.12.\nrestatectl status", "experimental-enable-vqueues": ""} {
 		files["sql-config.json"] = fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"true"}]`, setting)
 		if text := steps(ask(t, files, "", "1.7.12")); text != want {
 			t.Errorf("with %s: %q", setting, text)
@@ -504,10 +504,10 @@ func TestCapturedFaultsBlock(t *testing.T) {
 		}
 		commands := make(map[string]bool)
 		for _, step := range report.Steps {
-			if step.Do == "" || strings.HasPrefix(step.Do, "#") || commands[step.Command] {
+			if step.Do.String() == "" || strings.HasPrefix(step.Do.String(), "#") || commands[step.Command.String()] {
 				t.Errorf("%s: nobody knows what to do: %+v", capture, step)
 			}
-			commands[step.Command] = step.Command != ""
+			commands[step.Command.String()] = step.Command.String() != ""
 		}
 		if len(report.Steps) == 0 {
 			t.Errorf("%s: nobody knows what to do", capture)

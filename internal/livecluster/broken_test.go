@@ -180,7 +180,7 @@ func (b *broken) run() {
 	} else if now.Service != condition.Outage {
 		b.wrong("nobody told of the cluster, and check says %s", now.Service)
 	}
-	b.seeDead(now.Headline)
+	b.seeDead(now.Headline.String())
 	if seen && len(b.running()) > 2 && b.oneIn(2) {
 		b.killOne(capture)
 		return
@@ -316,7 +316,8 @@ func (b *broken) killOne(capture []byte) {
 // follow does what is printed, one step after the other. No step may stop a partition that answered.
 func (b *broken) follow(steps []condition.Step) {
 	before := b.truth.Answered
-	for _, step := range steps {
+	for i := range steps {
+		step := steps[i].Words()
 		if !b.do(step) {
 			continue
 		}
@@ -341,7 +342,7 @@ var (
 )
 
 // do does what a step says. It reports whether that touches the cluster.
-func (b *broken) do(step condition.Step) bool {
+func (b *broken) do(step condition.Words) bool {
 	switch {
 	case onlyIf.MatchString(step.Do):
 		return false

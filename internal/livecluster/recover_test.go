@@ -429,7 +429,7 @@ func (r *rescuer) follow() (plan *recovery.Plan) {
 	r.found = plan.Copies
 	r.t.Log(plan.Headline)
 	for i, a := range plan.Actions {
-		step := plan.Steps[i]
+		step := plan.Steps[i].Words()
 		r.t.Logf("%d. %s  %s", i+1, step.Do, step.Command)
 		if (a.Kind == recovery.Replicate || a.Kind == recovery.AddMembers) && r.compare(plan) == nil {
 			r.t.Error("it is called complete before this step")
@@ -473,7 +473,7 @@ func (r *rescuer) repeat(command string) {
 
 // compare types the last step of a plan, and fails unless the recovery is complete.
 func (r *rescuer) compare(plan *recovery.Plan) error {
-	printed, failure, err := r.run(plan.Steps[len(plan.Steps)-1].Command)
+	printed, failure, err := r.run(plan.Steps[len(plan.Steps)-1].Command.String())
 	if err != nil || !strings.Contains(string(printed), "The recovery is complete") {
 		return fmt.Errorf("%s%s%s", printed, failure, r.partitions())
 	}
@@ -499,7 +499,7 @@ func (r *rescuer) settle() {
 }
 
 // do does what an action needs besides its command, and reports whether that is to be typed.
-func (r *rescuer) do(a recovery.Action, step condition.Step, plan *recovery.Plan) bool {
+func (r *rescuer) do(a recovery.Action, step condition.Words, plan *recovery.Plan) bool {
 	first := plan.Actions[slices.IndexFunc(plan.Actions, func(a recovery.Action) bool { return a.Kind == recovery.StartFirst })].Nodes
 	if len(first) == 0 {
 		first = []cluster.NodeID{1}

@@ -70,7 +70,7 @@ var stories = []struct {
 		h.Restart(3)
 		h.Eventually("see that N3 may have lost records", func() error {
 			if c := h.check().Condition; c.Data != condition.UndecidedData || len(c.Weak)+len(c.Silent) > 0 {
-				return errors.New(c.Headline)
+				return errors.New(c.Headline.String())
 			}
 			return nil
 		})
@@ -79,7 +79,7 @@ var stories = []struct {
 		h.must("config", "set", "--log-replication", "5")
 		h.Eventually("see the logs stop", func() error {
 			if c := h.check().Condition; c.Service != condition.Outage {
-				return errors.New(c.Headline)
+				return errors.New(c.Headline.String())
 			}
 			return nil
 		})
@@ -193,7 +193,7 @@ var stories = []struct {
 		h.Eventually("see that N3 takes no records, or ends", func() error {
 			h.Load(100)
 			if c := h.check().Condition; len(c.Weak)+len(c.Silent) == 0 {
-				return errors.New(c.Headline)
+				return errors.New(c.Headline.String())
 			}
 			return nil
 		})
@@ -222,7 +222,7 @@ var stories = []struct {
 		h.restartAll(h.repository)
 		h.Eventually("see that all nodes reach each other again", func() error {
 			if c := h.check().Condition; c.Service != condition.Working {
-				return errors.New(c.Headline)
+				return errors.New(c.Headline.String())
 			}
 			return nil
 		})
@@ -324,7 +324,7 @@ func wrong(result *analyze.Result) (found []string) {
 		}
 	}
 	if c := result.Condition; len(found) == 0 && (c.Service != condition.Working || !c.Sound()) {
-		found = append(found, c.Headline)
+		found = append(found, c.Headline.String())
 	}
 	return found
 }
@@ -559,7 +559,8 @@ var withoutSnapshot = regexp.MustCompile(`Failed to create snapshot for partitio
 
 func (h *hands) follow(steps []condition.Step) {
 	h.t.Helper()
-	for i, step := range steps {
+	for i := range steps {
+		step := steps[i].Words()
 		h.t.Logf("%d. %s  %s", i+1, step.Do, step.Command)
 		if leaveOut.MatchString(step.Do) {
 			continue

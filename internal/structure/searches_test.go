@@ -15,7 +15,7 @@ var searches = regexp.MustCompile(`^(strings\.Equal|(strings|bytes)\.(Has|Contai
 	`regexp\.Regexp\.(Match|Find)|.*\.FindString$|unicode\.Is|strconv\.(Atoi|Parse)|fmt\.Sscan|restate-lint/snapshots/cluster\.Parse)`)
 
 // sentences are fields with texts for people.
-var sentences = []string{"Headline", "Do", "Danger", "Proof", "Title", "Says", "Together", "Observed", "Expected", "Why"}
+var sentences = []string{"Headline", "Do", "Command", "Danger", "Proof", "Title", "Says", "Together", "Observed", "Expected", "Why"}
 
 // answering are the packages that make answers of what others have read. They have little reason to search a text.
 var answering = []string{
@@ -32,10 +32,11 @@ var searchers = map[string]string{
 	"it comes from a file": `
 		analyze.DecodeReport analyze.UnmarshalText analyze.identify analyze.outermost analyze.restore analyze.unpack config.oneLine config.validPattern
 		golden.Apply golden.captureOf golden.check format.excerpt format.newHTMLProblem commands.appendListed commands.helpOf
-		condition.stray condition.mend condition.word recovery.incomplete upgrade.says`,
+		condition.stray condition.mend condition.step condition.unanswered recovery.incomplete upgrade.says`,
 	"it is escaped, or laid out, whatever it says": `
 		format.Clean format.EscapeJSON format.MarshalJSON format.isCommand format.markdown format.markdownCode format.fenced format.sarifMessage
-		format.Wrap format.soft format.withStep format.explain format.ticks commands.complain condition.agree`,
+		format.Wrap format.soft format.withStep format.explain format.ticks commands.complain`,
+	"it is a constant row, before any fact is put into it": `condition.agree condition.say condition.beginsWithNodes`,
 }
 
 // What the program knows, it keeps as data: it never reads its own sentences, nor the names and numbers that it has put into a text.

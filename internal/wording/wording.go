@@ -110,12 +110,9 @@ func Numbered[ID ~uint16 | ~uint32 | ~uint64](noun string, ids []ID) string {
 	return noun + " " + Numbers(ids)
 }
 
-// Clause is a text with a small letter at its start, to follow a comma. Names such as N1 stay.
+// Clause is a text with a small letter at its start, to follow a comma.
 func Clause(text string) string {
 	first := min(len(text), 1)
-	if len(text) > 1 && '0' <= text[1] && text[1] <= '9' {
-		return text
-	}
 	return strings.ToLower(text[:first]) + text[first:]
 }
 

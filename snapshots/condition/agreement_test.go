@@ -55,7 +55,7 @@ func agree(t *testing.T, s *snapshots.Snapshot, now *condition.Condition) {
 	}
 	for i := range now.Steps {
 		step := &now.Steps[i]
-		if missing := strangers(t, s, step); missing != "" && !strings.Contains(now.Headline, missing) {
+		if missing := strangers(t, s, step); missing != "" && !strings.Contains(now.Headline.String(), missing) {
 			wrong(step, "there is no "+missing)
 		}
 		for k := range now.Steps {
@@ -63,9 +63,9 @@ func agree(t *testing.T, s *snapshots.Snapshot, now *condition.Condition) {
 			switch {
 			case slices.Contains(started, step.Need) && slices.Contains(neverStarted, other.Need) && share(step.About.Nodes, other.About.Nodes):
 				wrong(step, "a node starts that must not")
-			case slices.Contains(restarted, step.Need) && i < k && share(step.About.Nodes, keptRunning(t, other)) && !strings.Contains(step.Danger, "While "):
+			case slices.Contains(restarted, step.Need) && i < k && share(step.About.Nodes, keptRunning(t, other)) && !strings.Contains(step.Danger.String(), "While "):
 				wrong(step, "a node restarts that must keep running")
-			case strings.HasPrefix(step.Command, "restatectl provision") && (other.Need == condition.NeverProvision || strings.Contains(other.Danger, "Never run restatectl provision")):
+			case strings.HasPrefix(step.Command.String(), "restatectl provision") && (other.Need == condition.NeverProvision || strings.Contains(other.Danger.String(), "Never run restatectl provision")):
 				wrong(step, "it is to be provisioned, and never")
 			}
 		}
@@ -79,7 +79,7 @@ func share(a, b []cluster.NodeID) bool {
 // keptRunning are the nodes that must not stop before a step is done.
 func keptRunning(t *testing.T, step *condition.Step) []cluster.NodeID {
 	t.Helper()
-	_, kept, _ := strings.Cut(step.Danger, "Until then ")
+	_, kept, _ := strings.Cut(step.Danger.String(), "Until then ")
 	kept, _, _ = strings.Cut(kept, " must keep running")
 	return nodesIn(t, kept)
 }
@@ -87,7 +87,7 @@ func keptRunning(t *testing.T, step *condition.Step) []cluster.NodeID {
 // strangers names something that a step is about, and that the capture does not have; empty if there is nothing of the kind.
 func strangers(t *testing.T, s *snapshots.Snapshot, step *condition.Step) string {
 	t.Helper()
-	for _, id := range slices.Concat(step.About.Nodes, step.About.Then, nodesIn(t, step.Do+step.Danger+step.Command)) {
+	for _, id := range slices.Concat(step.About.Nodes, step.About.Then, nodesIn(t, step.Do.String()+step.Danger.String()+step.Command.String())) {
 		if s.InUse().Nodes.Class(id) != cluster.Active && s.Nodes.Class(id) != cluster.Active {
 			return id.String()
 		}
@@ -104,4 +104,25 @@ func strangers(t *testing.T, s *snapshots.Snapshot, step *condition.Step) string
 		}
 	}
 	return ""
+}
+
+func TestStepsAreTheSameIfTheirDataIs(t *testing.T) {
+	step := func(need condition.Need, about condition.About) condition.Step {
+		return condition.Needs{need: about}.Steps(new(snapshots.Snapshot))[0]
+	}
+	reopen, wait := step(condition.Reopen, condition.Logs(1, 2)), step(condition.EndWait, condition.Logs(1, 2))
+	if !reopen.Same(step(condition.Reopen, condition.Logs(1, 2))) || reopen.Same(step(condition.Reopen, condition.Logs(1))) || reopen.Same(wait) {
+		t.Error("steps are the same if, and only if, they do the same to the same")
+	}
+	if !reopen.Command.Same(wait.Command) || reopen.Command.Same(condition.Reopen.Command(condition.Logs(1))) {
+		t.Error("commands are the same if their rows and their arguments are")
+	}
+	// A sentence names no more than eight nodes.
+	some, others := step(condition.Stop, condition.Nodes(1, 2, 3, 4, 5, 6, 7, 8, 9)), step(condition.Stop, condition.Nodes(1, 2, 3, 4, 5, 6, 7, 8, 10))
+	if some.Words() != others.Words() || some.Do.Same(others.Do) {
+		t.Errorf("%q and %q read alike, and are about other nodes", some.Do, others.Do)
+	}
+	if got := condition.Say("Set {} to {}.", "{}", "{nodes}").String(); got != "Set {} to {nodes}." {
+		t.Errorf("a value was taken for a placeholder: %s", got)
+	}
 }

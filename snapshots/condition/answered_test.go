@@ -57,7 +57,7 @@ func TestNodesThatAnsweredAreNotDead(t *testing.T) {
 					t.Errorf("%s answered, and is called dead: %s", node, c.Headline)
 				}
 				for _, step := range c.Steps {
-					if named := regexp.MustCompile(fmt.Sprintf(`\b%s\b`, node)).MatchString(step.Do); named && (strings.Contains(step.Do, "hangs") || strings.HasPrefix(step.Do, "Start ")) {
+					if named := regexp.MustCompile(fmt.Sprintf(`\b%s\b`, node)).MatchString(step.Do.String()); named && (strings.Contains(step.Do.String(), "hangs") || strings.HasPrefix(step.Do.String(), "Start ")) {
 						t.Errorf("%s answered, and somebody is told: %s", node, step.Do)
 					}
 				}

@@ -16,7 +16,7 @@ type Condition struct {
 	Basis   Basis   `json:"basis"`
 	// Witness is the node that was asked; 0 unless the basis is OneWitness.
 	Witness  cluster.NodeID `json:"witness,omitzero"`
-	Headline string         `json:"headline"`
+	Headline Text           `json:"headline"`
 	// Topic is what the headline says first, where that decides how to introduce it.
 	Topic Topic `json:"topic,omitempty"`
 	// Silent are the registered nodes that do not answer: those that the capture shows as down, and those that the caller named.
@@ -97,6 +97,7 @@ type Topic string
 // The topics.
 const (
 	AnyNode    Topic = "any-node"         // any one node can be lost
+	SomeNodes  Topic = "nodes"            // their ids, in a cluster that was seen working
 	SingleNode Topic = "single-node"      // there is one
 	OnlyDisks  Topic = "data-directories" // nobody asked a running cluster
 )

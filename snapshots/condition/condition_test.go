@@ -91,7 +91,7 @@ func TestConditionOfRealClusters(t *testing.T) {
 			if c.Service == condition.Outage && len(c.Steps) == 0 {
 				t.Error("an outage without a step")
 			}
-			if want := s.facts["step"]; want != "" && (len(c.Steps) == 0 || !strings.Contains(c.Steps[0].Command, want)) {
+			if want := s.facts["step"]; want != "" && (len(c.Steps) == 0 || !strings.Contains(c.Steps[0].Command.String(), want)) {
 				t.Errorf("the first step is not %q: %+v", want, c.Steps)
 			}
 			if a, b := encoded(t, c), encoded(t, condition.Of(s.read(t, true))); a != b {
@@ -144,7 +144,7 @@ func TestOutageWithoutMetadata(t *testing.T) {
 		t.Errorf("got %s", encoded(t, c))
 	}
 	want := "Start N3 or N5 (n2) with the existing data directory. One node is enough to end the outage."
-	if len(c.Steps) == 0 || c.Steps[0].Do != want || c.Steps[0].Danger == "" {
+	if len(c.Steps) == 0 || c.Steps[0].Do.String() != want || c.Steps[0].Danger.String() == "" {
 		t.Errorf("got steps %+v", c.Steps)
 	}
 }
@@ -236,7 +236,7 @@ func TestDamagedCapturesHaveACondition(t *testing.T) {
 			damaged[file.Name] = &fstest.MapFile{Data: file.Data}
 		}
 		if snapshot, err := reading.Read("damaged", damaged, files(damaged)...); err == nil {
-			if c := condition.Of(snapshot, 1); c.Headline == "" {
+			if c := condition.Of(snapshot, 1); c.Headline.String() == "" {
 				r.Error("no headline")
 			}
 		}
@@ -257,7 +257,7 @@ func TestWithoutNodesItIsSaidWhatIsThere(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := condition.Of(snapshot); c.Headline != want || c.Service != condition.UndecidedService {
+		if c := condition.Of(snapshot); c.Headline.String() != want || c.Service != condition.UndecidedService {
 			t.Errorf("%s: %s: %s", file, c.Service, c.Headline)
 		}
 	}
@@ -352,7 +352,7 @@ func TestMissingDisksLeaveTheDataOpen(t *testing.T) {
 		s.Stores = append(s.Stores, &stores.Store{Kind: stores.LogServer})
 		s.Live.Loglets = append(s.Live.Loglets, snapshots.LogletWorker{Node: cluster.GenerationalNodeID{ID: id + 1}})
 		whole := id == 2
-		if c := condition.Of(s); (c.Service == condition.Working) != whole || (c.Data == condition.Safe) != whole || strings.Contains(c.Headline, "N3 is missing") == whole {
+		if c := condition.Of(s); (c.Service == condition.Working) != whole || (c.Data == condition.Safe) != whole || strings.Contains(c.Headline.String(), "N3 is missing") == whole {
 			t.Errorf("%d disks: %s, data %s: %s", id+1, c.Service, c.Data, c.Headline)
 		}
 	}
@@ -415,7 +415,7 @@ func TestDocumentsOfTwoClustersShowNeither(t *testing.T) {
 	}
 	mixed := &txtar.Archive{Files: slices.Concat(slices.DeleteFunc(stored.Files, in("metadata/")), slices.DeleteFunc(said.Files, in("restatectl/")))}
 	c := condition.Of(newSample(t, "mixed", mixed).read(t, false), 1)
-	if c.Service != condition.UndecidedService || c.HasReserve() || !strings.Contains(c.Headline, "two clusters") || len(c.Steps) != 1 {
+	if c.Service != condition.UndecidedService || c.HasReserve() || !strings.Contains(c.Headline.String(), "two clusters") || len(c.Steps) != 1 {
 		t.Errorf("got %s", encoded(t, c))
 	}
 }

@@ -34,8 +34,9 @@ const (
 )
 
 type faultWords struct {
-	fault       Fault
-	says, brief string
+	fault Fault
+	says  Row
+	brief string
 }
 
 // faults has them in their order, with what is wrong with the nodes, and that in two or three words.
@@ -63,7 +64,7 @@ func (f Fault) words() faultWords {
 
 // Says is what is wrong with so many nodes, behind their names.
 func (f Fault) Says(nodes int) string {
-	return placeholder().ReplaceAllStringFunc(f.words().says, func(forms string) string { return agree(nodes, forms) })
+	return placeholder().ReplaceAllStringFunc(string(f.words().says), func(forms string) string { return agree(nodes, forms) })
 }
 
 // Brief is what is wrong in two or three words; empty if nothing is.

@@ -182,7 +182,7 @@ func state(c *condition.Condition) string {
 			data += fmt.Sprintf(", snapshots %s %s", []string{"missing", "unknown"}[i], strings.Join(cluster.Ranges(partitions), ","))
 		}
 	}
-	return fmt.Sprintf("%s, %s: %s\n%s: %s; metadata %s, %d of %d alive; logs%s; partitions%s", c.Service, data, c.Headline,
+	return fmt.Sprintf("%s, %s: %s\n%s: %s; metadata %s, %d of %d alive; logs%s; partitions%s", c.Service, data, c.Headline.String(),
 		witness, nodes, c.Metadata.State, c.Metadata.Alive, c.Metadata.Members, group(c.Logs), group(c.Partitions))
 }
 

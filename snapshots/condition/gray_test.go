@@ -99,7 +99,7 @@ func (s *sample) holdWords(t *testing.T, c *condition.Condition) {
 	t.Helper()
 	first := ""
 	if len(c.Steps) > 0 {
-		first = c.Steps[0].Do + " " + c.Steps[0].Command
+		first = c.Steps[0].Do.String() + " " + c.Steps[0].Command.String()
 	}
 	for fact, want := range s.facts {
 		kind, _, _ := strings.Cut(fact, " ")

@@ -3,7 +3,6 @@ package condition
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"restate-lint/snapshots"
@@ -11,76 +10,62 @@ import (
 	"restate-lint/snapshots/worlds"
 )
 
-// A statement is one thing that a headline says, and its subject. Needs.word has what stands for the placeholders.
-type statement struct {
-	says  string
-	about About
+// say adds a statement to the headline. The most important one comes first.
+func (c *Condition) say(row Row, about About) {
+	c.Headline = append(c.Headline, about.say(row, c.evidence.InUse().Nodes)...)
 }
 
-// A headline has statements, the most important first.
-type headline []statement
-
-func (h *headline) say(says string, about About) { *h = append(*h, statement{says, about}) }
-
-// of says something of nodes, if there are any.
-func (h *headline) of(nodes []cluster.NodeID, says string) {
+// sayOf says something of nodes, if there are any.
+func (c *Condition) sayOf(nodes []cluster.NodeID, row Row) {
 	if len(nodes) > 0 {
-		h.say(says, Nodes(nodes...))
+		c.say(row, Nodes(nodes...))
 	}
-}
-
-func (h headline) words(s *snapshots.Snapshot) string {
-	var sentences []string
-	for _, statement := range h {
-		sentences = append(sentences, Needs{}.fill(statement.says, statement.about, s))
-	}
-	return strings.Join(sentences, " ")
 }
 
 // headline says what does not work, what is wrong with nodes, what the next failure would do, and what is wrong with the data.
-func (j *judge) headline() (h headline) {
+func (j *judge) headline() {
 	if j.now.Stray() {
-		h.say("{nodes} made a cluster of its own: no other node joined it.", Nodes(j.Nodes[0].ID))
+		j.now.say("{nodes} made a cluster of its own: no other node joined it.", Nodes(j.Nodes[0].ID))
 	}
-	if says, about := j.trouble(); says != "" {
-		h.say(says, about)
-	}
+	j.now.say(j.trouble())
 	for _, kind := range j.unreadable() {
-		h.say("No server can read the {document} in the metadata store. All use the older one in their memory.", About{Document: kind})
+		j.now.say("No server can read the {document} in the metadata store. All use the older one in their memory.", About{Document: kind})
 	}
-	j.aboutSilent(&h)
+	j.aboutSilent()
 	if nodes, partitions := j.unready(); len(nodes) > 0 {
-		h.say("{Partition} {has|have} no copy on {nodes} yet.", About{Nodes: nodes, Partitions: partitions})
+		j.now.say("{Partition} {has|have} no copy on {nodes} yet.", About{Nodes: nodes, Partitions: partitions})
 	}
-	j.aboutWeak(&h)
-	h.of(j.starting(), "{nodes} {is|are} still starting.")
-	h.of(slices.DeleteFunc(distinct(j.Sights.Members()), func(id cluster.NodeID) bool { return j.Cluster.Class(id) != cluster.Removed }),
+	j.aboutWeak()
+	j.now.sayOf(j.starting(), "{nodes} {is|are} still starting.")
+	j.now.sayOf(slices.DeleteFunc(distinct(j.Sights.Members()), func(id cluster.NodeID) bool { return j.Cluster.Class(id) != cluster.Removed }),
 		"{nodes} {was|were} removed, and still {counts|count} in the metadata store.")
-	h.of(j.cutSequencers(), "{nodes} {does|do} not reach enough log servers.")
+	j.now.sayOf(j.cutSequencers(), "{nodes} {does|do} not reach enough log servers.")
 	if j.now.Service == Degraded || j.now.Service == Working && !j.onDisk() {
-		j.aboutReserve(&h)
+		j.aboutReserve()
 	}
 	switch {
 	case j.now.Data == Lost:
-		h.say("Records are lost.", About{})
+		j.now.say("Records are lost.", About{})
 	case len(j.losses.nodes) > 0:
-		h.of(sorted(j.losses.nodes), "Some records have fewer copies than configured: {nodes} {has|have} none.")
+		j.now.sayOf(sorted(j.losses.nodes), "Some records have fewer copies than configured: {nodes} {has|have} none.")
 	case len(j.now.Snapshots.Missing) > 0:
-		h.say("{Partition} {has|have} no usable snapshot.", Partitions(j.now.Snapshots.Missing...))
-	case len(h) == 0:
-		h.say("Every log and partition works.", About{})
+		j.now.say("{Partition} {has|have} no usable snapshot.", Partitions(j.now.Snapshots.Missing...))
+	case len(j.now.Headline) == 0:
+		j.now.say("Every log and partition works.", About{})
 	}
-	return h
+	if j.now.Service == Working && j.now.Basis == Observed && j.now.Headline.beginsWithNodes() {
+		j.now.Topic = SomeNodes
+	}
 }
 
 // silences are what can be known of nodes that do not answer, in the order of saying it.
-var silences = [...]string{
+var silences = [...]Row{
 	"{is|are} dead.", "{is|are} silent.", "{is|are} without {its|their} log data.", "{does|do} not answer.",
 	"{does|do} not answer: {it is|they are} down, or the network to {it|them} is cut.",
 }
 
 // aboutSilent says which nodes do not answer, and what is known of them.
-func (j *judge) aboutSilent(h *headline) {
+func (j *judge) aboutSilent() {
 	const (
 		dead = iota
 		named
@@ -107,15 +92,15 @@ func (j *judge) aboutSilent(h *headline) {
 	}
 	for is, says := range silences {
 		if zone := j.zoneOf(nodes[is]); zone != "" {
-			h.say("All nodes of zone {} "+says, About{Nodes: nodes[is], Text: zone})
+			j.now.say("All nodes of zone {} "+says, About{Nodes: nodes[is], Text: zone})
 		} else {
-			h.of(nodes[is], "{nodes} "+says)
+			j.now.sayOf(nodes[is], "{nodes} "+says)
 		}
 	}
 }
 
 // aboutWeak says what is wrong with nodes that run.
-func (j *judge) aboutWeak(h *headline) {
+func (j *judge) aboutWeak() {
 	for _, known := range faults {
 		nodes := j.weakWith(known.fault)
 		if len(nodes) == 0 {
@@ -128,63 +113,63 @@ func (j *judge) aboutWeak(h *headline) {
 		link := known.fault == Unreached && len(ends) == 1
 		switch {
 		case known.fault == CutOff:
-			h.say("{cut} All of them run.", About{Groups: j.groups})
+			j.now.say("{cut} All of them run.", About{Groups: j.groups})
 		case known.fault == Clock && len(nodes) == 1 && first.Ahead > 0:
-			h.say("The clock of {nodes} is at least {count} s ahead: the others take it for dead.", About{Nodes: nodes, Count: int(first.Ahead / time.Second)})
+			j.now.say("The clock of {nodes} is at least {count} s ahead: the others take it for dead.", About{Nodes: nodes, Count: int(first.Ahead / time.Second)})
 		case link && len(nodes) == 2 && slices.Contains(nodes, ends[0]):
-			h.of(nodes, "{nodes} cannot connect to each other.")
+			j.now.sayOf(nodes, "{nodes} cannot connect to each other.")
 		case link && len(nodes) == 1 && nodes[0] != ends[0]:
-			h.say("{nodes alone} runs, but {then} does not reach it.", About{Nodes: nodes, Then: ends})
+			j.now.say("{nodes alone} runs, but {then} does not reach it.", About{Nodes: nodes, Then: ends})
 		default:
-			h.of(nodes, "{nodes} "+known.says+".")
+			j.now.sayOf(nodes, "{nodes} "+known.says+".")
 		}
 	}
 }
 
 // aboutReserve says what the next failure would do.
-func (j *judge) aboutReserve(h *headline) {
+func (j *judge) aboutReserve() {
 	critical, single := j.now.critical(), len(j.Nodes) == 1
 	members := j.nodes(func(n *worlds.Node) bool { return n.IsMetadataMember() })
 	if !single && len(members) == 1 && j.now.IsCritical(members[0]) {
-		h.of(members, "{nodes} is the only metadata server.")
+		j.now.sayOf(members, "{nodes} is the only metadata server.")
 	}
 	if ingress := j.livingWith(cluster.RoleHTTPIngress); !single && len(ingress) == 1 && j.now.IsCritical(ingress[0]) {
-		h.of(ingress, "Only {nodes} accepts requests.")
+		j.now.sayOf(ingress, "Only {nodes} accepts requests.")
 	}
 	switch {
 	case len(critical) == 0:
-		j.aboutSpare(h)
+		j.aboutSpare()
 	case len(critical) != len(j.living(every)) && slices.ContainsFunc(critical, func(id cluster.NodeID) bool { return !j.now.next[id].sure }):
-		h.of(critical, "If {any} stops, a part of the cluster may stop.")
+		j.now.sayOf(critical, "If {any} stops, a part of the cluster may stop.")
 	case len(critical) != len(j.living(every)):
-		h.of(critical, "If {any} stops, a part of the cluster stops.")
+		j.now.sayOf(critical, "If {any} stops, a part of the cluster stops.")
 	case len(j.now.Weak) > 0:
-		h.of(critical, "{nodes} must keep running.")
+		j.now.sayOf(critical, "{nodes} must keep running.")
 	case single:
-		if len(*h) == 0 {
+		if len(j.now.Headline) == 0 {
 			j.now.Topic = SingleNode
 		}
-		h.say("It is a single node.", About{})
+		j.now.say("It is a single node.", About{})
 	case j.now.Basis == Configuration:
-		h.say("Every node is needed.", About{})
+		j.now.say("Every node is needed.", About{})
 	default:
-		h.say("Every living node is needed.", About{})
+		j.now.say("Every living node is needed.", About{})
 	}
 }
 
 // aboutSpare is for a cluster in which no node is known to be needed. It promises a reserve only where nothing speaks against one.
-func (j *judge) aboutSpare(h *headline) {
+func (j *judge) aboutSpare() {
 	switch {
 	case j.now.Data == AtRisk || j.now.Data == Lost || len(j.unreadable()) > 0 || j.no((*worlds.World).Places):
 		return
 	case j.unplaced, j.now.Basis == Observed && (j.Live == nil || len(j.Live.Processors) == 0):
-		h.say(unseen, About{})
+		j.now.say(unseen, About{})
 		return
 	case len(j.losses.away) > 0:
-		h.of(sorted(j.losses.away), "{nodes} may have lost records.")
+		j.now.sayOf(sorted(j.losses.away), "{nodes} may have lost records.")
 		return
 	}
-	says := "Any one node can be lost"
+	says := Row("Any one node can be lost")
 	if j.now.MayMissStore() {
 		says += " while all others reach the metadata store"
 	} else if j.now.Basis == Configuration {
@@ -195,10 +180,10 @@ func (j *judge) aboutSpare(h *headline) {
 		says += ", but not the whole zone {}"
 	}
 	j.now.spare = true
-	if len(*h) == 0 {
+	if len(j.now.Headline) == 0 {
 		j.now.Topic = AnyNode
 	}
-	h.say(says+".", About{Text: zone})
+	j.now.say(says+".", About{Text: zone})
 }
 
 const unseen = "The capture does not show how the partitions are."
@@ -226,9 +211,9 @@ func (j *judge) neededZone() string {
 const mostZones = 16
 
 // trouble says what does not work: logs before partitions, unless more of those stop.
-func (j *judge) trouble() (says string, about About) {
+func (j *judge) trouble() (says Row, about About) {
 	logs, partitions := j.now.Logs, j.now.Partitions
-	stopped := About{Count: len(partitions.Stopped), Total: partitions.Total, Text: j.Release().String()}
+	stopped := About{Count: len(partitions.Stopped), Total: partitions.Total}
 	all := func(are func(cluster.PartitionID) bool) bool {
 		return stopped.Count > 0 && !slices.ContainsFunc(partitions.Stopped, func(id cluster.PartitionID) bool { return !are(id) })
 	}
@@ -237,8 +222,9 @@ func (j *judge) trouble() (says string, about About) {
 	case j.now.Basis == OneWitness:
 		return j.troubleHere()
 	case len(logs.Stopped) > 0 && len(logs.Stopped) >= stopped.Count:
-		return j.silentLogs()
+		j.aboutLogs()
 	case stopped.Count > 0 && !j.ReadsSchema(j.Release()):
+		stopped.Text = j.Release().String()
 		return "{count} of {total} partitions cannot answer: Restate {} cannot read the service registry.", stopped
 	case stopped.Count > 0 && j.no((*worlds.World).Serves) && len(j.living(every)) > 0:
 		says = "No request comes in: no node that accepts them is up."
@@ -276,7 +262,7 @@ func (j *judge) trouble() (says string, about About) {
 }
 
 // troubleHere says what the nodes that answer cannot do. Others may do it, behind a cut.
-func (j *judge) troubleHere() (string, About) {
+func (j *judge) troubleHere() (Row, About) {
 	logs, partitions := j.stops(j.worlds[:1])
 	switch {
 	case len(partitions) > 0:
@@ -287,17 +273,17 @@ func (j *judge) troubleHere() (string, About) {
 	return "The metadata store has no majority here.", About{}
 }
 
-// silentLogs says how many logs cannot be written, and why if no node is missing.
-func (j *judge) silentLogs() (says string, about About) {
-	says, about = "{count} of {total} logs cannot be written.", About{Count: len(j.now.Logs.Stopped), Total: j.now.Logs.Total}
-	if about.Count == about.Total && about.Total > 1 {
-		says = "No log can be written."
+// aboutLogs says how many logs cannot be written, and why if no node is missing.
+func (j *judge) aboutLogs() {
+	if logs := j.now.Logs; len(logs.Stopped) == logs.Total && logs.Total > 1 {
+		j.now.say("No log can be written.", About{})
+	} else {
+		j.now.say("{count} of {total} logs cannot be written.", About{Count: len(logs.Stopped), Total: logs.Total})
 	}
 	if j.no((*worlds.World).Places) && len(j.missed()) == 0 {
-		about.Nodes, about.Copies = j.living((*snapshots.Node).MayTakeSegments), j.Snapshot.Logs.DefaultProvider.Replication.Copies()
-		if about.Copies > len(about.Nodes) {
-			says += " Replication needs {copies} nodes, there {is|are} {how many}."
+		servers, copies := j.living((*snapshots.Node).MayTakeSegments), j.Snapshot.Logs.DefaultProvider.Replication.Copies()
+		if copies > len(servers) {
+			j.now.say("Replication needs {total} nodes, there {is|are} {count}.", About{Nodes: servers, Count: len(servers), Total: copies})
 		}
 	}
-	return says, about
 }

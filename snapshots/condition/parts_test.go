@@ -73,7 +73,7 @@ func TestPartsOfCapturesSayNothingElse(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := condition.Of(s); !strings.HasPrefix(c.Headline, test.want) || wording.Joined(c.Silent, ",") != test.silent || len(c.Weak) > 0 {
+		if c := condition.Of(s); !strings.HasPrefix(c.Headline.String(), test.want) || wording.Joined(c.Silent, ",") != test.silent || len(c.Weak) > 0 {
 			t.Errorf("%s: want %q, got %q, silent %v, weak %v", test.capture, test.want, c.Headline, c.Silent, c.Weak)
 		}
 	}

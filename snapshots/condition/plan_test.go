@@ -103,7 +103,7 @@ func play(t *testing.T, s *snapshots.Snapshot, silent ...cluster.NodeID) {
 	agree(t, s, now)
 	repair, ends := worlds.Repair{}, true
 	for _, step := range now.Steps {
-		nodes := nodesIn(t, step.Do)
+		nodes := nodesIn(t, step.Do.String())
 		if step.Need == condition.StartOne {
 			for _, id := range nodes {
 				if later := after(worlds.Repair{Nodes: []cluster.NodeID{id}}, s, silent...); !works(s, later) {
@@ -111,14 +111,14 @@ func play(t *testing.T, s *snapshots.Snapshot, silent ...cluster.NodeID) {
 				}
 			}
 		}
-		if _, needed, found := strings.Cut(step.Danger, "Do not stop "); found && strings.Contains(needed, "while another node is down") {
+		if _, needed, found := strings.Cut(step.Danger.String(), "Do not stop "); found && strings.Contains(needed, "while another node is down") {
 			for _, id := range living(s, now) {
 				if !slices.Contains(nodesIn(t, needed), id) && condition.Of(s, append(slices.Clone(silent), id)...).Service == condition.Outage {
 					t.Errorf("without %v, nobody says that %v must keep running: %s", silent, id, step.Danger)
 				}
 			}
 		}
-		if slices.Contains(restarts, step.Need) && !strings.Contains(step.Danger, "While ") {
+		if slices.Contains(restarts, step.Need) && !strings.Contains(step.Danger.String(), "While ") {
 			before := after(repair, s, silent...)
 			for _, id := range nodes {
 				meanwhile := after(repair, s, append(slices.Clone(silent), id)...)
@@ -134,7 +134,7 @@ func play(t *testing.T, s *snapshots.Snapshot, silent ...cluster.NodeID) {
 			ends = false
 		case slices.Contains(mends, step.Need):
 			repair.Nodes = append(repair.Nodes, nodes...)
-		case strings.HasPrefix(step.Command, "restatectl logs reconfigure"):
+		case strings.HasPrefix(step.Command.String(), "restatectl logs reconfigure"):
 			repair.Logs = now.Logs.Stopped
 		case step.Need == condition.StartOthers:
 			repair.Nodes = append(repair.Nodes, now.Silent...)
@@ -190,8 +190,8 @@ func TestASnapshotComesBeforeARestart(t *testing.T) {
 	play(t, snapshot)
 	var order []string
 	for _, step := range condition.Of(snapshot).Steps {
-		order = append(order, strings.Fields(step.Do)[0])
-		if step.Need == condition.FreeDisk && !strings.Contains(step.Danger, "While N1 restarts, partitions 1, 3 do not answer.") {
+		order = append(order, strings.Fields(step.Do.String())[0])
+		if step.Need == condition.FreeDisk && !strings.Contains(step.Danger.String(), "While N1 restarts, partitions 1, 3 do not answer.") {
 			t.Errorf("nobody says what stops while N1 restarts: %q", step.Danger)
 		}
 	}
@@ -210,7 +210,7 @@ func TestARestoredDiskIsReplaced(t *testing.T) {
 	older := regexp.MustCompile(`("gen_node_id":"N2:3".*"local_tail":)4(\d\d,.*"sequencer":"N2:2")`).ReplaceAll(data, []byte("${1}1${2}"))
 	for text, want := range map[string]bool{string(data): false, string(older): true} {
 		steps := condition.Of(newSample(t, path, txtar.Parse([]byte(text))).read(t, false)).Steps
-		if got := slices.ContainsFunc(steps, func(s condition.Step) bool { return strings.Contains(s.Do, "N2, whose disk was restored") }); got != want {
+		if got := slices.ContainsFunc(steps, func(s condition.Step) bool { return strings.Contains(s.Do.String(), "N2, whose disk was restored") }); got != want {
 			t.Errorf("a step to replace N2: %t, want %t: %+v", got, want, steps)
 		}
 	}
@@ -232,7 +232,7 @@ func TestANodeWithoutRecordsMayHaveBeenAway(t *testing.T) {
 		others := regexp.MustCompile(`(sequencer[\\]*": ?[\\]*")`+id.String()+`:`).ReplaceAll(data, []byte("${1}N99:"))
 		c := condition.Of(newSample(t, path, txtar.Parse(others)).read(t, false))
 		asks := slices.ContainsFunc(c.Steps, func(s condition.Step) bool {
-			return strings.HasPrefix(s.Do, id.String()) && strings.HasPrefix(s.Command, "restatectl replicated-loglet digest ")
+			return strings.HasPrefix(s.Do.String(), id.String()) && strings.HasPrefix(s.Command.String(), "restatectl replicated-loglet digest ")
 		})
 		if c.Data != condition.UndecidedData || !asks {
 			t.Errorf("data is %s: %+v", c.Data, c.Steps)

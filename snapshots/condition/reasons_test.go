@@ -141,7 +141,7 @@ func TestAMissingTableInventsNothing(t *testing.T) {
 func TestStepsNameAllNodesThatMustKeepRunning(t *testing.T) {
 	c := condition.Of(networkSample(t, "lossy-node-1-asked-n5", func(fstest.MapFS) {}))
 	for _, node := range c.Evidence().Nodes {
-		if c.IsCritical(node.ID) != strings.Contains(c.Steps[0].Danger, node.ID.String()) {
+		if c.IsCritical(node.ID) != strings.Contains(c.Steps[0].Danger.String(), node.ID.String()) {
 			t.Errorf("%v is needed: %v; and the danger is %q", node.ID, c.IsCritical(node.ID), c.Steps[0].Danger)
 		}
 	}

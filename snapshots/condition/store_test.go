@@ -58,7 +58,7 @@ func TestTheMetadataStoreSaysWhoItsMembersAre(t *testing.T) {
 	if now := condition.Of(s).Metadata; now.State != condition.NoReserve || now.Members != 4 || now.Needed != 3 {
 		t.Errorf("the metadata store is %+v", now)
 	}
-	if said := condition.Of(s).Headline; !strings.Contains(said, "N4 was removed, and still counts in the metadata store.") {
+	if said := condition.Of(s).Headline.String(); !strings.Contains(said, "N4 was removed, and still counts in the metadata store.") {
 		t.Errorf("the headline is %q", said)
 	}
 	if then := condition.Of(s, 3).Metadata; then.State != condition.Stopped {
@@ -77,7 +77,7 @@ func TestNodesWithoutTheMetadataStoreTakeOverNothing(t *testing.T) {
 			files["capture.json"].Data = bytes.Replace(files["capture.json"].Data, []byte(`"asked":[`), []byte(`"asked":[`+answers.String()), 1)
 		})
 	}
-	if reached := condition.Of(answeredAfter("0")); reached.Headline != "Any one node can be lost." {
+	if reached := condition.Of(answeredAfter("0")); reached.Headline.String() != "Any one node can be lost." {
 		t.Errorf("all nodes reach etcd: %s", reached.Headline)
 	}
 	s := answeredAfter("13")

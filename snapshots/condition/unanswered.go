@@ -9,7 +9,7 @@ import (
 // obstacles say why a capture has nothing of its cluster, and what to do about it. {} are the addresses that were asked.
 var obstacles = map[snapshots.Reason]struct {
 	service Service
-	says    string
+	says    Row
 	needs   []Need
 }{
 	snapshots.Refused:       {Outage, "No server answers at {}.", []Need{startAll, askThere, CopyDisks}},
@@ -36,9 +36,12 @@ func (c *Condition) unanswered(s *snapshots.Snapshot, why snapshots.Reason) {
 	}
 	all, first := About{Text: "this address"}, About{}
 	if m := s.Manifest; m != nil && len(m.Addresses) > 0 {
-		all.Text, first.Text = wording.Or(m.Addresses), string(m.Addresses[0])
+		all.Text = wording.Or(m.Addresses)
+		if askable().MatchString(string(m.Addresses[0])) {
+			first.Text = " --address " + string(m.Addresses[0])
+		}
 	}
-	c.Service, c.Headline = found.service, headline{{found.says, all}}.words(s)
+	c.Service, c.Headline = found.service, all.say(found.says, nil)
 	for _, need := range found.needs {
 		c.Steps = append(c.Steps, Needs{need: first}.Steps(s)...)
 	}
@@ -54,9 +57,9 @@ func (c *Condition) headless(s *snapshots.Snapshot) {
 		}
 	}
 	away = distinct(away)
-	h := headline{{says: "The metadata store does not answer, nor does a node with the role admin."}}
-	h.of(away, "{nodes} {is|are} down, or the network is cut.")
-	c.Headline, c.Steps = h.words(s), Needs{startAll: {}, askThere: {}}.Steps(s)
+	c.say("The metadata store does not answer, nor does a node with the role admin.", About{})
+	c.sayOf(away, "{nodes} {is|are} down, or the network is cut.")
+	c.Steps = Needs{startAll: {}, askThere: {}}.Steps(s)
 	if len(away) > 0 {
 		c.Steps = Needs{AskThem: Nodes(away...), StartEnded: Nodes(away...), NeverProvision: {}}.Steps(s)
 	}

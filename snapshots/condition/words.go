@@ -14,43 +14,6 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Need is a reason to do something to a cluster, and names the action that it takes.
-type Need string
-
-// These two have no step. They say what others have to warn of.
-const (
-	Needed     Need = "needed"     // the nodes that must keep running until all is mended, if there are any
-	Restarting Need = "restarting" // what stops while nodes restart
-)
-
-// A Step is one thing to do, in the order of doing them.
-type Step struct {
-	Do string `json:"do"`
-	// Command is what to type; empty where there is no command for it.
-	Command string `json:"command"`
-	// Danger says what must not be done meanwhile; empty where there is none.
-	Danger string `json:"danger"`
-	// Proof is what shows that it worked; empty where the next step shows it, or an error would say so.
-	Proof string `json:"proof"`
-	Risk  Risk   `json:"risk,omitempty"`
-	// Need is what the step is for; empty for one that nobody else has.
-	Need Need `json:"-"`
-	// About is what it is done to; empty where that is said in words alone.
-	About About `json:"-"`
-}
-
-// A Risk is what a danger lies in, where readers have to know that before they read on.
-type Risk string
-
-// The risks.
-const (
-	OfCommand Risk = "command" // whoever types it at the wrong moment loses something
-	OfRestart Risk = "restart" // of nodes that run
-)
-
-// Needs are what has to be done, and to what.
-type Needs map[Need]About
-
 // About is what an action is done to, or what a statement is made of. The lists are in ascending order.
 type About struct {
 	Nodes []cluster.NodeID
@@ -60,10 +23,10 @@ type About struct {
 	Groups     [][]cluster.NodeID
 	Logs       []cluster.LogID
 	Partitions []cluster.PartitionID
-	// Count of Total is what a statement counts. Copies are those that a replication asks for.
-	Count, Total, Copies int
-	Document             snapshots.Kind
-	// Text is a value that belongs there, such as a replication or an address.
+	// Count of Total is what a statement counts.
+	Count, Total int
+	Document     snapshots.Kind
+	// Text is the value for {}, such as a replication or an address.
 	Text string
 }
 
@@ -79,43 +42,112 @@ func Partitions(ids ...cluster.PartitionID) About { return About{Partitions: ids
 // distinct are ids in ascending order, each once.
 func distinct[ID ~uint32](ids []ID) []ID { return slices.Compact(slices.Sorted(slices.Values(ids))) }
 
-// Same reports whether two steps do the same to the same. One that only a single rule has is nothing but its words.
-func (s Step) Same(other Step) bool {
-	if s.Need == "" {
-		return reflect.DeepEqual(s, other)
-	}
-	return s.Need == other.Need && reflect.DeepEqual(s.About, other.About)
+// A Row is a constant sentence or command with placeholders. {} stands for the next value, and subject.word has the others.
+type Row string
+
+// A Text is what will be said, as data: rows, and what stands for their placeholders. String makes the words. nil says nothing.
+type Text []statement
+
+type statement struct {
+	row Row
+	// Values may come from a capture. They are exported, so that whoever escapes the texts of an answer finds them.
+	Values []string
+	// of is nil for a row that says nothing of it: such rows are the same, whatever they are meant for.
+	of *subject
 }
 
-const (
-	untilThen = "{needed}"
-	whileDown = "{restarting}"
-)
+// A subject is what a statement is about. Nodes have their names, since people look for machines by these.
+type subject struct {
+	About
+	names map[cluster.NodeID]string
+}
+
+// Say is a row with the values for its {}.
+func Say(row Row, values ...any) Text {
+	said := statement{row: row}
+	for _, value := range values {
+		said.Values = append(said.Values, fmt.Sprint(value))
+	}
+	return Text{said}
+}
+
+// Verbatim is a text of which nothing is known but its words, such as one in a saved report.
+func Verbatim(words string) Text {
+	if words == "" {
+		return nil
+	}
+	return Say("{}", words)
+}
+
+// say is a row of a table with what it is about. The nodes tell the names, and may be nil.
+func (a About) say(row Row, nodes *snapshots.Nodes) Text {
+	if row == "" {
+		return nil
+	}
+	said, values := statement{row: row}, strings.Count(string(row), "{}")
+	if values > 0 {
+		said.Values = []string{a.Text}
+	}
+	if strings.Count(string(row), "{") > values {
+		said.of = &subject{a, make(map[cluster.NodeID]string)}
+		for _, id := range slices.Concat(a.Nodes, a.Then, slices.Concat(a.Groups...)) {
+			if node := nodes.Get(id); node != nil {
+				said.of.names[id] = node.String()
+			}
+		}
+	}
+	return Text{said}
+}
+
+// Same reports whether two texts have the same rows, about the same things.
+func (t Text) Same(other Text) bool {
+	return slices.EqualFunc(t, other, func(a, b statement) bool {
+		return a.row == b.row && slices.Equal(a.Values, b.Values) && reflect.DeepEqual(a.of, b.of)
+	})
+}
+
+// beginsWithNodes reports whether the first word will be the id of a node.
+func (t Text) beginsWithNodes() bool { return strings.HasPrefix(string(t[0].row), "{nodes") }
 
 var placeholder = text.Pattern(`\{[A-Za-z |]*\}`)
 
-// fill makes words of a row in the table of actions or of statements. Nodes get their names, since people look for machines by these.
-func (n Needs) fill(row string, a About, s *snapshots.Snapshot) string {
-	return strings.TrimSpace(placeholder().ReplaceAllStringFunc(row, func(name string) string { return n.word(name, a, s) }))
+// String makes the words, for whoever prints them.
+func (t Text) String() string { return wording.Joined(t, " ") }
+
+func (s statement) String() string {
+	values := s.Values
+	return placeholder().ReplaceAllStringFunc(string(s.row), func(name string) (word string) {
+		if name != "{}" {
+			return s.of.word(name)
+		}
+		word, values = values[0], values[1:]
+		return word
+	})
+}
+
+// MarshalText prints the words in reports.
+func (t Text) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
+
+// UnmarshalText reads the words of a saved report.
+func (t *Text) UnmarshalText(words []byte) error {
+	*t = Verbatim(string(words))
+	return nil
 }
 
 // word is what stands for a placeholder. {is|are} agrees with the partitions, or else with the nodes.
-func (n Needs) word(placeholder string, a About, s *snapshots.Snapshot) string {
-	nodes := s.InUse().Nodes
+func (a *subject) word(placeholder string) string {
 	switch placeholder {
-	case "{}":
-		return a.Text
 	case "{nodes}":
 		if len(a.Then) > 0 {
-			return wording.And(nodes.Names(a.Nodes)) + " first, then " + wording.And(nodes.Names(a.Then))
+			return wording.And(a.named(a.Nodes)) + " first, then " + wording.And(a.named(a.Then))
 		}
-		return wording.And(nodes.Names(a.Nodes))
+		return wording.And(a.named(a.Nodes))
 	case "{nodes alone}":
-		return wording.And(nodes.Names(a.Nodes))
+		return wording.And(a.named(a.Nodes))
 	case "{any}":
-		return wording.Or(nodes.Names(a.Nodes))
+		return wording.Or(a.named(a.Nodes))
 	case "{then}":
-		return wording.And(nodes.Names(a.Then))
+		return wording.And(a.named(a.Then))
 	case "{one end}":
 		return a.Then[0].String()
 	case "{other end}":
@@ -123,17 +155,7 @@ func (n Needs) word(placeholder string, a About, s *snapshots.Snapshot) string {
 	case "{ids}":
 		return wording.Joined(a.Nodes, ",")
 	case "{cut}":
-		return cut(a.Groups, nodes)
-	case "{ask}":
-		if node := nodes.Get(a.Nodes[0]); node != nil && askable().MatchString(string(node.Address)) {
-			return "restatectl --address " + string(node.Address) + " status"
-		}
-		return ""
-	case "{address}":
-		if askable().MatchString(a.Text) {
-			return " --address " + a.Text
-		}
-		return ""
+		return a.cut()
 	case "{logs}":
 		return Arguments(" --log-id ", a.Logs)
 	case "{log ids}":
@@ -153,31 +175,19 @@ func (n Needs) word(placeholder string, a About, s *snapshots.Snapshot) string {
 		return strconv.Itoa(a.Count)
 	case "{total}":
 		return strconv.Itoa(a.Total)
-	case "{copies}":
-		return strconv.Itoa(a.Copies)
-	case "{how many}":
-		return strconv.Itoa(len(a.Nodes))
 	case "{document}":
 		return remembered[a.Document].name
 	case "{table}":
 		return remembered[a.Document].table
-	case "{leadership}":
-		if release := s.Release(); !release.IsZero() && !release.AtLeast(1, 7, 3) {
-			return "leader"
-		}
-		return "leadership"
-	case untilThen:
-		if len(n[Needed].Nodes) == 0 {
-			return ""
-		}
-		return n.fill("Until then {nodes} must keep running.", n[Needed], s)
-	case whileDown:
-		if len(n[Restarting].Partitions) == 0 {
-			return ""
-		}
-		return n.fill("While {any} restarts, {partition} {does|do} not answer.", n[Restarting], s)
 	}
 	return agree(cmp.Or(len(a.Partitions), len(a.Nodes)), placeholder)
+}
+
+func (a *subject) named(ids []cluster.NodeID) (names []string) {
+	for _, id := range ids {
+		names = append(names, cmp.Or(a.names[id], id.String()))
+	}
+	return names
 }
 
 // agree chooses one of the forms in "{is|are}".
@@ -194,13 +204,13 @@ var remembered = map[snapshots.Kind]struct{ name, table string }{
 }
 
 // cut says where the network is cut.
-func cut(groups [][]cluster.NodeID, nodes *snapshots.Nodes) string {
+func (a *subject) cut() string {
 	var names []string
-	for _, group := range groups {
-		names = append(names, wording.And(nodes.Names(group)))
+	for _, group := range a.Groups {
+		names = append(names, wording.And(a.named(group)))
 	}
-	if len(groups) == 2 {
-		return wording.Say(nodes.Names(groups[1]), "is", "are") + " cut off from " + names[0] + "."
+	if len(a.Groups) == 2 {
+		return wording.Say(a.named(a.Groups[1]), "is", "are") + " cut off from " + names[0] + "."
 	}
 	return "These groups are cut off from each other: " + strings.Join(names, "; ") + "."
 }

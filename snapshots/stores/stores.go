@@ -119,8 +119,6 @@ type Problem struct {
 	Torn bool
 	// Reason starts in lower case and names neither key nor source.
 	Reason string
-	// Remedy is how to get at what could not be read; empty where another copy is all that helps.
-	Remedy string
 }
 
 // Error names the file without its directory.
