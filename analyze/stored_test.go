@@ -52,7 +52,7 @@ func TestStoresGiveTheFindingsOfTheirDocuments(t *testing.T) {
 				t.Fatal(err)
 			}
 			result := Check(snapshot, rules.All(), Options{})
-			result.Name, result.CapturedAt = "", time.Time{}                                        // only a capture has a date
+			result.Name, result.CapturedAt = "", time.Time{}                                         // only a capture has a date
 			result.Condition.Headline, result.Condition.Topic, result.Condition.Steps = nil, "", nil // with data directories, the cluster may be down
 			if err := result.Hash(); err != nil {
 				t.Fatal(err)
