@@ -23,9 +23,12 @@ func (a Answer) page(t Text) *page {
 	return p
 }
 
-// Gist is the answer without its reasons, in a line or a few.
+// Gist is the answer without its reasons, in a line or a few. A list stays whole.
 func (a Answer) Gist() string {
-	return strings.ReplaceAll(strings.Join(a.page(Text{}).gist(), "\n"), hardSpace, " ")
+	if lines := a.page(Text{}).gist(); len(lines) > 0 {
+		return strings.ReplaceAll(strings.Join(lines, "\n"), hardSpace, " ")
+	}
+	return strings.TrimSpace(Text{}.Of(a))
 }
 
 // Of is an answer as a terminal shows it.

@@ -37,7 +37,8 @@ var htmlFormat = Format{
 	},
 	Answer: func(w io.Writer, options Options, a Answer) error {
 		p := a.page(options.Text)
-		return htmlFrame{Tool: options.Tool, Title: p.gist()[0], Blocks: p.blocks}.write(w)
+		titles := append(p.gist(), p.blocks[0].Words.String())
+		return htmlFrame{Tool: options.Tool, Title: titles[0], Blocks: p.blocks}.write(w)
 	},
 }
 

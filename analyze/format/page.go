@@ -174,15 +174,12 @@ func (p *page) pairs(title string, rows [][2]string) {
 	}
 }
 
-// gist is the answer itself in plain text, or else the first words of the page.
+// gist is the answer itself in plain text. A page that is only a list has none.
 func (p *page) gist() (lines []string) {
 	for _, b := range p.blocks {
 		if b.Main {
 			lines = append(lines, strings.TrimSpace(phrase(b.Name, " ", b.Words).String()))
 		}
-	}
-	if len(lines) == 0 {
-		return []string{p.blocks[0].Words.String()}
 	}
 	return lines
 }
