@@ -42,31 +42,28 @@ func Run(t *testing.T, captures ...string) {
 					t.Fatalf("the rule %s crashed: %s", o.Rule, o.Crash)
 				}
 			}
-			current, file := golden.Of(result), golden.File(capture.Name)
-			if accepted, err := store.Baseline(current); err == nil && !updates {
-				file = golden.File(accepted.Capture)
-			}
-			since := func(accepted []byte) *golden.Difference {
-				g, err := golden.Decode(accepted)
-				if err != nil {
-					t.Fatalf("%s: %v", file, err)
-				}
-				return golden.Compare(g, current)
+			current := golden.Of(result)
+			verdict := store.Judge(current, "")
+			file := verdict.Golden
+			if updates {
+				file = golden.File(capture.Name)
 			}
 			goldie.New(t, goldie.WithFixtureDir(store.Dir), goldie.WithNameSuffix(golden.Suffix),
-				goldie.WithEqualFn(func(_, accepted []byte) bool {
-					d := since(accepted)
-					return !d.Any() && len(d.Added) == 0
-				}),
-				goldie.WithDiffFn(func(_, accepted string) string {
-					d := since([]byte(accepted))
-					text := format.Text{}.Of(format.Difference(d.Difference))
-					for _, fact := range d.Added {
-						text += "not in the golden: " + fact + "\n"
-					}
-					return text
-				}),
+				goldie.WithEqualFn(func(_, _ []byte) bool { return verdict.State == golden.Accepted && len(verdict.Added) == 0 }),
+				goldie.WithDiffFn(func(_, _ string) string { return differences(verdict) }),
 			).Assert(t, strings.TrimSuffix(file, golden.Suffix), current.Encode())
 		})
 	}
+}
+
+// differences says why a report does not pass for its golden.
+func differences(v *golden.Verdict) string {
+	if v.Problem != "" {
+		return v.Problem
+	}
+	text := format.Text{}.Of(format.Difference(v.Difference.Difference))
+	for _, fact := range v.Added {
+		text += "not in the golden: " + fact + "\n"
+	}
+	return text
 }
