@@ -175,8 +175,8 @@ func sameStep(a, b condition.Step) bool {
 	return a.Do.Same(b.Do) || a.Need != "" && a.Need == b.Need
 }
 
-// rulesShown bounds the list of rules that were not checked for lack of one document.
-const rulesShown = 6
+// documentsShown bounds the lists of what is missing, or could not be read.
+const documentsShown = 6
 
 // notChecked prints the undecided rules by the documents that they lack.
 func (p *page) notChecked(r *analyze.Result) {
@@ -189,7 +189,7 @@ func (p *page) notChecked(r *analyze.Result) {
 		p.title("Not checked", ", because these are missing")
 	}
 	for _, lacking := range list {
-		p.fact(width, lacking.document, strings.Join(p.capped(lacking.rules, rulesShown), ", "))
+		p.fact(width, lacking.document, strings.Join(lacking.rules, ", "))
 	}
 }
 
@@ -234,10 +234,10 @@ func (p *page) unread(r *analyze.Result) {
 		}
 	}
 	if len(unread) > 0 {
-		p.say("Could not be read: ", strings.Join(p.capped(unread, rulesShown), ", "))
+		p.say("Could not be read: ", strings.Join(p.capped(unread, documentsShown), ", "))
 	}
-	for _, reason := range p.capped(slices.Sorted(maps.Keys(because)), rulesShown) {
-		p.say(reason, strings.Join(p.capped(because[reason], rulesShown), ", "))
+	for _, reason := range p.capped(slices.Sorted(maps.Keys(because)), documentsShown) {
+		p.say(reason, strings.Join(p.capped(because[reason], documentsShown), ", "))
 	}
 	if memory != "" {
 		p.say(memory)
@@ -258,7 +258,7 @@ func (p *page) missing(r *analyze.Result) {
 		}
 	}
 	if len(missing) > 0 {
-		p.say("Not checked: ", wording.Count(len(unchecked), "rule"), ". Missing: ", strings.Join(p.capped(missing, rulesShown), ", "))
+		p.say("Not checked: ", wording.Count(len(unchecked), "rule"), ". Missing: ", strings.Join(p.capped(missing, documentsShown), ", "))
 	}
 }
 

@@ -51,19 +51,28 @@ func sets(setting string) question {
 	}
 }
 
+// having are the processors of partitions that have each feature.
+func having(s *snapshots.Snapshot) map[string][]*snapshots.Processor {
+	processors := make(map[string][]*snapshots.Processor)
+	for i := 0; s.Live != nil && i < len(s.Live.Processors); i++ {
+		for _, feature := range s.Live.Processors[i].Features {
+			processors[feature] = append(processors[feature], &s.Live.Processors[i])
+		}
+	}
+	return processors
+}
+
+// with adds where some processors run.
+func (a answer) with(processors []*snapshots.Processor) answer {
+	for _, p := range processors {
+		a.add(p.At(), "partition %d on %v", p.Partition, p.Node.ID)
+	}
+	return a
+}
+
 // migrated asks whether a partition has a feature, or may get it by a setting.
 func migrated(feature, setting string) question {
-	return func(s *snapshots.Snapshot) answer {
-		a := sets(setting)(s)
-		if s.Live != nil {
-			for i := range s.Live.Processors {
-				if p := &s.Live.Processors[i]; slices.Contains(p.Features, feature) {
-					a.add(p.At(), "partition %d on %v", p.Partition, p.Node.ID)
-				}
-			}
-		}
-		return a
-	}
+	return func(s *snapshots.Snapshot) answer { return sets(setting)(s).with(having(s)[feature]) }
 }
 
 // says asks whether a setting of some restate.toml contains a text.
@@ -142,7 +151,7 @@ func policies(s *snapshots.Snapshot) (a answer) {
 // withoutVqueues are nodes older than Restate 1.8 that lack the setting for vqueues, though partitions have them. Any node can get such a partition.
 func withoutVqueues(s *snapshots.Snapshot) map[cluster.NodeID]bool {
 	without := make(map[cluster.NodeID]bool)
-	if s.Captured(snapshots.LiveConfig) && slices.ContainsFunc(s.Live.Processors, func(p snapshots.Processor) bool { return slices.Contains(p.Features, "vqueues") }) {
+	if s.Captured(snapshots.LiveConfig) && len(having(s)["vqueues"]) > 0 {
 		for _, node := range active(s) {
 			if !node.Release.AtLeast(1, 8, 0) {
 				without[node.ID] = true
@@ -161,10 +170,8 @@ func toMigrate(s *snapshots.Snapshot) (a answer) {
 		return a
 	}
 	migrated := make(map[cluster.PartitionID]bool)
-	if s.Live != nil {
-		for _, processor := range s.Live.Processors {
-			migrated[processor.Partition] = migrated[processor.Partition] || slices.Contains(processor.Features, "vqueues")
-		}
+	for _, processor := range having(s)["vqueues"] {
+		migrated[processor.Partition] = true
 	}
 	var left []cluster.PartitionID
 	for partition := range s.Partitions.All() {
@@ -194,16 +201,14 @@ func oldProtocols(s *snapshots.Snapshot) (a answer) {
 // limitsInvocations looks for a limit of concurrent invocations that is not the default of Restate 1.7 or 1.8.
 func limitsInvocations(s *snapshots.Snapshot) (a answer) {
 	const limit = "worker.invoker.concurrent-invocations-limit"
-	a = sets(limit)(s)
-	if s.Captured(snapshots.LiveConfig) {
-		a = answer{}
-		for _, setting := range s.Live.Set(limit) {
-			if setting.Value != "1000" && setting.Value != "24000" {
-				a.add(setting.At(), "%s of %v", setting.Value, setting.Node)
-			}
+	if !s.Captured(snapshots.LiveConfig) {
+		return sets(limit)(s)
+	}
+	for _, setting := range s.Live.Set(limit) {
+		if setting.Value != "1000" && setting.Value != "24000" {
+			a.add(setting.At(), "%s of %v", setting.Value, setting.Node)
 		}
 	}
-	a.missing = ""
 	return a
 }
 

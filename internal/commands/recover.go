@@ -106,14 +106,10 @@ func writePlan(capture reading.Capture, dir string, plan *recovery.Plan) error {
 	} else if err != nil {
 		return fileError(dir, err)
 	}
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		return fileError(dir, err)
-	}
 	for _, name := range slices.Sorted(maps.Keys(plan.Files)) {
-		if err == nil {
-			err = committed.Write(root, name, plan.Files[name], 0o600)
+		if err := committed.WriteTo(filepath.Join(dir, name), plan.Files[name], 0o600); err != nil {
+			return fileError(dir, err)
 		}
 	}
-	return fileError(dir, cmp.Or(err, root.Close()))
+	return nil
 }
