@@ -45,7 +45,7 @@ func (s *Suppression) expired(today string) bool { return s.Expires != "" && s.E
 type Account struct {
 	mu      sync.Mutex
 	file    *File
-	entries []entry // of each suppression
+	entries []*entry // of each suppression
 }
 
 type entry struct {
@@ -62,7 +62,7 @@ type entry struct {
 func NewAccount(file *File, today string) *Account {
 	a := &Account{file: file}
 	for _, s := range file.Suppressions {
-		a.entries = append(a.entries, entry{Suppression: s.Is, line: s.Line, expired: s.Is.expired(today)})
+		a.entries = append(a.entries, &entry{Suppression: s.Is, line: s.Line, expired: s.Is.expired(today)})
 	}
 	return a
 }
@@ -78,8 +78,7 @@ func (a *Account) Apply(result *analyze.Result) {
 		entity := f.Subject.Entity()
 		var by *entry
 		var lapsed []*entry
-		for i := range a.entries {
-			e := &a.entries[i]
+		for _, e := range a.entries {
 			if !e.Matches(string(result.Name), f.Rule, entity) {
 				continue
 			}
@@ -98,8 +97,7 @@ func (a *Account) Apply(result *analyze.Result) {
 		}
 		return nil
 	})
-	for i := range a.entries {
-		e := &a.entries[i]
+	for _, e := range a.entries {
 		meant, _ := rules.Matching(rules.All(), e.Rule) // a valid pattern, or the file would have been refused
 		for _, rule := range meant {
 			if e.about(rule.ID, string(result.Name)) {
@@ -115,8 +113,8 @@ func decided(state analyze.State) bool { return state != analyze.Undecided && st
 
 // Unread says that a capture was not checked: nobody knows what matches there.
 func (a *Account) Unread(capture string) {
-	for i := range a.entries {
-		if e := &a.entries[i]; e.Capture == "" || matches(e.Capture, capture) {
+	for _, e := range a.entries {
+		if e.Capture == "" || matches(e.Capture, capture) {
 			e.open = true
 		}
 	}
