@@ -36,7 +36,7 @@ type archive struct {
 	problems []Problem
 }
 
-// A node is a directory of an archive, or a member.
+// A node is a directory of an archive, or a member. It is its own fs.FileInfo.
 type node struct {
 	name     string // the whole one
 	mode     fs.FileMode
@@ -44,6 +44,13 @@ type node struct {
 	index    int              // its place among the members
 	size     int64            // what can be read, in bytes
 }
+
+func (n *node) Name() string       { return path.Base(n.name) }
+func (n *node) Size() int64        { return max(n.size, 0) }
+func (n *node) Mode() fs.FileMode  { return n.mode | 0o444 }
+func (n *node) IsDir() bool        { return n.mode.IsDir() }
+func (n *node) ModTime() time.Time { return time.Time{} }
+func (n *node) Sys() any           { return nil }
 
 // openArchive reads what an archive holds. It never fails: an archive of which nothing can be read is empty, and says why.
 func openArchive(fsys fs.FS, name string, f format, budget *budget, memory *Memory) *archive {
@@ -187,30 +194,12 @@ func clean(label string) string {
 	return cmp.Or(strings.TrimPrefix(path.Clean("/"+name), "/"), ".")
 }
 
-// Open opens a member, or a directory. Links are not followed.
+// Open opens a regular file: in memory, or by unpacking the archive up to it. Links are not followed.
 func (a *archive) Open(name string) (fs.File, error) {
-	var f fs.File
-	var err error
-	switch n := a.nodes[name]; {
-	case n == nil:
-		err = fs.ErrNotExist
-	case n.mode.IsDir():
-		f = hold(nil, n)
-	case n.mode&fs.ModeSymlink != 0:
-		err = errors.New("a symbolic link, which is not followed in an archive")
-	case !n.mode.IsRegular():
-		err = errors.New("not a regular file")
-	default:
-		f, err = a.open(n)
+	if _, err := text.RegularSize(a.Stat(name)); err != nil {
+		return nil, err
 	}
-	if err != nil {
-		return nil, &fs.PathError{Op: "open", Path: name, Err: err}
-	}
-	return f, nil
-}
-
-// open opens a member: in memory, or by unpacking the archive up to it.
-func (a *archive) open(n *node) (fs.File, error) {
+	n := a.nodes[name]
 	members, err := a.held(n)
 	if err != nil {
 		return nil, err
@@ -233,7 +222,7 @@ func (a *archive) open(n *node) (fs.File, error) {
 	if !ok {
 		return nil, err
 	}
-	return streamed{io.LimitReader(content, n.size), stop, info{n}}, nil
+	return streamed{io.LimitReader(content, n.size), stop, n}, nil
 }
 
 // held returns small members. If this one is not among them, it unpacks the archive again for it and for those that will be read next.
@@ -271,10 +260,10 @@ func (a *archive) following(n *node) map[int]bool {
 type held struct {
 	*bytes.Reader
 	content []byte
-	info    info
+	info    *node
 }
 
-func hold(content []byte, n *node) held { return held{bytes.NewReader(content), content, info{n}} }
+func hold(content []byte, n *node) held { return held{bytes.NewReader(content), content, n} }
 
 // Content is all of the file. Nobody may change it.
 func (f held) Content() []byte { return f.content }
@@ -286,7 +275,7 @@ func (f held) Close() error               { return nil }
 type streamed struct {
 	io.Reader
 	stop func()
-	info info
+	info *node
 }
 
 func (f streamed) Stat() (fs.FileInfo, error) { return f.info, nil }
@@ -300,7 +289,7 @@ func (f streamed) Close() error {
 // Stat describes a member, or a directory. Links are not followed.
 func (a *archive) Stat(name string) (fs.FileInfo, error) {
 	if n := a.nodes[name]; n != nil {
-		return info{n}, nil
+		return n, nil
 	}
 	return nil, &fs.PathError{Op: "stat", Path: name, Err: fs.ErrNotExist}
 }
@@ -313,17 +302,7 @@ func (a *archive) ReadDir(name string) ([]fs.DirEntry, error) {
 	}
 	entries := make([]fs.DirEntry, 0, len(n.children))
 	for _, name := range slices.Sorted(maps.Keys(n.children)) {
-		entries = append(entries, fs.FileInfoToDirEntry(info{n.children[name]}))
+		entries = append(entries, fs.FileInfoToDirEntry(n.children[name]))
 	}
 	return entries, nil
 }
-
-// An info describes a node.
-type info struct{ n *node }
-
-func (i info) Name() string       { return path.Base(i.n.name) }
-func (i info) Size() int64        { return max(i.n.size, 0) }
-func (i info) Mode() fs.FileMode  { return i.n.mode | 0o444 }
-func (i info) IsDir() bool        { return i.n.mode.IsDir() }
-func (i info) ModTime() time.Time { return time.Time{} }
-func (i info) Sys() any           { return nil }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"path"
 	"slices"
@@ -139,22 +138,10 @@ func in[T any](t *Tree, operation, name string, do func(fsys fs.FS, name string)
 	return result, &fs.PathError{Op: operation, Path: name, Err: fs.ErrNotExist}
 }
 
-// Open opens a file or a directory.
+// Open opens a regular file. Directories are only ever listed.
 func (t *Tree) Open(name string) (fs.File, error) {
-	f, err := in(t, "open", name, func(fsys fs.FS, name string) (fs.File, error) { return fsys.Open(name) })
-	if err != nil {
-		return nil, err
-	}
-	switch info, err := f.Stat(); {
-	case err != nil:
-		return nil, errors.Join(err, f.Close())
-	case info.IsDir():
-		entries, err := t.ReadDir(name)
-		return &directory{f, named{info, path.Base(name)}, entries}, err
-	case info.Size() == 0:
-		return emptyFile{f}, nil
-	}
-	return f, nil
+	f, _, err := t.OpenRegular(name)
+	return f, err
 }
 
 // OpenRegular opens a regular file; see text.OpenRegular. Where the listing has nothing that must not be opened, it asks the open file what it is: that
@@ -182,38 +169,10 @@ func (t *Tree) OpenRegular(name string) (f fs.File, size int64, err error) {
 		}
 		return f, err
 	})
-	if err == nil && size == 0 {
-		f = emptyFile{f}
+	if err == nil && size == 0 { // it is never read: a link may lead to a file such as /proc/kmsg, which has no size and no end
+		return hold(nil, &node{name: name}), 0, f.Close()
 	}
 	return f, size, err
-}
-
-// An emptyFile is never read. A link may lead to a file such as /proc/kmsg, which has no size and no end.
-type emptyFile struct{ fs.File }
-
-func (emptyFile) Read([]byte) (int, error)          { return 0, io.EOF }
-func (emptyFile) ReadAt([]byte, int64) (int, error) { return 0, io.EOF }
-
-// A directory is an open one. It reads what the tree lists, not what lies in the file beneath.
-type directory struct {
-	fs.File
-	info    fs.FileInfo
-	entries []fs.DirEntry
-}
-
-// Stat describes the directory.
-func (d *directory) Stat() (fs.FileInfo, error) { return d.info, nil }
-
-// ReadDir returns the next entries, as fs.ReadDirFile wants it.
-func (d *directory) ReadDir(n int) ([]fs.DirEntry, error) {
-	if n <= 0 {
-		n = len(d.entries)
-	} else if len(d.entries) == 0 {
-		return nil, io.EOF
-	}
-	next := d.entries[:min(n, len(d.entries))]
-	d.entries = d.entries[len(next):]
-	return next, nil
 }
 
 // Stat describes a file or a directory. An archive is opened for it.
