@@ -185,29 +185,21 @@ func replication(v text.Value) cluster.Replication {
 // replicationObject reads the form {"node": 3, "zone": 2} and the prototype form of Restate 1.1, {"replication_factor": 2, …}. An
 // error says what in it is no scope or no factor, and the property is then empty; factors that do not fit each other are not looked at.
 func replicationObject(result gjson.Result) (property cluster.Replication, problem error) {
-	result.ForEach(func(key, factor gjson.Result) bool {
-		var scope *uint8
-		switch strings.ToLower(key.Str) {
-		case "node", "replication_factor":
+	for key, factor := range result.ForEach {
+		name, scope := strings.ToLower(key.Str), property.Given(key.Str)
+		if name == "replication_factor" {
 			scope = &property.Node
-		case "zone":
-			scope = &property.Zone
-		case "region":
-			scope = &property.Region
-		case "extra_copies", "durability":
-			return true
-		default:
+		}
+		switch n, ok := text.Exact(factor, math.MaxUint8); {
+		case name == "extra_copies" || name == "durability":
+		case scope == nil:
 			problem = fmt.Errorf("%s is not a scope (node, zone, region)", text.Shown(key))
-			return true
-		}
-		n, ok := text.Exact(factor, math.MaxUint8)
-		if !ok || n < 1 {
+		case !ok || n < 1:
 			problem = fmt.Errorf("factor %s of scope %s is not 1 to 255", text.Shown(factor), key.Str)
-			return true
+		default:
+			*scope = uint8(n)
 		}
-		*scope = uint8(n)
-		return true
-	})
+	}
 	if problem != nil {
 		return cluster.Replication{}, problem
 	}

@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"math/big"
 	"math/bits"
 	"strconv"
 	"strings"
@@ -210,15 +211,8 @@ func (timestamp HLC) Time() (time.Time, bool) {
 // joins; 0 means that there is none. Metadata holds it as a number, log lines and error messages as text.
 type Fingerprint uint64
 
-const base62 = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-
 // String returns the text form: the number with its bytes reversed, as 11 digits in base 62.
 func (fingerprint Fingerprint) String() string {
-	var digits [11]byte
-	rest := bits.ReverseBytes64(uint64(fingerprint))
-	for i := len(digits) - 1; i >= 0; i-- {
-		digits[i] = base62[rest%62]
-		rest /= 62
-	}
-	return string(digits[:])
+	reversed := bits.ReverseBytes64(uint64(fingerprint))
+	return fmt.Sprintf("%011s", new(big.Int).SetUint64(reversed).Text(62))
 }

@@ -51,7 +51,7 @@ func ParseReplication(input string) (Replication, error) {
 	for entry := range strings.SplitSeq(list, ",") {
 		name, digits, _ := strings.Cut(entry, ":")
 		name, digits = strings.TrimSpace(name), strings.TrimSpace(digits)
-		given := replication.given(name)
+		given := replication.Given(name)
 		if given == nil {
 			return Replication{}, fmt.Errorf("invalid replication %q: scope %q is not node, zone or region", input, name)
 		}
@@ -72,8 +72,8 @@ func parseFactor(digits string) (uint8, bool) {
 	return uint8(factor), ok && factor > 0
 }
 
-// given returns the factor of the scope of this name, in any case, or nil if there is no such scope.
-func (replication *Replication) given(name string) *uint8 {
+// Given returns the factor of the scope of this name, in any case, or nil if there is no such scope.
+func (replication *Replication) Given(name string) *uint8 {
 	switch strings.ToLower(name) {
 	case "node":
 		return &replication.Node

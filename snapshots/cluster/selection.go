@@ -115,42 +115,24 @@ func SelectReplicas(candidates []Member, replication Replication) Selection {
 
 // locates reports whether a location has a label at every scope that the property constrains.
 func (replication Replication) locates(location Location) bool {
-	for _, scope := range scopes[1:] {
-		if _, constrained := replication.Factor(scope); !constrained {
-			continue
-		}
-		if _, located := location.Domain(scope); !located {
-			return false
-		}
-	}
-	return true
+	_, inZone := location.Domain(ZoneScope)
+	_, inRegion := location.Domain(RegionScope)
+	return (inZone || replication.Zone == 0) && (inRegion || replication.Region == 0)
 }
 
 // Weaker reports whether the property promises less than the other at some scope: fewer copies, or copies in fewer
 // zones or regions. Each of two properties may be weaker than the other.
 func (replication Replication) Weaker(other Replication) bool {
 	mine, others := replication.implied(), other.implied()
-	for scope := range mine {
-		if mine[scope] < others[scope] {
-			return true
-		}
-	}
-	return false
+	return mine.Node < others.Node || mine.Zone < others.Zone || mine.Region < others.Region
 }
 
 // implied returns for each scope the number of domains that are certain to hold a copy: copies in two regions are copies
 // in two zones, whether the property mentions zones or not.
-func (replication Replication) implied() (domains [len(scopes)]int) {
-	least := 0
-	if replication.Copies() > 0 {
-		least = 1
-	}
-	for i := len(scopes) - 1; i >= 0; i-- {
-		factor, _ := replication.Factor(scopes[i])
-		least = max(least, factor)
-		domains[i] = least
-	}
-	return domains
+func (replication Replication) implied() Replication {
+	region := max(replication.Region, uint8(min(replication.Copies(), 1)))
+	zone := max(replication.Zone, region)
+	return Replication{Node: max(replication.Node, zone), Zone: zone, Region: region}
 }
 
 // LowerForLogs is the nearest log replication that the log servers can meet; false where there is none. Factors that can be met

@@ -117,9 +117,6 @@ const (
 // MetadataServerStates are the known metadata server states, in the order of a node's life.
 var MetadataServerStates = []MetadataServerState{MetadataProvisioning, MetadataStandby, MetadataMember}
 
-// Known reports whether the state is one of MetadataServerStates.
-func (state MetadataServerState) Known() bool { return slices.Contains(MetadataServerStates, state) }
-
 // Mode is what a copy of a partition does, in lower case. Releases from 1.7.3 know more modes than these; such a spelling is kept.
 type Mode string
 

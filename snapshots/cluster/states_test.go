@@ -32,9 +32,8 @@ func TestStorageStatesAllowWhatRestateAllows(t *testing.T) {
 func TestEveryListedSpellingIsKnown(t *testing.T) {
 	allKnown(t, StorageStates, 6)
 	allKnown(t, WorkerStates, 4)
-	allKnown(t, MetadataServerStates, 3)
 	allKnown(t, Roles, 5)
-	if WorkerState("").Known() || MetadataServerState("Member").Known() || Role("metadata").Known() {
+	if WorkerState("").Known() || Role("metadata").Known() {
 		t.Error("a foreign spelling is known")
 	}
 }
