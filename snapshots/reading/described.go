@@ -23,7 +23,7 @@ func describe(databases []*stores.Store) []byte {
 		without := *store
 		without.Values = headsOf(store.Values)
 		without.Deleted = headsOf(store.Deleted)
-		without.History = stores.History{}
+		without.History = nil
 		d.Databases = append(d.Databases, &without)
 	}
 	printed, _ := json.Marshal(d) // made of texts and numbers

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/datadir"
 	"restate-lint/snapshots/stores/etcd"
@@ -50,7 +51,7 @@ func Holds(fsys fs.FS, name string) bool {
 // Read reads the stores among some files. The RocksDB databases of metadata servers are one store, and so are the objects
 // in one directory.
 func Read(fsys fs.FS, files ...string) Found {
-	r := &reader{fsys: fsys}
+	r := &reader{fsys: fsys, forms: make(map[*stores.Store][]objects.Form)}
 	if len(files) == 1 && rocksdb.IsFile(path.Base(files[0])) && path.Ext(files[0]) != ".log" && isDatabase(fsys, files[0]) {
 		r.Unread = []stores.Problem{{Source: files[0], Reason: "one file of a RocksDB database: name the directory that all of its files are in"}}
 		return r.Found
@@ -85,7 +86,8 @@ func Read(fsys fs.FS, files ...string) Found {
 
 type reader struct {
 	Found
-	fsys fs.FS
+	fsys  fs.FS
+	forms map[*stores.Store][]objects.Form // of the objects in each
 }
 
 // guard makes a problem of a crash.
@@ -159,17 +161,17 @@ func (r *reader) file(name string) {
 
 // object reads a file that holds one value. All of one directory are one store.
 func (r *reader) object(name string, form objects.Form, body io.Reader, size int64) {
-	bare := objects.Bare.String()
 	i := slices.IndexFunc(r.Stores, func(s *stores.Store) bool {
-		return s.Kind == stores.ObjectStore && s.Name == path.Dir(name) && (s.Format == bare) == (form == objects.Bare)
+		return s.Kind == stores.ObjectStore && s.Name == path.Dir(name) && slices.Contains(r.forms[s], objects.Bare) == (form == objects.Bare)
 	})
 	if i < 0 {
 		i = len(r.Stores)
-		r.Stores = append(r.Stores, &stores.Store{Kind: stores.ObjectStore, Name: path.Dir(name), Format: form.String()})
+		r.Stores = append(r.Stores, &stores.Store{Kind: stores.ObjectStore, Name: path.Dir(name)})
 	}
 	s := r.Stores[i]
-	if !strings.Contains(s.Format, form.String()) {
-		s.Format += " and " + form.String()
+	if !slices.Contains(r.forms[s], form) {
+		r.forms[s] = append(r.forms[s], form)
+		s.Format = wording.Joined(r.forms[s], " and ")
 	}
 	s.Size += size
 	value, err := objects.Read(form, body)

@@ -30,29 +30,6 @@ type Value struct {
 	Revision uint64
 }
 
-// A History is older values in their order.
-type History struct {
-	// Values are the newest of them.
-	Values []Value
-
-	size int // of the payloads
-}
-
-// mostHistory bounds the payloads of a history, in bytes.
-const mostHistory = 16 << 20
-
-// Add adds the next value.
-func (h *History) Add(v Value) {
-	h.Values = append(h.Values, v)
-	old := 0
-	for h.size += len(v.Payload); h.size > mostHistory; old++ {
-		h.size -= len(h.Values[old].Payload)
-	}
-	if old > 0 {
-		h.Values = slices.Delete(h.Values, 0, old)
-	}
-}
-
 // A Store is what could be read of one store.
 type Store struct {
 	// Kind says what the store is.
@@ -65,9 +42,9 @@ type Store struct {
 	Size int64
 	// Values are the current ones, sorted by key; a key that was deleted is not among them.
 	Values []Value
-	// Older counts the values that were replaced or deleted, and are still there. History has them.
+	// Older counts the values that were replaced or deleted, and are still there. History has the newest of them, in their order.
 	Older   int
-	History History
+	History []Value
 	// Deleted are the deletions that are still there.
 	Deleted []Value
 	// Others counts the keys that are not Restate's.
@@ -81,6 +58,28 @@ type Store struct {
 	LogServer *LogServerState
 	// Problems are what could not be read, or is not as Restate writes it.
 	Problems []Problem
+
+	historySize int // of the payloads
+}
+
+// mostHistory bounds the payloads of a history, in bytes.
+const mostHistory = 16 << 20
+
+// Replace notes that one value of a key followed another. Where a payload is nil, the key did not exist.
+func (s *Store) Replace(old, now Value) {
+	if now.Payload == nil {
+		s.Deleted = append(s.Deleted, now)
+	}
+	if old.Payload == nil {
+		return
+	}
+	s.Older++
+	s.History, s.historySize = append(s.History, old), s.historySize+len(old.Payload)
+	for s.historySize > mostHistory {
+		s.historySize -= len(s.History[0].Payload)
+		s.History[0].Payload = nil // or its memory stays
+		s.History = s.History[1:]
+	}
 }
 
 // A Kind is what a store is.

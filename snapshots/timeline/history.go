@@ -23,7 +23,7 @@ func (v *view) history(captures []*snapshots.Snapshot) (changes []Event) {
 	for _, capture := range slices.SortedStableFunc(slices.Values(captures), func(a, b *snapshots.Snapshot) int { return cmp.Compare(age(a), age(b)) }) {
 		series = append(series, split(capture)...)
 		for _, store := range capture.Stores {
-			values = slices.Concat(values, store.History.Values, store.Values)
+			values = slices.Concat(values, store.History, store.Values)
 		}
 	}
 	// All members of a cluster count writes alike. Buckets do not count them.

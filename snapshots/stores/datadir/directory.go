@@ -2,11 +2,10 @@ package datadir
 
 import (
 	"encoding/json"
-	"fmt"
 	"io/fs"
 	"path"
-	"strings"
 
+	"restate-lint/internal/wording"
 	"restate-lint/snapshots/stores/rocksdb"
 )
 
@@ -31,31 +30,20 @@ func openDirectory(fsys fs.FS, name string) (directory, error) {
 
 // format says how the database is stored.
 func (d directory) format() string {
-	var versions []string
-	for _, version := range d.db.Formats() {
-		versions = append(versions, fmt.Sprint(version))
+	if versions := d.db.Formats(); len(versions) > 0 {
+		return "RocksDB, format version " + wording.Joined(versions, " and ")
 	}
-	if len(versions) == 0 {
-		return "RocksDB"
-	}
-	return "RocksDB, format version " + strings.Join(versions, " and ")
+	return "RocksDB"
 }
 
-// A marker says which node a directory is of: metadata servers write its name, log servers its id.
-type marker struct {
-	name string
-	id   uint32
-}
-
-func readMarker(value []byte) (m marker, err error) {
-	var text struct {
+// readMarker reads which node a directory is of: metadata servers write its name, log servers its id.
+func readMarker(value []byte) (name string, id uint32, err error) {
+	var marker struct {
 		ID json.RawMessage `json:"id"`
 	}
-	if err := json.Unmarshal(value, &text); err != nil {
-		return m, err
+	err = json.Unmarshal(value, &marker)
+	if err == nil && json.Unmarshal(marker.ID, &id) != nil {
+		err = json.Unmarshal(marker.ID, &name)
 	}
-	if err := json.Unmarshal(text.ID, &m.id); err == nil {
-		return m, nil
-	}
-	return m, json.Unmarshal(text.ID, &m.name)
+	return name, id, err
 }

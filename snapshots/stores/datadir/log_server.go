@@ -44,11 +44,11 @@ func logServer(dir directory) *stores.Store {
 	}
 	for entry := range dir.db.Scan("metadata") {
 		if string(entry.Key) == storageMarkerKey {
-			marker, err := readMarker(entry.Value)
+			_, node, err := readMarker(entry.Value)
 			if err != nil {
 				store.Problems = append(store.Problems, stores.Problem{Source: dir.name, Reason: storageMarkerKey + ": " + err.Error()})
 			}
-			state.NodeID = marker.id
+			state.NodeID = node
 			continue
 		}
 		if !isLogletKey(entry.Key) {

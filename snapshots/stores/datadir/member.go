@@ -34,13 +34,10 @@ const (
 // A replica is one member's log, replayed.
 type replica struct {
 	stores.Member
-	problems []stores.Problem
-	current  map[string]stores.Value
-	older    int
-	history  stores.History
-	deleted  []stores.Value
-	state    uint64  // a hash of all current keys and versions
-	places   []place // by index, from the snapshot's on
+	store   stores.Store // its problems, and what it had before
+	current map[string]stores.Value
+	state   uint64  // a hash of all current keys and versions
+	places  []place // by index, from the snapshot's on
 }
 
 // A place is what is known of one index: the term of the entry, and hashes of it and of all keys and versions after it.
@@ -59,8 +56,8 @@ func (m *replica) at(index uint64) (place, bool) {
 }
 
 func (m *replica) problem(key, reason string) {
-	if len(m.problems) < maxProblems {
-		m.problems = append(m.problems, stores.Problem{Key: key, Source: m.Directory, Reason: reason})
+	if len(m.store.Problems) < maxProblems {
+		m.store.Problems = append(m.store.Problems, stores.Problem{Key: key, Source: m.Directory, Reason: reason})
 	}
 }
 
@@ -78,9 +75,13 @@ func readReplica(dir directory) *replica {
 			continue
 		}
 		index := binary.BigEndian.Uint64(entry.Key[1:])
-		switch {
-		case index <= m.Snapshot.Index: // included in the snapshot
-		case behind > 0 || index != m.Last.Index+1 || !m.apply(index, entry.Value):
+		if index <= m.Snapshot.Index { // included in the snapshot
+			continue
+		}
+		if behind > 0 || index != m.Last.Index+1 {
+			behind++
+		} else if err := m.apply(index, entry.Value); err != nil {
+			m.problem("", err.Error())
 			behind++
 		}
 	}
@@ -88,9 +89,9 @@ func readReplica(dir directory) *replica {
 		m.problem("", fmt.Sprintf("entry %d of the raft log is missing or cannot be read: the %d entries from there on are not applied", m.Last.Index+1, behind))
 	}
 	m.Cluster, m.Fingerprint = clusterOf(m.current["nodes_config"].Payload)
-	m.problems = slices.Concat(dir.db.Problems(), m.problems)
-	if i := slices.IndexFunc(m.problems, func(p stores.Problem) bool { return p.Torn }); i >= 0 {
-		m.Torn = &m.problems[i]
+	m.store.Problems = slices.Concat(dir.db.Problems(), m.store.Problems)
+	if i := slices.IndexFunc(m.store.Problems, func(p stores.Problem) bool { return p.Torn }); i >= 0 {
+		m.Torn = &m.store.Problems[i]
 	}
 	return m
 }
@@ -110,9 +111,7 @@ func (m *replica) fact(key string, value []byte) {
 	case raftServerStateKey:
 		m.NodeID, m.Standby, err = serverState(value)
 	case storageMarkerKey:
-		var of marker
-		of, err = readMarker(value)
-		m.NodeName = of.name
+		m.NodeName, _, err = readMarker(value)
 	}
 	if err != nil {
 		m.problem("", key+" of the raft storage: "+err.Error())
@@ -140,41 +139,29 @@ func versioned(m wire.Message) stores.Value {
 	return stores.Value{Version: uint32(m.Message(1).Number(1)), Payload: append([]byte{}, m.Content(2)...)}
 }
 
-// The types of raft entries.
+// The types of raft entries. Those behind the first change who votes.
 const (
 	entryNormal   = 0
-	entryChange   = 1
 	entryChangeV2 = 2
 )
 
-// apply takes over the next entry of the log, and reports whether it could be read.
-func (m *replica) apply(index uint64, b []byte) bool {
+// apply takes over the next entry of the log, if it can be read.
+func (m *replica) apply(index uint64, b []byte) error {
 	entry := wire.Protobuf(b)
-	kind := entry.Number(1)
-	term := entry.Number(2)
-	stated := entry.Number(3)
-	err := entry.Err()
-	switch {
-	case err != nil:
-		m.problem("", fmt.Sprintf("entry %d of the raft log: %v", index, err))
-		return false
+	kind, term := entry.Number(1), entry.Number(2)
+	switch stated := entry.Number(3); {
+	case entry.Err() != nil:
+		return fmt.Errorf("entry %d of the raft log: %w", index, entry.Err())
 	case stated != index:
-		m.problem("", fmt.Sprintf("entry %d of the raft log says that it is entry %d", index, stated))
-		return false
-	}
-	switch kind {
-	case entryNormal:
-		if data := entry.Content(4); len(data) > 0 { // a new leader begins with an empty entry
-			m.write(index, data)
-		}
-	case entryChange, entryChangeV2: // who votes, conf-state says
-	default:
-		m.problem("", fmt.Sprintf("entry %d of the raft log is of unknown kind %d", index, kind))
-		return false
+		return fmt.Errorf("entry %d of the raft log says that it is entry %d", index, stated)
+	case kind > entryChangeV2:
+		return fmt.Errorf("entry %d of the raft log is of unknown kind %d", index, kind)
+	case kind == entryNormal && len(entry.Content(4)) > 0: // a new leader begins with an empty entry; who votes, conf-state says
+		m.write(index, entry.Content(4))
 	}
 	m.Last = stores.Position{Index: index, Term: term}
 	m.places = append(m.places, place{term: term, entry: xxh3.Hash(b), state: m.state})
-	return true
+	return nil
 }
 
 // The kinds of writes and of what they expect.
@@ -222,23 +209,23 @@ func (m *replica) write(index uint64, b []byte) {
 
 // put replaces the value of a key, or deletes it where the payload is nil.
 func (m *replica) put(v stores.Value) {
-	if old, ok := m.current[v.Key]; ok {
-		m.state ^= hash(old)
-		m.older++
-		m.history.Add(old)
-	}
+	old := m.current[v.Key]
+	m.store.Replace(old, v)
+	m.state ^= hash(old) ^ hash(v)
+	m.current[v.Key] = v
 	if v.Payload == nil {
 		delete(m.current, v.Key)
-		m.deleted = append(m.deleted, v)
-		return
 	}
-	m.current[v.Key] = v
-	m.state ^= hash(v)
 }
 
 // hash is one of a key and its version, so that the hashes of several values can be combined. The content is left out:
 // members encode the nodes configuration anew, each with the nodes in an order of its own.
-func hash(v stores.Value) uint64 { return xxh3.HashStringSeed(v.Key, uint64(v.Version)) }
+func hash(v stores.Value) uint64 {
+	if v.Payload == nil {
+		return 0
+	}
+	return xxh3.HashStringSeed(v.Key, uint64(v.Version))
+}
 
 // clusterOf reads what a nodes_config says of which cluster it is; nothing where it does not say.
 func clusterOf(payload []byte) (name string, fingerprint uint64) {

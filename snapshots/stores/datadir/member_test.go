@@ -21,7 +21,7 @@ func TestVotersArePackedOrNot(t *testing.T) {
 		var m replica
 		m.fact(raftConfStateKey, []byte(test.state))
 		problem := ""
-		for _, p := range m.problems {
+		for _, p := range m.store.Problems {
 			problem += p.Reason
 		}
 		if !slices.Equal(m.Voters, test.voters) || problem != test.problem {

@@ -13,24 +13,24 @@ import (
 // metadataServers combines the directories of one cluster's metadata servers. Written says how many records the nodes ever got, by their directories.
 func metadataServers(dirs []directory, written map[string]uint64) *stores.Store {
 	slices.SortFunc(dirs, func(a, b directory) int { return cmp.Compare(a.name, b.name) })
-	store := &stores.Store{Kind: stores.MetadataServer, Raft: &stores.Raft{}}
-	r := store.Raft
 	replicas := make([]*replica, len(dirs))
 	for i, dir := range dirs {
 		replicas[i] = readReplica(dir)
-		r.Members = append(r.Members, replicas[i].Member)
-		store.Problems = append(store.Problems, replicas[i].problems...)
-		store.Size += dir.db.Size()
 	}
-	r.Used = choose(replicas, written)
+	r := &stores.Raft{Used: choose(replicas, written)}
 	used := replicas[r.Used]
-	store.Name, store.Format = used.Directory, dirs[r.Used].format()
+	store := &stores.Store{
+		Kind: stores.MetadataServer, Name: used.Directory, Format: dirs[r.Used].format(), Raft: r,
+		Older: used.store.Older, History: used.store.History, Deleted: used.store.Deleted,
+	}
+	for _, m := range replicas {
+		r.Members = append(r.Members, m.Member)
+		store.Problems = append(store.Problems, m.store.Problems...)
+		store.Size += m.Size
+	}
 	for _, key := range slices.Sorted(maps.Keys(used.current)) {
 		store.Values = append(store.Values, used.current[key])
 	}
-	store.Older = used.older
-	store.History = used.history
-	store.Deleted = used.deleted
 	settle(r, used, slices.DeleteFunc(slices.Clone(replicas), used.foreign))
 	for i, other := range replicas {
 		switch c, differ := conflict(used, other); {
@@ -90,7 +90,7 @@ func settle(r *stores.Raft, used *replica, replicas []*replica) {
 	known := voterReplicas(replicas, voters)
 	r.Committed = min(r.Committed, used.Last.Index)
 	r.Settled = len(voters) > 0
-	for index := used.Last.Index; index > r.Committed; index-- {
+	for index := used.Last.Index; index > r.Committed && len(voters) > 0; index-- {
 		have := 0
 		for _, m := range known {
 			if m.has(used, index) {
@@ -98,8 +98,6 @@ func settle(r *stores.Raft, used *replica, replicas []*replica) {
 			}
 		}
 		switch {
-		case len(voters) == 0:
-			return
 		case have >= majority: // and so for everything before
 			r.Committed = index
 			return

@@ -41,8 +41,7 @@ func Read(fsys fs.FS, dirs ...string) (found []*stores.Store, unread []stores.Pr
 			servers = slices.DeleteFunc(servers, func(server *stores.Store) bool { return conflict.Foreign && path.Dir(server.Name) == node })
 		}
 	}
-	found = append(found, servers...)
-	return found, unread
+	return append(found, servers...), unread
 }
 
 // kind tells what a database is of from its families and keys; it is empty for others.
@@ -50,9 +49,9 @@ func (d directory) kind() stores.Kind {
 	for entry := range d.db.Scan("metadata") {
 		switch key := string(entry.Key); {
 		case key == storageMarkerKey: // a server that has nothing else yet
-			if marker, err := readMarker(entry.Value); err == nil && marker.name != "" {
+			if name, id, _ := readMarker(entry.Value); name != "" {
 				return stores.MetadataServer
-			} else if err == nil && marker.id > 0 {
+			} else if id > 0 {
 				return stores.LogServer
 			}
 		case key == raftSnapshotKey, key == raftHardStateKey, key == raftConfStateKey, key == raftServerStateKey:

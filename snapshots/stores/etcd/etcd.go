@@ -167,14 +167,9 @@ func (h *history) add(revision uint64, name, payload []byte, count int64) {
 		}
 		return
 	}
-	if st.value.Payload != nil {
-		h.store.Older++
-		h.store.History.Add(st.value)
-	}
-	st.value, st.count = stores.Value{Key: key, Payload: payload, Revision: revision}, count
-	if payload == nil {
-		h.store.Deleted = append(h.store.Deleted, st.value)
-	}
+	now := stores.Value{Key: key, Payload: payload, Revision: revision}
+	h.store.Replace(st.value, now)
+	st.value, st.count = now, count
 }
 
 // settle makes the last state of every key a value of the store.
@@ -189,13 +184,12 @@ func (h *history) settle() {
 		problem := func(format string, arguments ...any) {
 			s.Problems = append(s.Problems, stores.Problem{Key: key, Source: s.Name, Reason: fmt.Sprintf(format, arguments...)})
 		}
-		if st.value.Payload == nil {
+		switch {
+		case st.value.Payload == nil:
 			if st.versioned != 0 {
 				problem("%s%s is there without %s: Restate takes the key for missing", key, versionSuffix, key)
 			}
 			continue
-		}
-		switch {
 		case st.versioned == 0: // Restate 1.1 took etcd's own count for it
 			st.value.Version = uint32(max(st.count, 0))
 			if versioned {

@@ -182,26 +182,6 @@ func newPage(data []byte, at int64) (page, error) {
 	return p, nil
 }
 
-// element returns the fields of an element, with its key and value. Those of a branch have no value.
-func (p page) element(i int) (fields, key, value []byte, err error) {
-	start := pageHeader + i*elementSize
-	fields = p.data[start : start+elementSize]
-	number := func(at int) uint64 { return uint64(binary.LittleEndian.Uint32(fields[at:])) }
-	position := number(0)
-	keySize := number(4)
-	valueSize := uint64(0)
-	if p.flags == leafPage {
-		position = number(4)
-		keySize = number(8)
-		valueSize = number(12)
-	}
-	if position+keySize+valueSize > uint64(len(p.data)-start) {
-		return nil, nil, nil, fmt.Errorf("element %d lies outside of its page", i)
-	}
-	rest := p.data[start+int(position):]
-	return fields, rest[:keySize], rest[keySize : keySize+valueSize], nil
-}
-
 // each visits everything in the tree below a page, in the order of its keys. What cannot be read is a problem.
 func (f *file) each(id uint64, depth int, visit func(key, value []byte, flags uint32)) {
 	p, err := f.page(id)
@@ -217,17 +197,21 @@ func (f *file) each(id uint64, depth int, visit func(key, value []byte, flags ui
 	}
 }
 
-// visit visits the elements of a leaf, and returns the pages below a branch.
+// visit visits the elements of a leaf, and returns the pages below a branch. An element of a leaf has flags, where its key stands, and the sizes of key
+// and value. One of a branch has where its key stands, the size of that, and a page.
 func (f *file) visit(p page, visit func(key, value []byte, flags uint32)) (children []uint64) {
 	for i := range p.count {
-		fields, key, value, err := p.element(i)
-		switch {
-		case err != nil:
-			f.problem(p.at, err.Error())
-		case p.flags == leafPage:
-			visit(key, value, binary.LittleEndian.Uint32(fields))
+		element := p.data[pageHeader+i*elementSize:]
+		number := func(n int) uint64 { return uint64(binary.LittleEndian.Uint32(element[4*n:])) }
+		key, value := number(1), number(1)+number(2)
+		end := value + number(3)
+		switch size := uint64(len(element)); {
+		case p.flags == leafPage && end <= size:
+			visit(element[key:value], element[value:end], uint32(number(0)))
+		case p.flags == branchPage && number(0)+number(1) <= size:
+			children = append(children, binary.LittleEndian.Uint64(element[8:]))
 		default:
-			children = append(children, binary.LittleEndian.Uint64(fields[8:]))
+			f.problem(p.at, fmt.Sprintf("element %d lies outside of its page", i))
 		}
 	}
 	return children

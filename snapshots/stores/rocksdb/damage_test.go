@@ -130,8 +130,8 @@ func TestLogTruncatedAtEveryByte(t *testing.T) {
 			t.Fatal(err)
 		}
 		n := 0
-		for family := range uint32(3) {
-			db.eachWrite(newFamily(family, ""), func(v version) bool {
+		for id := range uint32(3) {
+			db.eachWrite(&family{id: id}, func(v version) bool {
 				n++
 				return slices.ContainsFunc(whole, func(w version) bool { return compareVersions(v, w) == 0 && bytes.Equal(v.value, w.value) })
 			})

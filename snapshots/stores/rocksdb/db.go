@@ -36,9 +36,9 @@ type Family struct {
 type DB struct {
 	fsys fs.FS
 	dir  string
+	manifest
 
-	size     int64 // of all files
-	families map[uint32]*family
+	size     int64           // of all files
 	logs     []uint64        // the numbers of the write-ahead logs that count, ascending
 	tables   []uint64        // and of the tables that are there
 	formats  map[uint32]bool // of those that were read
@@ -47,7 +47,7 @@ type DB struct {
 }
 
 // fileName matches what RocksDB calls the files of a database. Those with a number are tables and logs.
-var fileName = text.Pattern(`^(?:([0-9]{6}|[1-9][0-9]{6,18})\.(sst|log)|MANIFEST-[0-9]+|CURRENT|IDENTITY|LOCK|LOG|LOG\.old\.[0-9]+|OPTIONS-[0-9]+(?:\.dbtmp)?|[0-9]+\.dbtmp)$`)
+var fileName = text.Pattern(`^(?:(?:[0-9]{6}|[1-9][0-9]{6,18})\.(?:sst|log)|MANIFEST-[0-9]+|CURRENT|IDENTITY|LOCK|LOG|LOG\.old\.[0-9]+|OPTIONS-[0-9]+(?:\.dbtmp)?|[0-9]+\.dbtmp)$`)
 
 // IsFile reports whether RocksDB calls a file of a database like that. No such name begins with a small letter.
 func IsFile(name string) bool { return name < "a" && fileName().MatchString(name) }
@@ -66,23 +66,22 @@ func Open(fsys fs.FS, dir string, assumed ...Family) (*DB, error) {
 		return nil, text.Underlying(err)
 	}
 	db := &DB{fsys: fsys, dir: dir, formats: make(map[uint32]bool), told: make(map[stores.Problem]bool)}
+	db.families = make(map[uint32]*family)
 	newest := ""
 	for _, entry := range entries { // sorted
 		if info, err := entry.Info(); err == nil && info.Mode().IsRegular() {
 			db.size += info.Size()
 		}
-		match := fileName().FindStringSubmatch(entry.Name())
+		number, ending, _ := strings.Cut(entry.Name(), ".")
+		n, _ := strconv.ParseUint(number, 10, 64) // as many digits as IsFile allows always fit
 		switch {
-		case match == nil:
-		case match[1] == "" && isManifest(entry.Name()):
+		case !IsFile(entry.Name()):
+		case isManifest(entry.Name()):
 			newest = entry.Name()
-		case match[1] != "":
-			n, _ := strconv.ParseUint(match[1], 10, 64) // so many digits always fit
-			if match[2] == "log" {
-				db.logs = append(db.logs, n)
-			} else {
-				db.tables = append(db.tables, n)
-			}
+		case ending == "log":
+			db.logs = append(db.logs, n)
+		case ending == "sst":
+			db.tables = append(db.tables, n)
 		}
 	}
 	if newest == "" && len(db.tables)+len(db.logs) == 0 {
@@ -101,23 +100,21 @@ func Open(fsys fs.FS, dir string, assumed ...Family) (*DB, error) {
 
 // readManifest reads the manifest that counts, and makes do without one. It reports whether it was read as a whole.
 func (db *DB) readManifest(name string) bool {
-	m := &manifest{families: make(map[uint32]*family)}
 	if name == "" {
 		db.problem("", &stores.Problem{Reason: "no manifest: every table that is there is read, and what was deleted may seem to be back"})
 	} else {
 		f, _, err := db.open(name)
 		if err == nil {
 			defer f.Close()
-			err = m.read(f)
+			err = db.read(f)
 		}
 		if err != nil {
 			db.problem(name, err)
-			name, m.nextFile = "", 0 // any table may be one that the manifest does not name any more
+			name, db.nextFile = "", 0 // any table may be one that the manifest does not name any more
 		}
 	}
-	db.families = m.families
 	// The manifest of a partial copy may end earlier than the tables do.
-	for _, table := range db.addUnlisted(m.nextFile) {
+	for _, table := range db.addUnlisted(db.nextFile) {
 		if name != "" {
 			db.problem(table, errors.New("is newer than the manifest, which does not name it: it is read all the same"))
 		}
@@ -173,13 +170,6 @@ func (db *DB) addUnlisted(from uint64) (added []string) {
 		}
 	}
 	return added
-}
-
-func (db *DB) family(id uint32) *family {
-	if db.families[id] == nil {
-		db.families[id] = newFamily(id, "")
-	}
-	return db.families[id]
 }
 
 // checkLogs leaves the write-ahead logs that still count.
@@ -264,22 +254,20 @@ func (db *DB) table(number, listed uint64) *table {
 	return t
 }
 
-// eachTable calls read for the tables of a family. One that was imported states the number that the family had where it was written.
-func (db *DB) eachTable(f *family, read func(*table)) {
+// eachStored calls visit for what the tables of a family hold; see table.versions. One that was imported states the number that the family had where it
+// was written.
+func (db *DB) eachStored(f *family, prefix int, wanted func(after, last []byte) bool, visit func(version)) {
 	for _, n := range slices.Sorted(maps.Keys(f.tables)) {
 		t := db.table(n, f.tables[n])
 		if t == nil {
 			continue
 		}
 		if t.family == f.id || !t.stated || t.familyName != "" && t.familyName == f.name {
-			read(t)
-		} else {
-			db.problem(t.name, fmt.Errorf("is of column family %d, and the manifest says %d", t.family, f.id))
-		}
-		for _, err := range t.problems {
-			if err != nil {
+			for _, err := range t.versions(prefix, wanted, visit) {
 				db.problem(t.name, err)
 			}
+		} else {
+			db.problem(t.name, fmt.Errorf("is of column family %d, and the manifest says %d", t.family, f.id))
 		}
 		_ = t.file.Close() // nothing was written
 	}

@@ -1,6 +1,7 @@
 package rocksdb
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -16,15 +17,19 @@ type family struct {
 	tables    map[uint64]uint64 // the sizes by file number; 0 where nobody states one
 }
 
-func newFamily(id uint32, name string) *family {
-	return &family{id: id, name: name, tables: make(map[uint64]uint64)}
-}
-
 // A manifest is what the edits of a MANIFEST file come to.
 type manifest struct {
 	families map[uint32]*family
 	// nextFile is higher than the numbers of all files that the manifest knows of.
 	nextFile uint64
+}
+
+// family returns that of a number. One that nobody added has no name, and can still be read.
+func (m *manifest) family(id uint32) *family {
+	if m.families[id] == nil {
+		m.families[id] = &family{id: id, tables: make(map[uint64]uint64)}
+	}
+	return m.families[id]
 }
 
 // The tags of a version edit.
@@ -55,7 +60,7 @@ const (
 
 // read applies all edits of a manifest. What was read before the error counts.
 func (m *manifest) read(r io.Reader) error {
-	m.families[0] = newFamily(0, "default")
+	m.family(0).name = "default"
 	records := newLogReader(r, 0)
 	for empty := true; ; empty = false {
 		record, err := records.next()
@@ -120,15 +125,14 @@ func (m *manifest) edit(record []byte) error {
 	if r.failed {
 		return errors.New("a change that ends early")
 	}
-	if drop {
+	if add || drop {
 		delete(m.families, id)
+	}
+	if drop {
 		return nil
 	}
-	f := m.families[id]
-	if add || f == nil { // a family that nobody added has no name, and can still be read
-		f = newFamily(id, name)
-		m.families[id] = f
-	}
+	f := m.family(id)
+	f.name = cmp.Or(name, f.name)
 	f.logNumber = max(f.logNumber, logNumber)
 	for _, number := range deleted {
 		delete(f.tables, number)

@@ -65,10 +65,7 @@ func (db *DB) each(name string, prefix int, wanted func(after, last []byte) bool
 	}
 	visit := func(v version) { more = more && tell(v) }
 	db.eachWrite(f, func(v version) bool { visit(v); return more })
-	db.eachTable(f, func(t *table) {
-		t.rangeDeletions(visit)
-		t.versions(prefix, func(after, last []byte) bool { return more && (wanted == nil || wanted(after, last)) }, visit)
-	})
+	db.eachStored(f, prefix, func(after, last []byte) bool { return more && (wanted == nil || wanted(after, last)) }, visit)
 }
 
 // versions returns all that tables and write-ahead logs hold of a family, in order.

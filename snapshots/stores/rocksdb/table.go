@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 
 	"github.com/zeebo/xxh3"
 
@@ -43,8 +44,7 @@ type table struct {
 	family     uint32
 	familyName string
 
-	raw, plain []byte  // the block that was read last
-	problems   []error // what is wrong with blocks, or nil
+	raw, plain []byte // the block that was read last
 }
 
 // openTable reads all of a table but its index and data.
@@ -224,54 +224,57 @@ func (e *entry) version() version {
 	return version{key: e.key[:at], value: e.value, sequence: packed >> 8, op: operation(packed)}
 }
 
-// versions calls visit for what the table holds, in the order of keys. Blocks that cannot be read are problems, and passed
-// over. With a prefix of some bytes, so are those in whose midst no prefix of a key ends; and so are those that are not wanted.
-func (t *table) versions(prefix int, wanted func(after, last []byte) bool, visit func(version)) {
-	type place struct {
-		prefix string // of a key that none in the block is higher than
-		at     handle
-	}
-	var blocks []place
-	trailer := trailerSize
-	if t.userKeys {
-		trailer = 0
-	}
-	index, err := t.read(t.index)
-	if err == nil {
-		next := uint64(0)
-		var after []byte
-		err = eachEntry(index, trailer, true, func(e *entry) {
-			if e.at.offset >= next && e.at.end() <= t.size { // so that there are no more blocks than the file has room for
-				last := e.key[:len(e.key)-trailer]
-				if wanted(after, last) {
-					blocks = append(blocks, place{string(last[:min(prefix, len(last))]), e.at})
-				}
-				after = append(after[:0], last...)
-				next = e.at.end()
-			} else {
-				next = math.MaxUint64
-			}
-		})
-		if next == math.MaxUint64 {
-			err = errors.New("the index leads back, or beyond the end of the table")
-		}
-	}
-	for i, b := range blocks {
-		if 0 < i && i+1 < len(blocks) && 0 < prefix && len(b.prefix) == prefix && b.prefix == blocks[i-1].prefix && b.prefix == blocks[i+1].prefix {
-			continue
-		}
-		t.problems = append(t.problems, t.each(b.at, trailerSize, func(e *entry) { visit(e.version()) }))
-	}
-	t.problems = append(t.problems, t.problemAt(t.index, err))
-}
-
-// rangeDeletions calls visit for those that the table holds.
-func (t *table) rangeDeletions(visit func(version)) {
+// versions calls visit for what the table holds: the deletions of ranges, and then all else in the order of keys. Blocks that cannot be read are problems,
+// and passed over. With a prefix of some bytes, so are those in whose midst no prefix of a key ends; and so are those that are not wanted.
+func (t *table) versions(prefix int, wanted func(after, last []byte) bool, visit func(version)) (problems []error) {
 	if t.deletions != (handle{}) {
-		t.problems = append(t.problems, t.each(t.deletions, trailerSize, func(e *entry) {
+		problems = append(problems, t.each(t.deletions, trailerSize, func(e *entry) {
 			v := e.version()
 			v.op = opDeleteRange
 			visit(v)
 		}))
 	}
+	blocks, err := t.blocks(prefix, wanted)
+	for i, b := range blocks {
+		if 0 < i && i+1 < len(blocks) && 0 < prefix && len(b.prefix) == prefix && b.prefix == blocks[i-1].prefix && b.prefix == blocks[i+1].prefix {
+			continue
+		}
+		problems = append(problems, t.each(b.at, trailerSize, func(e *entry) { visit(e.version()) }))
+	}
+	return slices.DeleteFunc(append(problems, t.problemAt(t.index, err)), func(err error) bool { return err == nil })
+}
+
+// A place is that of a block, with the prefix of a key that none in the block is higher than.
+type place struct {
+	prefix string
+	at     handle
+}
+
+// blocks are those that the index names, and that are wanted.
+func (t *table) blocks(prefix int, wanted func(after, last []byte) bool) (blocks []place, err error) {
+	index, err := t.read(t.index)
+	if err != nil {
+		return nil, err
+	}
+	trailer := trailerSize
+	if t.userKeys {
+		trailer = 0
+	}
+	next := uint64(0)
+	var after []byte
+	err = eachEntry(index, trailer, true, func(e *entry) {
+		if e.at.offset < next || e.at.end() > t.size { // so that there are no more blocks than the file has room for
+			next = math.MaxUint64
+			return
+		}
+		last := e.key[:len(e.key)-trailer]
+		if wanted(after, last) {
+			blocks = append(blocks, place{string(last[:min(prefix, len(last))]), e.at})
+		}
+		after, next = append(after[:0], last...), e.at.end()
+	})
+	if next == math.MaxUint64 {
+		err = errors.New("the index leads back, or beyond the end of the table")
+	}
+	return blocks, err
 }
