@@ -73,9 +73,6 @@ type Oddity struct {
 // nullReason is the reason of a gap whose key the metadata store does not have.
 const nullReason = "null: the key does not exist in the metadata store"
 
-// emptyReason is what is wrong with a file that has no content.
-const emptyReason = "empty"
-
 // compactProblem is how restatectl up to 1.7 fails on a schema registry in the compact encoding of Restate 1.8. Nothing else is kept in it.
 const compactProblem = "unknown discriminant '8'"
 

@@ -72,15 +72,15 @@ type PartitionConfiguration struct {
 	At, ReplicationAt Position
 }
 
-// decodeEpoch makes the epoch metadata of a document. It fails if the partition is unknown: before a leader was chosen, only the key or the
+// decodeEpoch makes the epoch metadata of a document. It is nil if the partition is unknown: before a leader was chosen, only the key or the
 // file name tells it.
-func decodeEpoch(d *documents.Draft) (e *Epoch, ok bool) {
+func decodeEpoch(d *documents.Draft) *Epoch {
 	stored, isStored := documents.EpochKey(d.StoreKey)
 	named, isNamed := documents.EpochKey(documents.KeyOf(string(d.Source.Name)))
 	if isStored {
 		named, isNamed = stored, true
 	}
-	e = &Epoch{Document: d.Document, Partition: named, Epoch: cluster.LeaderEpoch(d.Version)}
+	e := &Epoch{Document: d.Document, Partition: named, Epoch: cluster.LeaderEpoch(d.Version)}
 	leader := d.Fields.Get("leader_metadata", "leader")
 	if leader.IsObject() {
 		id, ok := text.Exact(leader.Get("partition_id"), math.MaxUint16)
@@ -96,11 +96,11 @@ func decodeEpoch(d *documents.Draft) (e *Epoch, ok bool) {
 	d.Partition = e.Partition
 	if !isNamed {
 		d.Gap("it does not say which partition it belongs to")
-		return nil, false
+		return nil
 	}
 	d.Fields.Of = " of partition " + strconv.FormatUint(uint64(e.Partition), 10)
 	e.decode(d.Fields)
-	return e, true
+	return e
 }
 
 // decode reads the epoch metadata of a partition: its document, or its row of the table partitions.

@@ -2,8 +2,12 @@ package snapshots
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/tidwall/gjson"
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -163,4 +167,140 @@ func (l *Live) addSetting(c *cells) bool {
 // rows counts what is kept.
 func (l *Live) rows() int {
 	return len(l.Nodes) + len(l.sights) + len(l.Processors) + len(l.Loglets) + l.remembered
+}
+
+// addView takes over the version of a metadata document that the answering node works with.
+func (l *Live) addView(kind Kind, c *cells, version cluster.Version) {
+	known := l.views[kind]
+	if version > 0 && (known == nil || version > known.Version || version == known.Version && c.before(&known.row) < 0) {
+		l.views[kind] = &View{row: c.row, Version: version}
+	}
+}
+
+// memory returns what a row adds to.
+func (l *Live) memory(c *cells, version cluster.Version) *memory {
+	m := l.memories[c.document]
+	if m == nil {
+		m = &memory{table: c.document}
+		l.memories[c.document] = m
+	}
+	m.version = max(m.version, version)
+	l.remembered++
+	return m
+}
+
+// seenBy is a column that `restate-lint capture` adds to the table nodes: which node was asked.
+const seenBy = "seen_by"
+
+func (l *Live) addNode(c *cells) bool {
+	id, ok := c.node()
+	if !ok {
+		return false
+	}
+	state := Liveness(cmp.Or(c.Cell("state").Word(), c.Cell("status").Word())) // status in node_state of Restate 1.3
+	if c.has(seenBy) {
+		by, err := cluster.ParseNodeID(c.Cell(seenBy).Str)
+		l.sights = append(l.sights, Sight{row: c.row, By: by, Of: id, State: state})
+		return err == nil
+	}
+	version := c.version("nodes_configuration_version")
+	l.addView(NodesConfig, c, version)
+	l.Nodes = append(l.Nodes, LiveNode{row: c.row, ID: id.ID, Generation: id.Generation, State: state, version: version})
+	if c.has("has_worker_role") { // node_state has nothing of the metadata
+		node := newNode(id.ID, c.At())
+		node.decode(&c.Object)
+		node.Generation = id
+		if node.Metadata == "" && !node.Has(cluster.RoleMetadataServer) {
+			node.Metadata = cluster.MetadataProvisioning
+		}
+		m := l.memory(c, version)
+		m.nodes = append(m.nodes, node)
+	}
+	return true
+}
+
+func (l *Live) addSegment(c *cells) bool {
+	version := c.version("logs_metadata_version")
+	l.addView(BifrostConfig, c, version)
+	if !c.has("base_lsn") || !c.has("kind") {
+		return true
+	}
+	s := logSegment{text.Uint[cluster.LogID](c.Cell("log_id")), Segment{BaseLSN: text.Uint[cluster.LSN](c.Cell("base_lsn")), offset: c.offset, row: int32(c.number)}}
+	if err := s.decode(&c.Object, nil); err != nil {
+		c.problem(text.Shorten(err.Error(), 200))
+	}
+	m := l.memory(c, version)
+	m.segments = append(m.segments, s)
+	return true
+}
+
+func (l *Live) addPartition(c *cells) bool {
+	version := c.version("partition_table_version")
+	l.addView(PartitionTable, c, version)
+	id, ok := c.partition()
+	if !ok || !c.has("end_key") {
+		return ok
+	}
+	partition, _ := decodePartition(id, &c.Object)
+	epoch := &Epoch{Partition: id}
+	epoch.decode(&c.Object)
+	m := l.memory(c, version)
+	m.partitions, m.epochs = append(m.partitions, partition), append(m.epochs, epoch)
+	return true
+}
+
+// cells are the values of one row. A column that is missing or null has the zero value. A wrong value is one of the problems.
+type cells struct {
+	row
+	text.Row
+}
+
+func (c *cells) has(column string) bool { return !c.Cell(column).IsNull() }
+
+func (c *cells) problem(reason string) { c.Problems = append(c.Problems, reason) }
+
+// version is that of the metadata which the row repeats. Older releases have one name for the column in all tables.
+func (c *cells) version(column string) cluster.Version {
+	if !c.has(column) {
+		column = "metadata_ver"
+	}
+	return text.Uint[cluster.Version](c.Cell(column))
+}
+
+// words are the texts of a list.
+func (c *cells) words(column string) (list []string) {
+	c.Cell(column).ForEach(func(_, word gjson.Result) bool {
+		if word.Type == gjson.String {
+			list = append(list, text.Kept(text.Shorten(word.Str, 80)).String())
+		}
+		return len(list) < 100
+	})
+	return list
+}
+
+// time is the zero time where there is none.
+func (c *cells) time(column string) (at time.Time) {
+	if written := c.Cell(column).Str; written != "" {
+		at, _ = time.Parse(time.RFC3339Nano, written)
+	}
+	return at
+}
+
+// partition is the partition that the row is about.
+func (c *cells) partition() (cluster.PartitionID, bool) {
+	id, ok := c.Cell("partition_id").UpTo(math.MaxUint16)
+	return cluster.PartitionID(id), ok
+}
+
+// node is the node that the row is about. The id with the generation says more, and is left out of some rows.
+func (c *cells) node() (node cluster.GenerationalNodeID, ok bool) {
+	if node, ok := generationalNodeID(c.Cell("gen_node_id")); ok {
+		return node, true
+	}
+	plain := c.Cell("plain_node_id")
+	id, err := cluster.ParseNodeID(plain.Str)
+	if err != nil {
+		plain.Invalid("a node id")
+	}
+	return cluster.GenerationalNodeID{ID: id}, err == nil
 }

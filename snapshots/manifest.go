@@ -55,7 +55,6 @@ type Request struct {
 type StoreAnswer struct {
 	Node     cluster.NodeID
 	Answered bool
-	Reason   Reason        // empty if it answered
 	Took     time.Duration // in whole seconds. A store that one node does not reach makes it wait.
 }
 
@@ -93,54 +92,29 @@ func parseManifest(source *Source, manifest []byte) (m *Manifest, sights []Sight
 	m.Node, _ = cluster.ParseNodeID(gjson.GetBytes(manifest, "node").String()) // 0 without one
 	m.CapturedAt, _ = time.Parse(time.RFC3339, gjson.GetBytes(manifest, "captured_at").String())
 	var stored []time.Time
-	gjson.GetBytes(manifest, "asked").ForEach(func(_, answer gjson.Result) bool {
-		complaint := answer.Get("error")
-		problem := complaint.String()
+	for _, answer := range gjson.GetBytes(manifest, "asked").ForEach {
+		command, problem := answer.Get("command").String(), answer.Get("error").String()
+		took := time.Duration(min(answer.Get("seconds").Uint(), 3600)) * time.Second
 		request := Request{Failed: answer.Get("exit").Int() != 0, Absent: absent().MatchString(problem), Problem: text.Shorten(problem, 80)}
-		command := answer.Get("command").String()
 		if request.Failed {
 			_, reason := complained(problem)
 			m.failures[reason] = true
 			if reason == TLS {
-				return true // nobody was asked
+				continue // nobody was asked
 			}
 		} else {
 			m.answered = m.answered || problem == "" && strings.HasPrefix(command, "restatectl ") // not what only reads a file
 		}
 		if len(sights) < text.MaxElements {
-			missing := warned(source, int64(complaint.Index), problem)
-			for i := range missing {
-				m.missed(&request, &missing[i])
-			}
-			if node := askedNode().FindStringSubmatch(command); node != nil {
-				id, _ := cluster.ParseNodeID(node[1])
-				for i := range missing {
-					missing[i].document, missing[i].By = looked, id
-				}
-				at := row{document: looked, offset: int64(complaint.Index)}
-				if request.Failed && node[2] == seenBy && id > 0 {
-					sight := asked(at, id, problem)
-					sight.Outside = true
-					missing = append(missing, sight)
-				} else if !request.Failed && node[2] != seenBy {
-					all := len(problem) < cutLength || answer.Get("seconds").Exists() // else it may name more nodes than were kept
-					all = all && (problem == "" || len(missing) > 0)                  // or name them in another way
-					missing = append(missing, Sight{row: at, By: id, Of: cluster.GenerationalNodeID{ID: id}, State: Alive, Asked: all})
-				}
-			}
-			sights = append(sights, missing...)
+			sights = append(sights, m.see(&request, answer, looked)...)
 		}
 		if key := storedKey().FindStringSubmatch(command); key != nil {
 			if by, err := cluster.ParseNodeID(answer.Get("through").String()); err == nil && len(m.Store) < text.MaxElements {
-				got := StoreAnswer{Node: by, Answered: !request.Failed, Took: time.Duration(min(answer.Get("seconds").Uint(), 3600)) * time.Second}
-				if got.Answered && strings.Contains(command, " --single-address ") {
+				m.Store = append(m.Store, StoreAnswer{Node: by, Answered: !request.Failed, Took: took})
+				if !request.Failed && strings.Contains(command, " --single-address ") {
 					m.relayed = append(m.relayed, by)
 				}
-				if request.Failed {
-					_, got.Reason = complained(problem)
-				}
-				m.Store = append(m.Store, got)
-				return true
+				continue
 			}
 			request.Key, request.Kind = key[1], documents.KindOf(key[1])
 		} else if query, ok := strings.CutPrefix(command, "restatectl sql --json SELECT * FROM "); ok {
@@ -154,7 +128,7 @@ func parseManifest(source *Source, manifest []byte) (m *Manifest, sights []Sight
 		}
 		m.empty = m.empty || answer.Get("empty").Bool()
 		if at, err := time.Parse(time.RFC3339, answer.Get("at").String()); err == nil && request.Kind.Stored() {
-			m.slow = m.slow || time.Duration(min(answer.Get("seconds").Uint(), 3600))*time.Second >= slowAnswer
+			m.slow = m.slow || took >= slowAnswer
 			if !answer.Get("seconds").Exists() {
 				stored = append(stored, at)
 			}
@@ -162,8 +136,7 @@ func parseManifest(source *Source, manifest []byte) (m *Manifest, sights []Sight
 		if request.Kind != "" {
 			m.Requests = append(m.Requests, request)
 		}
-		return true
-	})
+	}
 	slices.SortFunc(stored, time.Time.Compare)
 	for i := range stored[min(len(stored), 1):] { // older captures asked for one after the other, and do not say how long that took
 		m.slow = m.slow || stored[i+1].Sub(stored[i]) >= slowAnswer
@@ -171,17 +144,36 @@ func parseManifest(source *Source, manifest []byte) (m *Manifest, sights []Sight
 	return m, sights
 }
 
-// missed notes that a node did not answer a request. After a failed attempt Restate says for some seconds only that it does not try again: that is
-// no reason.
-func (m *Manifest) missed(request *Request, sight *Sight) {
-	if sight.State == Alive {
-		return
+// see returns what an answer tells of nodes, and notes those that did not answer the request. After a failed attempt Restate says for some seconds only
+// that it does not try again: that is no reason.
+func (m *Manifest) see(request *Request, answer gjson.Result, looked *Document) []Sight {
+	problem := answer.Get("error").String()
+	at := row{document: looked, offset: int64(answer.Get("error").Index)}
+	sights := warned(looked.Source, at.offset, problem)
+	for _, sight := range sights {
+		if id := sight.Of.ID; sight.State != Alive {
+			request.unreached = append(request.unreached, id)
+			if m.why[id] == "" && sight.Reason != Throttled {
+				m.why[id] = sight.Reason
+			}
+		}
 	}
-	id := sight.Of.ID
-	request.unreached = append(request.unreached, id)
-	if m.why[id] == "" && sight.Reason != Throttled {
-		m.why[id] = sight.Reason
+	node := askedNode().FindStringSubmatch(answer.Get("command").String())
+	if node == nil {
+		return sights
 	}
+	id, _ := cluster.ParseNodeID(node[1])
+	for i := range sights {
+		sights[i].document, sights[i].By = looked, id
+	}
+	if request.Failed && node[2] == seenBy && id > 0 {
+		sights = append(sights, asked(at, id, problem))
+	} else if !request.Failed && node[2] != seenBy {
+		all := len(problem) < cutLength || answer.Get("seconds").Exists() // else it may name more nodes than were kept
+		all = all && (problem == "" || len(sights) > 0)                   // or name them in another way
+		sights = append(sights, Sight{row: at, By: id, Of: cluster.GenerationalNodeID{ID: id}, State: Alive, Asked: all})
+	}
+	return sights
 }
 
 // incomplete says whose rows a table lacks.
@@ -267,7 +259,7 @@ func (m *Manifest) gaps(source Untrusted) (gaps []Gap) {
 		case request.Kind.Stored() && silent:
 			gap.Reason, gap.Cause = silentReason, documents.SilentStore
 		case strings.Contains(request.Problem, compactProblem):
-			gap.Reason = compactReason
+			gap.Reason, gap.Compact = compactReason, true
 		default:
 			gap.Reason, gap.Cause = "restatectl failed: "+request.Problem, documents.FailedRequest
 		}

@@ -46,7 +46,7 @@ func TestManifestSaysWhyDocumentsAreMissing(t *testing.T) {
 		},
 		"a document that restatectl cannot decode": {
 			asked(answer(bifrost, 0, ""), answer(registry, 1, "unknown discriminant '8'")),
-			snapshots.Gap{Key: "schema_registry", Reason: "this restatectl cannot read the encoding of Restate 1.8: use restatectl 1.8, or add a data directory"},
+			snapshots.Gap{Key: "schema_registry", Reason: "this restatectl cannot read the encoding of Restate 1.8: use restatectl 1.8, or add a data directory", Compact: true},
 		},
 		"a node that answers, and not with what was asked": {
 			asked(answer(loglets, 0, "WARNING (partial results): N2: Internal error: No such scanner.")),
@@ -100,7 +100,7 @@ func TestNodesTellWhetherTheyReachTheMetadataStore(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := []snapshots.StoreAnswer{{Node: 2, Reason: snapshots.TimedOut, Took: 3 * time.Second}, {Node: 3, Reason: snapshots.NoLeader}}
+		want := []snapshots.StoreAnswer{{Node: 2, Took: 3 * time.Second}, {Node: 3}}
 		if !silent {
 			want = append([]snapshots.StoreAnswer{{Node: 1, Answered: true}}, want...)
 		}

@@ -23,7 +23,7 @@ func notADocument(f *file) string {
 		return notJSON
 	}
 	start := f.Head(512)
-	kind, _ := f.label()
+	kind := GapIn(string(f.Name), "").Kind
 	switch base := path.Base(string(f.Name)); {
 	case bytes.HasPrefix(start, []byte("\xff\xfe")) || bytes.HasPrefix(start, []byte("\xfe\xff")):
 		return "UTF-16, as PowerShell writes it: save it as UTF-8"
@@ -115,20 +115,25 @@ func (f *file) cutOff() bool {
 	return err == nil && string(last) != "\n"
 }
 
-// label is the key that a store keeps the file under, or that its name was meant for. It only ever names what could not be read.
-func (f *file) label() (Kind, string) {
+// gap says what is wrong with the file.
+func (f *file) gap(reason string) Gap {
+	f.told = true
 	if f.key != "" {
-		return documents.KindOf(f.key), f.key
+		return Gap{Key: f.key, Kind: documents.KindOf(f.key), Source: f.Name, Reason: reason}
 	}
-	key := documents.KeyOf(string(f.Name))
-	if kind := documents.KindOf(key); kind != "" {
-		return kind, key
+	return GapIn(string(f.Name), reason)
+}
+
+// GapIn is that of a file which cannot be read. It is about the document that the name of the file promises.
+func GapIn(name, reason string) Gap {
+	key, kind := documents.KeyOf(name), printedKind(name)
+	switch {
+	case documents.KindOf(key) != "":
+		return Gap{Key: key, Kind: documents.KindOf(key), Source: Untrusted(name), Reason: reason}
+	case path.Base(name) == documents.MarkerFile:
+		kind = ClusterMarker
+	case repository.HasPath(name):
+		kind = SnapshotRepository
 	}
-	if path.Base(string(f.Name)) == documents.MarkerFile {
-		return ClusterMarker, string(ClusterMarker)
-	}
-	if repository.HasPath(string(f.Name)) {
-		return SnapshotRepository, string(SnapshotRepository)
-	}
-	return printedKind(string(f.Name)), string(printedKind(string(f.Name)))
+	return Gap{Key: string(kind), Kind: kind, Source: Untrusted(name), Reason: reason}
 }

@@ -41,29 +41,19 @@ type Partition struct {
 	At  Position
 }
 
+// noPartitions stand for a table that was not captured.
+var noPartitions = new(Partitions)
+
 // Len is the number of partitions that the table lists; tables of Restate 1.0 list none.
-func (p *Partitions) Len() int {
-	if p == nil {
-		return 0
-	}
-	return len(p.partitions)
-}
+func (p *Partitions) Len() int { return len(cmp.Or(p, noPartitions).partitions) }
 
 // All yields the partitions in ascending order of ids. It may be called on nil.
 func (p *Partitions) All() iter.Seq[*Partition] {
-	if p == nil {
-		p = new(Partitions)
-	}
-	return slices.Values(p.partitions)
+	return slices.Values(cmp.Or(p, noPartitions).partitions)
 }
 
 // OfLog returns the first partition that reads a log, or nil. It may be called on nil.
-func (p *Partitions) OfLog(id cluster.LogID) *Partition {
-	if p == nil {
-		return nil
-	}
-	return p.byLog[id]
-}
+func (p *Partitions) OfLog(id cluster.LogID) *Partition { return cmp.Or(p, noPartitions).byLog[id] }
 
 // IDOfLog returns the id of the partition that a log belongs to. By default both have the same number. It may be called on nil.
 func (p *Partitions) IDOfLog(id cluster.LogID) cluster.PartitionID {
@@ -75,10 +65,7 @@ func (p *Partitions) IDOfLog(id cluster.LogID) cluster.PartitionID {
 
 // Get returns a partition, or nil when the table does not list it. It may be called on nil.
 func (p *Partitions) Get(id cluster.PartitionID) *Partition {
-	if p == nil {
-		return nil
-	}
-	return lookup(p.partitions, func(p *Partition) int { return cmp.Compare(p.ID, id) })
+	return lookup(cmp.Or(p, noPartitions).partitions, func(p *Partition) int { return cmp.Compare(p.ID, id) })
 }
 
 // index puts the partitions in order and makes OfLog work, once all are there.

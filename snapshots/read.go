@@ -4,11 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"io"
 	"io/fs"
+	"math"
 	"path"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/tidwall/gjson"
 
@@ -19,6 +20,7 @@ import (
 	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/settings"
 	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/stores/restatectl"
 	"restate-lint/snapshots/text"
 )
 
@@ -38,7 +40,7 @@ func NewReader(name string) *Reader {
 
 // begin forgets what was read before.
 func (r *Reader) begin(name string) {
-	r.snapshot, r.live = &Snapshot{Name: Untrusted(name), epochs: make(map[cluster.PartitionID]*Epoch)}, newLive()
+	r.snapshot, r.live = &Snapshot{Name: Untrusted(name), epochs: make(map[cluster.PartitionID]*Epoch), kept: make(map[string]*Document)}, newLive()
 }
 
 // Snapshot returns what was read, complete and in order. Nothing may be read after it.
@@ -63,7 +65,7 @@ func (r *Reader) Mounted() (names []string) {
 
 // Gap adds something that cannot be read. It is damaged, unless the file says why restatectl did not get it.
 func (r *Reader) Gap(gap Gap) {
-	gap.Damaged = !gap.Null && gap.Reason != compactReason && gap.Kind != RuleBook
+	gap.Damaged = !gap.Null && !gap.Compact && gap.Kind != RuleBook
 	r.snapshot.Gaps = append(r.snapshot.Gaps, gap)
 }
 
@@ -116,7 +118,9 @@ func (r *Reader) File(source *Source, key string, alone bool) {
 	case found > 0 || f.told || !f.expected:
 	case source.Size == 0 && path.Ext(string(source.Name)) == ".toml":
 	case source.Size == 0:
-		r.fileGap(f, emptyReason)
+		gap := f.gap("empty")
+		gap.Empty = true
+		r.Gap(gap)
 	case f.others == 0:
 		r.fileGap(f, notADocument(f))
 	case alone || documents.NamesDocument(string(source.Name)) || key != "":
@@ -126,11 +130,7 @@ func (r *Reader) File(source *Source, key string, alone bool) {
 	}
 }
 
-func (r *Reader) fileGap(f *file, reason string) {
-	f.told = true
-	kind, key := f.label()
-	r.Gap(Gap{Key: key, Kind: kind, Source: f.Name, Reason: reason, Null: reason == nullReason})
-}
+func (r *Reader) fileGap(f *file, reason string) { r.Gap(f.gap(reason)) }
 
 // documents reads one document after another.
 func (r *Reader) documents(f *file) {
@@ -157,27 +157,7 @@ func (r *Reader) documents(f *file) {
 		}
 		switch {
 		case startsDump(w):
-			if s.dumped {
-				r.fileGap(f, "a second dump, of another moment: check it by itself")
-				f.others++
-				if w.Skip() != nil {
-					return
-				}
-				continue
-			}
-			s.dumped = true
-			d, err := readDump(results)
-			for _, document := range d.documents {
-				r.add(f, document)
-			}
-			if len(d.documents) == 0 {
-				f.others++
-			}
-			s.Manifest = cmp.Or(s.Manifest, &d.manifest)
-			s.Sights = append(s.Sights, d.sights...)
-			s.Gaps = append(s.Gaps, d.gaps...)
-			if err != nil {
-				r.Gap(Gap{Key: string(nodeTables), Kind: nodeTables, Source: f.Name, Reason: err.Error()})
+			if r.dump(f, results) != nil {
 				return
 			}
 		case c == '{':
@@ -213,7 +193,9 @@ func (r *Reader) documents(f *file) {
 			w.Advance(4)
 			f.nulls++
 			if f.nulls == 1 {
-				r.fileGap(f, nullReason)
+				gap := f.gap(nullReason)
+				gap.Null = true
+				r.Gap(gap)
 			}
 		case bytes.HasPrefix(w.Ahead(3), byteOrderMark):
 			w.Advance(len(byteOrderMark))
@@ -228,15 +210,40 @@ func (r *Reader) documents(f *file) {
 	}
 }
 
+// dump reads the dump that comes next. Nothing behind it can be read after an error.
+func (r *Reader) dump(f *file, results *resultReader) error {
+	s := r.snapshot
+	if s.dumped {
+		r.fileGap(f, "a second dump, of another moment: check it by itself")
+		f.others++
+		return r.window.Skip()
+	}
+	s.dumped = true
+	d, err := readDump(results)
+	for _, document := range d.documents {
+		r.add(f, document)
+	}
+	if len(d.documents) == 0 {
+		f.others++
+	}
+	s.Manifest = cmp.Or(s.Manifest, &d.manifest)
+	s.Sights = append(s.Sights, d.sights...)
+	s.Gaps = append(s.Gaps, d.gaps...)
+	if err != nil {
+		r.Gap(Gap{Key: string(nodeTables), Kind: nodeTables, Source: f.Name, Reason: err.Error()})
+	}
+	return err
+}
+
 // add takes over a draft if it is a document.
 func (r *Reader) add(f *file, d *draft) bool {
-	kind, ok := d.decide()
-	if !ok {
+	d.Kind = d.kind()
+	if d.Kind == "" {
 		f.others++
 		return false
 	}
 	f.documents++
-	kind.add(r.snapshot, d)
+	r.snapshot.add(d)
 	return true
 }
 
@@ -283,13 +290,8 @@ const sniffSize = 64 << 10
 // HoldsDocument reports whether the head of a file has a document that makes a snapshot, or a table that repeats one. A cluster marker, or
 // a file of the repository of partition snapshots, makes none. What was read before is forgotten.
 func (r *Reader) HoldsDocument(source *Source) bool {
-	content, err := source.OpenRegular()
-	if err != nil {
-		return false
-	}
-	defer content.Close()
 	r.begin("")
-	r.window.Reset(io.LimitReader(content, sniffSize))
+	r.window.Reset(bytes.NewReader(source.Head(sniffSize)))
 	if head := r.window.Ahead(manifestHead); isManifest(head) && bytes.Contains(head, []byte(`"asked"`)) {
 		return true
 	}
@@ -301,12 +303,7 @@ func (r *Reader) HoldsDocument(source *Source) bool {
 
 // HoldsDump reports whether a file is what `restatectl status --dump` saves: a capture of its own. What was read before is forgotten.
 func (r *Reader) HoldsDump(source *Source) bool {
-	content, err := source.OpenRegular()
-	if err != nil {
-		return false
-	}
-	defer content.Close()
-	r.window.Reset(io.LimitReader(content, rowHead))
+	r.window.Reset(bytes.NewReader(source.Head(rowHead)))
 	return startsDump(&r.window)
 }
 
@@ -332,7 +329,7 @@ func (r *Reader) other(f *file) bool {
 	}
 	whole := w.Ahead(int(min(f.Size, maxCompanion)))
 	if f.Size <= manifestHead && bytes.Contains(whole, []byte(compactProblem)) { // what restatectl complained of was captured, too
-		r.Gap(Gap{Key: string(SchemaRegistry), Kind: SchemaRegistry, Source: f.Name, Reason: compactReason})
+		r.Gap(Gap{Key: string(SchemaRegistry), Kind: SchemaRegistry, Source: f.Name, Reason: compactReason, Compact: true})
 		return true
 	}
 	found := false
@@ -393,30 +390,77 @@ func (r *Reader) containers(f *file, alone bool) bool {
 	return isManifest || len(configs) > 0
 }
 
-// Label is the kind and the key of the document that a file's name promises, for what could not be read.
-func Label(name string) (Kind, string) {
-	return (&file{Source: &Source{Name: Untrusted(name)}}).label()
-}
-
-// Stores adds the stores of metadata that documents come from. Their values follow.
-func (r *Reader) Stores(found []*stores.Store) {
+// Stores reads the values of stores as documents, as if somebody had exported them while the cluster still ran. What is wrong with a store becomes gaps.
+// Of the described ones, only documents are left, which are files.
+func (r *Reader) Stores(found, described []*stores.Store) {
 	s := r.snapshot
-	s.Stores = found
-	i := slices.IndexFunc(found, func(store *stores.Store) bool {
-		has := func(key Kind) bool {
-			return slices.ContainsFunc(store.Values, func(v stores.Value) bool { return v.Key == string(key) })
+	s.Stores, s.values = slices.Concat(found, described), make(map[*Source]*stores.Store)
+	for i, store := range s.Stores {
+		if s.wholeStore == "" && store.Whole() {
+			s.wholeStore = s.StoreName(store)
 		}
-		// Of a bucket, and of what etcdctl printed, there may be a part only. Whoever has these three has them all.
-		return store.Kind != stores.ObjectStore && len(store.Problems) == 0 && !store.Unsure && has(NodesConfig) && has(BifrostConfig) && has(PartitionTable)
-	})
-	if i >= 0 {
-		s.wholeStore = s.StoreName(found[i])
+		if i < len(found) {
+			r.values(store)
+		}
+		for _, problem := range store.Problems {
+			if problem.Offset > 0 {
+				problem.Reason = fmt.Sprintf("byte %d: %s", problem.Offset, problem.Reason)
+			}
+			r.keyGap(problem.Key, s.SourceOf(store, problem), problem.Reason)
+		}
+	}
+	if s.Document(LiveLoglets) == nil { // running log servers know better
+		r.loglets()
 	}
 }
 
-// SourceOf is the name of the file in which a store has a problem, or of the store.
-func (r *Reader) SourceOf(store *stores.Store, problem stores.Problem) Untrusted {
-	return r.snapshot.SourceOf(store, problem)
+func (r *Reader) keyGap(key string, source Untrusted, reason string) {
+	r.Gap(Gap{Key: key, Kind: documents.KindOf(key), Source: source, Reason: reason})
+}
+
+// values reads those of a store.
+func (r *Reader) values(store *stores.Store) {
+	for _, value := range store.Values {
+		name := cmp.Or(value.File, r.snapshot.nameIn(store, value.Key))
+		printed, err := restatectl.New(value.Key, value.Payload)
+		if err == nil {
+			source := text.Held(name, printed.Text)
+			r.snapshot.values[source] = store
+			r.Value(source, value.Key, cluster.Version(value.Version))
+			err = printed.Err
+		}
+		if err != nil {
+			r.keyGap(value.Key, Untrusted(name), err.Error())
+		}
+	}
+}
+
+// loglets reads what log servers have on their disks, as if the servers had said it themselves.
+func (r *Reader) loglets() {
+	s := r.snapshot
+	for _, store := range s.Stores {
+		if l := store.LogServer; l != nil && l.NodeID != 0 && len(l.Loglets) > 0 {
+			source := text.Held(s.nameIn(store, "loglet_workers"), logletWorkers(l))
+			s.values[source] = store
+			r.File(source, "", true)
+		}
+	}
+	for _, d := range s.Documents {
+		if d.Kind == LiveLoglets {
+			d.Kind = LogStore
+		}
+	}
+}
+
+// logletWorkers prints what a log server has on its disk as rows of the table loglet_workers.
+func logletWorkers(l *stores.LogServerState) []byte {
+	rows := make([]string, len(l.Loglets))
+	for i, loglet := range l.Loglets {
+		sequencer := cluster.GenerationalNodeID{ID: cluster.NodeID(loglet.Sequencer.Node), Generation: loglet.Sequencer.Generation}
+		rows[i] = fmt.Sprintf(`{"plain_node_id":"%v","loglet_id":"%v","local_tail":%d,"known_global_tail":%d,"is_sealed":%t,"trim_point":%d,"sequencer":"%v"}`,
+			cluster.NodeID(l.NodeID), cluster.LogletID(loglet.ID), min(loglet.LocalTail, math.MaxUint32), loglet.KnownGlobalTail, loglet.Sealed, loglet.TrimPoint, sequencer)
+	}
+	return []byte("[" + strings.Join(rows, ",\n") + "]\n")
 }
 
 // Value reads a value of a store as the document that restatectl prints. The store may keep a version beside it: 0 stands for none.
@@ -428,28 +472,12 @@ func (r *Reader) Value(source *Source, key string, kept cluster.Version) {
 		return // it is a gap, or another document is newer
 	}
 	if key != "" && d.Key() != key {
-		r.Gap(Gap{Key: key, Kind: documents.KindOf(key), Source: source.Name, Reason: "the value is a " + d.Key()})
+		r.keyGap(key, source.Name, "the value is a "+d.Key())
 	}
 	if stated := d.Version; kept != 0 && kept != stated && len(s.Oddities) < text.MaxOddities {
 		s.Oddities = append(s.Oddities, Oddity{text.Oddity{
 			Kind: InvalidValue, At: d.At(d.Offset, "").Inside("version", ""), What: "version that the store keeps beside the value",
 			Value: strconv.FormatUint(uint64(kept), 10), Want: fmt.Sprintf("%d, which is the version in the value", stated),
 		}, d})
-	}
-}
-
-// Loglets reads what the disks of log servers have, unless running ones were asked: these know better.
-func (r *Reader) Loglets(sources ...*Source) {
-	s := r.snapshot
-	if s.Document(LiveLoglets) != nil {
-		return
-	}
-	for _, source := range sources {
-		r.File(source, "", true)
-	}
-	for _, d := range s.Documents {
-		if d.Kind == LiveLoglets {
-			d.Kind = LogStore
-		}
 	}
 }

@@ -20,7 +20,6 @@ import (
 	"restate-lint/snapshots/settings"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/restatectl"
-	"restate-lint/snapshots/text"
 )
 
 // A Snapshot is the captured state of one cluster at one moment: some documents, possibly incomplete. Whatever was
@@ -74,6 +73,8 @@ type Snapshot struct {
 	Troubles []serverlog.Message
 
 	epochs map[cluster.PartitionID]*Epoch
+	kept   map[string]*Document      // by their metadata keys
+	values map[*Source]*stores.Store // the stores of sources that are no files
 	// remembered are the documents that were not captured, as a node remembered them.
 	remembered map[Kind]*Document
 	// wholeStore is the name of a store that was read as a whole: what it does not have does not exist.
@@ -87,43 +88,6 @@ type Rival struct {
 	Kept, Other *Document
 	// ClusterNames are those of the two documents, where they state one.
 	ClusterNames [2]Untrusted
-}
-
-// keep decides between a document and one of the same key that was read before, which may be nil: a complete one wins, then the newer.
-func (s *Snapshot) keep(d *draft, old *Document) bool {
-	if old == nil {
-		s.append(d)
-		return true
-	}
-	newer := cmp.Or(cmp.Compare(truth(d.Complete), truth(old.Complete)), cmp.Compare(d.Version, old.Version)) > 0
-	rival := Rival{Kept: old, Other: d.Document}
-	if newer {
-		rival = Rival{Kept: d.Document, Other: old}
-		s.Documents = slices.DeleteFunc(s.Documents, func(other *Document) bool { return other == old })
-		s.Oddities = slices.DeleteFunc(s.Oddities, func(o Oddity) bool { return o.Document == old })
-		s.append(d)
-	} else {
-		s.addGaps(d)
-	}
-	if len(s.Rivals) < text.MaxElements {
-		s.Rivals = append(s.Rivals, rival)
-	}
-	return newer
-}
-
-// append adds a document with all that is odd about it or missing from it.
-func (s *Snapshot) append(d *draft) {
-	s.Documents = append(s.Documents, d.Document)
-	for _, oddity := range d.Oddities[:min(len(d.Oddities), max(text.MaxOddities-len(s.Oddities), 0))] {
-		s.Oddities = append(s.Oddities, Oddity{oddity, d.Document})
-	}
-	s.addGaps(d)
-}
-
-func (s *Snapshot) addGaps(d *draft) {
-	for _, reason := range d.Gaps {
-		s.Gaps = append(s.Gaps, Gap{Key: d.Key(), Kind: d.Kind, Source: d.Source.Name, Reason: reason, Damaged: true})
-	}
 }
 
 func (s *Snapshot) repository() *repository.Repository {
@@ -167,11 +131,24 @@ func (s *Snapshot) settle() {
 	if s.Repository != nil {
 		s.Repository.Settle(s.ClusterName())
 	}
-	s.CompactSchema = slices.ContainsFunc(s.Gaps, func(gap Gap) bool { return gap.Reason == compactReason })
+	s.explainGaps()
+	if s.OnlySettings() || s.Unanswered() != "" {
+		return
+	}
+	s.findMissing()
+	if s.Live != nil {
+		s.remember()
+	}
+	if s.Nodes != nil {
+		s.release = s.Nodes.Release()
+	}
+}
+
+// explainGaps leaves out the gaps that follow from another one.
+func (s *Snapshot) explainGaps() {
+	s.CompactSchema = slices.ContainsFunc(s.Gaps, func(gap Gap) bool { return gap.Compact })
 	if s.CompactSchema { // say it once, and only if no store has the document
-		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap Gap) bool {
-			return gap.Kind == SchemaRegistry && (gap.Reason == emptyReason || s.Schema != nil)
-		})
+		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap Gap) bool { return gap.Kind == SchemaRegistry && (gap.Empty || s.Schema != nil) })
 	}
 	for _, store := range s.Stores {
 		s.CompactSchema = s.CompactSchema || slices.ContainsFunc(store.Values, func(v stores.Value) bool {
@@ -182,9 +159,10 @@ func (s *Snapshot) settle() {
 	if s.Unanswered() != "" { // that says it all
 		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap Gap) bool { return gap.Kind != "" })
 	}
-	if s.OnlySettings() || s.Unanswered() != "" {
-		return
-	}
+}
+
+// findMissing adds a gap for each document that a complete capture has, and of which nothing was said.
+func (s *Snapshot) findMissing() {
 	noted := make(map[string]bool) // by a source that failed to give it
 	for _, gap := range s.Gaps {
 		noted[gap.Key] = true
@@ -204,17 +182,9 @@ func (s *Snapshot) settle() {
 			if len(absent) > 0 { // one gap for all: a short table can promise 65,536 partitions
 				missing("pp_epoch_"+wording.Numbers(absent), kind)
 			}
-			continue
-		}
-		if s.Document(kind) == nil {
+		} else if s.Document(kind) == nil {
 			missing(string(kind), kind)
 		}
-	}
-	if s.Live != nil {
-		s.remember()
-	}
-	if s.Nodes != nil {
-		s.release = s.Nodes.Release()
 	}
 }
 
@@ -222,17 +192,17 @@ func (s *Snapshot) settle() {
 // files, and so does a bucket that has none.
 func (s *Snapshot) forgiveSilence() {
 	empty := func(kind Kind) bool {
-		return slices.ContainsFunc(s.Gaps, func(gap Gap) bool { return gap.Kind == kind && gap.Reason == emptyReason })
+		return slices.ContainsFunc(s.Gaps, func(gap Gap) bool { return gap.Kind == kind && gap.Empty })
 	}
 	silent := empty(NodesConfig) && empty(BifrostConfig) && empty(PartitionTable)
 	byHand := s.Manifest == nil || len(s.Manifest.Requests) == 0
 	s.Gaps = slices.DeleteFunc(s.Gaps, func(gap Gap) bool {
 		printed := printedKind(string(gap.Source))
-		return gap.Reason == emptyReason && printed != "" && (byHand && printed == SnapshotRepository || !byHand && s.Manifest.empty)
+		return gap.Empty && printed != "" && (byHand && printed == SnapshotRepository || !byHand && s.Manifest.empty)
 	})
 	for i := range s.Gaps {
 		gap := &s.Gaps[i]
-		gap.Damaged = gap.Damaged && !(silent && gap.Kind.Stored() && gap.Reason == emptyReason)
+		gap.Damaged = gap.Damaged && !(silent && gap.Kind.Stored() && gap.Empty)
 	}
 }
 
@@ -367,11 +337,6 @@ func (s *Snapshot) Document(kind Kind) *Document {
 	return s.first(func(d *Document) bool { return d.Kind == kind })
 }
 
-// DocumentOf returns the document of a metadata key, or nil.
-func (s *Snapshot) DocumentOf(key string) *Document {
-	return s.first(func(d *Document) bool { return d.Kind.Stored() && d.Key() == key })
-}
-
 // first returns the first wanted document, or nil.
 func (s *Snapshot) first(wanted func(*Document) bool) *Document {
 	if i := slices.IndexFunc(s.Documents, wanted); i >= 0 {
@@ -468,4 +433,44 @@ func (s *Snapshot) Nothing(oneFile bool, glimpse string) error {
 		return errors.New("holds server logs and no capture: try restate-lint timeline")
 	}
 	return errors.New(cmp.Or(strings.Join(reasons, "; "), "no document of Restate's metadata found"))
+}
+
+// StoreName is how a store is called: like its file or directory, relative to the snapshot. The snapshot's own directory is called like the
+// snapshot.
+func (s *Snapshot) StoreName(store *stores.Store) Untrusted {
+	if store.Name == "." {
+		return Untrusted(path.Base(string(s.Name)))
+	}
+	return Untrusted(store.Name)
+}
+
+// nameIn is that of the source which is the value of a key.
+func (s *Snapshot) nameIn(store *stores.Store, key string) string {
+	return string(s.StoreName(store)) + "#" + key
+}
+
+// StoreOf returns the store that a source is a value of; nil for a file.
+func (s *Snapshot) StoreOf(source *Source) *stores.Store {
+	for _, store := range s.Stores {
+		if s.values[source] == store || store.Kind == stores.ObjectStore && path.Dir(string(source.Name)) == store.Name {
+			return store
+		}
+	}
+	return nil
+}
+
+// ProblemAt is where a problem of a store is: at the document of its key, or at a file of the store, which has no text to be shown.
+func (s *Snapshot) ProblemAt(store *stores.Store, problem stores.Problem) Position {
+	if d := s.kept[problem.Key]; d != nil && d.Kind.Stored() {
+		return d.At(d.Offset, "")
+	}
+	return Position{File: s.SourceOf(store, problem), Line: 1, Column: 1}
+}
+
+// SourceOf is the name of the file in which a store has a problem, or of the store.
+func (s *Snapshot) SourceOf(store *stores.Store, problem stores.Problem) Untrusted {
+	if problem.Source == "" || problem.Source == store.Name {
+		return s.StoreName(store)
+	}
+	return Untrusted(problem.Source)
 }

@@ -99,12 +99,9 @@ type trim struct {
 	until cluster.LSN
 }
 
-// nodes are the registered nodes that are wanted, in ascending order.
+// nodes are the registered nodes that are wanted, in ascending order; none if only snapshots are left.
 func (r *Plan) nodes(want func(*snapshots.Node) bool) []cluster.NodeID {
 	ids := []cluster.NodeID{}
-	if r.captured.Nodes == nil { // only snapshots are left
-		return ids
-	}
 	for _, node := range r.captured.Nodes.Registered(want) {
 		ids = append(ids, node.ID)
 	}

@@ -205,7 +205,7 @@ func (a *archive) Open(name string) (fs.File, error) {
 		return nil, err
 	}
 	if content, ok := members[n.index]; ok {
-		return hold(content, n), nil
+		return held{bytes.NewReader(content), content, n}, nil
 	}
 	next, stop := iter.Pull2(func(yield func(header, io.Reader) bool) {
 		err = walk(a.fsys, a.path, a.format, a.budget.again, func(h header, content io.Reader) error {
@@ -263,7 +263,10 @@ type held struct {
 	info    *node
 }
 
-func hold(content []byte, n *node) held { return held{bytes.NewReader(content), content, n} }
+// Held returns a text in memory as an open file.
+func Held(name string, content []byte) fs.File {
+	return held{bytes.NewReader(content), content, &node{name: name, size: int64(len(content))}}
+}
 
 // Content is all of the file. Nobody may change it.
 func (f held) Content() []byte { return f.content }

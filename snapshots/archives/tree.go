@@ -158,7 +158,7 @@ func (t *Tree) OpenRegular(name string) (f fs.File, size int64, err error) {
 		if disk, ok := fsys.(interface{ ReadSmall(name string) []byte }); ok {
 			if content := disk.ReadSmall(inner); content != nil {
 				size = int64(len(content))
-				return hold(content, &node{name: inner, size: size}), nil
+				return Held(inner, content), nil
 			}
 		}
 		if f, err = fsys.Open(inner); err != nil {
@@ -170,7 +170,7 @@ func (t *Tree) OpenRegular(name string) (f fs.File, size int64, err error) {
 		return f, err
 	})
 	if err == nil && size == 0 { // it is never read: a link may lead to a file such as /proc/kmsg, which has no size and no end
-		return hold(nil, &node{name: name}), 0, f.Close()
+		return Held(name, []byte{}), 0, f.Close()
 	}
 	return f, size, err
 }

@@ -202,7 +202,7 @@ func (w withDirectories) Open(name string) (fs.File, error) {
 		return w.Tree.Open(name)
 	}
 	entries, err := w.ReadDir(name)
-	return &directory{hold(nil, nil), info, entries}, err
+	return &directory{Held(name, nil), info, entries}, err
 }
 
 type directory struct {

@@ -52,6 +52,8 @@ type Gap struct {
 	Reason string
 	// Null is true when the metadata store was asked and has no such key.
 	Null bool
+	// Empty is true for a file without content, and Compact where restatectl could not read the encoding of the schema registry.
+	Empty, Compact bool
 	// Damaged is true for what was captured and cannot be read, or not as a whole: its file was cut off, emptied or overwritten.
 	Damaged bool
 	Cause   GapCause

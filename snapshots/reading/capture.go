@@ -1,23 +1,45 @@
 package reading
 
 import (
-	"cmp"
-	"fmt"
 	"io"
 	"io/fs"
-	"math"
+	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
-	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/stored"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/restatectl"
 	"restate-lint/snapshots/text"
 )
+
+// metadataFolder is the sub-folder whose documents make a directory a snapshot; exportFolders are all those that
+// belong to one. logsFolder has server logs. Without a metadata majority there are no documents: the tables of tableFolders make a snapshot, too.
+const (
+	metadataFolder   = "metadata"
+	logsFolder       = "logs"
+	repositoryFolder = "snapshots"
+)
+
+var (
+	exportFolders = []string{metadataFolder, "config", logsFolder, "restatectl", repositoryFolder, "sql"}
+	tableFolders  = []string{"restatectl", "sql"}
+)
+
+// nodeFolders are the databases in the data directory of a node that are read.
+var nodeFolders = []string{"replicated-metadata-server", "log-store"}
+
+// storeFolders are the folders of a snapshot that copies of stores are put into, beside the folders of exports.
+var storeFolders = []string{"etcd", "bucket", "object-store"}
+
+// idleFolders are the databases in the data directory of a node that are not read.
+var idleFolders = []string{"db", "db-snapshots", "local-loglet", "local-metadata-store"}
+
+// etcdFile is where a member of etcd keeps its database, below its data directory.
+const etcdFile = "member/snap/db"
 
 // A Capture is a place that holds one snapshot, which has not been read yet.
 type Capture struct {
@@ -31,8 +53,8 @@ type Capture struct {
 	// what has no place of its own, as standard input. It is no part of any report.
 	Path string
 
-	alone bool                   // it is a file that was named by itself
-	gaps  func() []snapshots.Gap // what could not be read of archives, once the rest was read; nil if it lies in none
+	alone bool   // it is a file that was named by itself
+	at    folder // in which it was found, if it was
 }
 
 // IsFile reports whether the snapshot is a file that was named by itself.
@@ -48,7 +70,8 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 	room := int64(16 << 20)  // for small files; a capture has some 500 KB
 	for _, name := range c.Files {
 		source := text.NewSource(c.FS, name)
-		room -= source.Hold(min(room, 1<<20))
+		held, _ := source.Hold(min(room, 1<<20)) // whoever reads it says what is wrong
+		room -= int64(len(held))
 		source = unpacked(source, c.FS)
 		if head := source.Head(stored.HeadSize); stored.IsStore(name, head, source.Size) {
 			inStores = append(inStores, name)
@@ -59,8 +82,8 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 		}
 	}
 	beside := c.FS
-	if file, ok := c.FS.(oneFile); ok && file.beside != nil {
-		beside = file.beside
+	if file, ok := c.FS.(oneFile); ok {
+		beside = inside(filepath.Dir(string(file)))
 	}
 	for _, name := range r.Mounted() {
 		if info, err := fs.Stat(beside, name); err == nil && info.Mode().IsRegular() {
@@ -71,11 +94,12 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 	for _, name := range found.Others {
 		r.File(text.NewSource(c.FS, name), "", alone)
 	}
-	readStores(r, found, left)
-	if c.gaps != nil {
-		for _, gap := range c.gaps() {
-			r.Gap(gap)
-		}
+	for _, problem := range found.Unread {
+		r.Gap(snapshots.Gap{Source: snapshots.Untrusted(problem.Source), Reason: problem.Reason})
+	}
+	r.Stores(found.Stores, left)
+	for _, gap := range archiveGaps(c.at, c.Files) {
+		r.Gap(gap)
 	}
 	s := r.Snapshot()
 	// A restate.toml can be checked before there is a cluster, and of one that does not answer there is only why.
@@ -102,58 +126,6 @@ func unpacked(source *text.Source, fsys fs.FS) *text.Source {
 	return source
 }
 
-// readStores reads the values of stores as documents, as if somebody had exported them while the cluster still ran. What is wrong with a store
-// becomes gaps. Of some stores, the documents lie beside their description.
-func readStores(r *snapshots.Reader, found stored.Found, described []*stores.Store) {
-	r.Stores(append(found.Stores, described...))
-	for _, problem := range found.Unread {
-		r.Gap(snapshots.Gap{Source: snapshots.Untrusted(problem.Source), Reason: problem.Reason})
-	}
-	var loglets []*text.Source
-	for _, store := range append(found.Stores, described...) {
-		gap := func(key string, source snapshots.Untrusted, reason string) {
-			r.Gap(snapshots.Gap{Key: key, Kind: documents.KindOf(key), Source: source, Reason: reason})
-		}
-		name := string(r.SourceOf(store, stores.Problem{})) + snapshots.StoreSeparator
-		for _, value := range store.Values {
-			if slices.Contains(described, store) {
-				break
-			}
-			source := cmp.Or(value.File, name+value.Key)
-			printed, err := restatectl.New(value.Key, value.Payload)
-			if err == nil {
-				r.Value(text.Held(source, printed.Text), value.Key, cluster.Version(value.Version))
-				err = printed.Err
-			}
-			if err != nil {
-				gap(value.Key, snapshots.Untrusted(source), err.Error())
-			}
-		}
-		if l := store.LogServer; l != nil && l.NodeID != 0 && len(l.Loglets) > 0 {
-			loglets = append(loglets, text.Held(name+"loglet_workers", logletWorkers(l)))
-		}
-		for _, problem := range store.Problems {
-			reason := problem.Reason
-			if problem.Offset > 0 {
-				reason = fmt.Sprintf("byte %d: %s", problem.Offset, reason)
-			}
-			gap(problem.Key, r.SourceOf(store, problem), reason)
-		}
-	}
-	r.Loglets(loglets...)
-}
-
-// logletWorkers prints what a log server has on its disk as if the server had said it itself.
-func logletWorkers(l *stores.LogServerState) []byte {
-	rows := make([]string, len(l.Loglets))
-	for i, loglet := range l.Loglets {
-		sequencer := cluster.GenerationalNodeID{ID: cluster.NodeID(loglet.Sequencer.Node), Generation: loglet.Sequencer.Generation}
-		rows[i] = fmt.Sprintf(`{"plain_node_id":"%v","loglet_id":"%v","local_tail":%d,"known_global_tail":%d,"is_sealed":%t,"trim_point":%d,"sequencer":"%v"}`,
-			cluster.NodeID(l.NodeID), cluster.LogletID(loglet.ID), min(loglet.LocalTail, math.MaxUint32), loglet.KnownGlobalTail, loglet.Sealed, loglet.TrimPoint, sequencer)
-	}
-	return []byte("[" + strings.Join(rows, ",\n") + "]\n")
-}
-
 // Read reads the named files of a file system as one snapshot; see Capture.Read.
 func Read(name string, fsys fs.FS, files ...string) (*snapshots.Snapshot, error) {
 	return Capture{Name: name, FS: fsys, Files: files}.Read()
@@ -170,4 +142,42 @@ func Print(w io.Writer, d *snapshots.Document) error {
 		_, err = w.Write(printed.Text)
 	}
 	return err
+}
+
+// archiveGaps are what is wrong with the archives that the files of a folder come from, as far as they were read.
+func archiveGaps(at folder, files []string) (gaps []snapshots.Gap) {
+	tree, ok := at.fsys.(*archives.Tree)
+	if !ok {
+		return nil
+	}
+	for _, problem := range tree.Problems() {
+		source, within := problem.Path, true
+		switch {
+		case source == ".":
+			source = path.Base(at.file)
+		case source == at.dir || strings.HasPrefix(at.dir, source+"/"): // all of it is in there
+			source = path.Base(source)
+		default:
+			if at.dir != "." {
+				source, within = strings.CutPrefix(source, at.dir+"/")
+			}
+			within = within && belongs(files, source)
+		}
+		if within {
+			gaps = append(gaps, snapshots.GapIn(source, problem.Reason))
+		}
+	}
+	return gaps
+}
+
+// belongs reports whether a file is one of a snapshot's, or lies where all are.
+func belongs(files []string, name string) bool {
+	first, _, _ := strings.Cut(name, "/")
+	return slices.Contains(files, name) || searched(files, first) || first != name && searched(files, archives.Stem(first))
+}
+
+// searched reports whether a folder of a snapshot is not searched for others: it belongs to the snapshot, or to a server.
+func searched(files []string, name string) bool {
+	return slices.Contains(exportFolders, name) || slices.Contains(idleFolders, name) ||
+		slices.ContainsFunc(files, func(file string) bool { return strings.HasPrefix(file, name+"/") })
 }

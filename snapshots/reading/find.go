@@ -61,6 +61,22 @@ func FindWith(stdin io.Reader, paths ...string) ([]Capture, error) {
 	return f.captures(), f.problems.ErrorOrNil()
 }
 
+// Open reads the one snapshot that a path names: a file, a directory or an archive, as for Find.
+func Open(given string) (*snapshots.Snapshot, error) {
+	captures, err := Find(given)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(captures) != 1:
+		return nil, fmt.Errorf("%s: holds %d captures where one is wanted", given, len(captures))
+	}
+	s, err := captures[0].Read()
+	if err != nil {
+		return s, fmt.Errorf("%s: %w", given, err)
+	}
+	return s, nil
+}
+
 func newFinder(stdin io.Reader) *finder {
 	return &finder{
 		stdin: stdin, memory: new(archives.Memory), problems: &multierror.Error{ErrorFormat: lineErrors},
@@ -68,13 +84,7 @@ func newFinder(stdin io.Reader) *finder {
 	}
 }
 
-func lineErrors(problems []error) string {
-	lines := make([]string, len(problems))
-	for i, problem := range problems {
-		lines[i] = problem.Error()
-	}
-	return strings.Join(lines, "\n")
-}
+func lineErrors(problems []error) string { return errors.Join(problems...).Error() }
 
 var errNoDocument = errors.New("holds no document of Restate's metadata")
 
@@ -114,7 +124,7 @@ func (f *finder) locate(given string) (at folder, isFolder bool, err error) {
 	case err != nil:
 		return at, false, err
 	case info.Mode().IsRegular():
-		return f.enter(fileOf(absolute), at, rest)
+		return f.enter(oneFile(absolute), at, rest)
 	case !info.IsDir():
 		return at, false, errors.New("not a regular file")
 	}
@@ -137,10 +147,7 @@ func (f *finder) search(at folder, everyBelow bool) error {
 	default:
 		all = f.walk(at, 0)
 		if files := onlyStores(at, all); !everyBelow && files != nil {
-			for _, file := range f.repository(at.sub(repositoryFolder)) {
-				files = append(files, path.Join(repositoryFolder, file))
-			}
-			all = []found{{at, files, 0}}
+			all = []found{{at, append(files, f.repository(at, repositoryFolder)...), 0}}
 		} else if !everyBelow && len(all) > 0 {
 			return &PathError{Err: errors.New("is no capture itself, but there are some below it"), Hint: "try " + Typed(ellipsis(at.shown))}
 		}
@@ -183,19 +190,19 @@ func (f *finder) addConfigurations(at folder) (found bool) {
 
 // addRepository adds a directory of partition snapshots and nothing else: of a cluster that lost all its disks, they may be all that is left.
 func (f *finder) addRepository(at folder) (found bool) {
-	files := f.repository(at)
+	files := f.repository(at, ".")
 	if len(files) > 0 {
 		f.add(at, captureOf(at, files), 1)
 	}
 	return len(files) > 0
 }
 
-// repository returns the files that describe partition snapshots.
-func (f *finder) repository(at folder) []string {
-	if info, err := fs.Stat(at.fsys, at.dir); err != nil || !info.IsDir() {
+// repository returns the files that describe partition snapshots, from a folder of a directory down.
+func (f *finder) repository(at folder, dir string) []string {
+	if !at.hasFolder(dir) {
 		return nil
 	}
-	return slices.DeleteFunc(f.below(at, "."), func(name string) bool { return !repository.DescribesSnapshot(name) })
+	return slices.DeleteFunc(f.below(at, dir), func(name string) bool { return !repository.DescribesSnapshot(name) })
 }
 
 // holdsLogs reports whether a directory has logs of servers.
@@ -352,7 +359,7 @@ func (f *finder) list(at folder) (files, folders []string) {
 	gather := func(folder string) {
 		for _, name := range folders {
 			if name == folder || archives.Stem(name) == folder && isArchive(at.sub(name)) {
-				files = append(files, f.below(at.sub(name), name)...)
+				files = append(files, f.below(at, name)...)
 			}
 		}
 	}
@@ -378,17 +385,15 @@ func (f *finder) list(at folder) (files, folders []string) {
 	return slices.Clone(files), folders
 }
 
-// holdsDocument reports whether a file is a document, or was meant to be one.
+// holdsDocument reports whether a file was meant to be a document, or is one or a store. Names are quicker to look at.
 func (f *finder) holdsDocument(fsys fs.FS, files []string) bool {
-	return slices.ContainsFunc(files, func(file string) bool {
+	meant := func(file string) bool {
 		return documents.NamesDocument(file) && (path.Ext(file) == ".json" || path.Ext(file) == "") || snapshots.TableIn(file) == snapshots.LiveNodes
-	}) ||
-		slices.ContainsFunc(files, func(file string) bool { return f.holds(fsys, file) })
-}
-
-// holds reports whether a file is a document or a store.
-func (f *finder) holds(fsys fs.FS, file string) bool {
-	return stored.Holds(fsys, file) || f.reader.HoldsDocument(text.NewSource(fsys, file))
+	}
+	holds := func(file string) bool {
+		return stored.Holds(fsys, file) || f.reader.HoldsDocument(text.NewSource(fsys, file))
+	}
+	return slices.ContainsFunc(files, meant) || slices.ContainsFunc(files, holds)
 }
 
 // onlyStores returns the files of the snapshots below a directory if they are nothing but one store, or all RocksDB databases. So a
@@ -428,13 +433,14 @@ func splitArchive(given string) (file, rest string, info fs.FileInfo, err error)
 }
 
 // enter returns a file itself, the one that it holds if it is compressed, or what a path in an archive leads to.
-func (f *finder) enter(file oneFile, at folder, rest string) (_ folder, isFolder bool, err error) {
-	inside, single, err := archives.NewTree(file, f.memory).Enter(file.name)
+func (f *finder) enter(file fs.FS, at folder, rest string) (_ folder, isFolder bool, err error) {
+	name := path.Base(at.absolute)
+	inside, single, err := archives.NewTree(file, f.memory).Enter(name)
 	switch {
 	case errors.Is(err, archives.ErrNotArchive) && rest != ".":
 		return at, false, errNoFolder
 	case errors.Is(err, archives.ErrNotArchive):
-		at.fsys, at.dir = file, file.name
+		at.fsys, at.dir = file, name
 		return at, false, nil
 	case err != nil:
 		return at, false, err
@@ -501,38 +507,5 @@ func isArchive(at folder) bool {
 
 // captureOf is the capture of files in a folder.
 func captureOf(at folder, files []string) Capture {
-	return Capture{FS: within(at.fsys, at.dir), Files: files, gaps: func() []snapshots.Gap { return archiveGaps(at, files) }}
-}
-
-// archiveGaps are what is wrong with the archives that the files of a folder come from, as far as they were read.
-func archiveGaps(at folder, files []string) (gaps []snapshots.Gap) {
-	tree, ok := at.fsys.(*archives.Tree)
-	if !ok {
-		return nil
-	}
-	for _, problem := range tree.Problems() {
-		source, within := problem.Path, true
-		switch {
-		case source == ".":
-			source = path.Base(at.file)
-		case source == at.dir || strings.HasPrefix(at.dir, source+"/"): // all of it is in there
-			source = path.Base(source)
-		default:
-			if at.dir != "." {
-				source, within = strings.CutPrefix(source, at.dir+"/")
-			}
-			within = within && belongs(files, source)
-		}
-		if within {
-			kind, key := snapshots.Label(source)
-			gaps = append(gaps, snapshots.Gap{Key: key, Kind: kind, Source: snapshots.Untrusted(source), Reason: problem.Reason})
-		}
-	}
-	return gaps
-}
-
-// belongs reports whether a file is one of a snapshot's, or lies where all are.
-func belongs(files []string, name string) bool {
-	first, _, _ := strings.Cut(name, "/")
-	return slices.Contains(files, name) || searched(files, first) || first != name && searched(files, archives.Stem(first))
+	return Capture{FS: within(at.fsys, at.dir), Files: files, at: at}
 }

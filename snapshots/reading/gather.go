@@ -41,13 +41,15 @@ type gatherer struct {
 	from      string // the folder of what is read
 }
 
-// add keeps logs. Files of several hosts may have the same name.
-func (g *gatherer) add(logs []*serverlog.Log) {
+// readLog reads the logs in a file. Files of several hosts may have the same name.
+func (g *gatherer) readLog(source *text.Source) error {
+	logs, err := serverlog.Read(source)
 	for _, log := range logs {
 		log.Folder = g.from
 	}
 	g.logs = append(g.logs, logs...)
 	serverlog.Forget(g.logs)
+	return err
 }
 
 func (g *gatherer) gather(given string) error {
@@ -79,9 +81,7 @@ func (g *gatherer) gather(given string) error {
 func (g *gatherer) one(at folder) error {
 	source := text.NewSource(at.fsys, at.dir)
 	if serverlog.HasLog(source) {
-		logs, err := serverlog.Read(source)
-		g.add(logs)
-		return err
+		return g.readLog(source)
 	}
 	s, err := fileCapture(at).Read()
 	if isUTF16(source) {
@@ -144,18 +144,13 @@ func (g *gatherer) readLogs(at folder) error {
 		shown := filepath.Join(at.shown, filepath.FromSlash(label))
 		switch {
 		case serverlog.HasLog(source):
+			source.Name = snapshots.Untrusted(label)
+			err = g.readLog(source)
 		case isUTF16(source):
-			g.problem(shown, errUTF16)
-			return nil
-		default:
-			if path.Ext(name) == ".log" && !ofRocksDB.MatchString(path.Base(name)) {
-				g.problem(shown, ErrSkipped)
-			}
-			return nil
+			err = errUTF16
+		case path.Ext(name) == ".log" && !ofRocksDB.MatchString(path.Base(name)):
+			err = ErrSkipped
 		}
-		source.Name = snapshots.Untrusted(label)
-		logs, err := serverlog.Read(source)
-		g.add(logs)
 		if err != nil {
 			g.problem(shown, err)
 		}

@@ -1,9 +1,7 @@
 package reading
 
 import (
-	"bytes"
 	"errors"
-	"io"
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/stored"
@@ -34,40 +32,18 @@ func (c Capture) Texts() (texts []Text, stores int, err error) {
 	}
 	room := int64(mostHeld)
 	has := make(map[string]bool)
-	add := func(name string, source *text.Source) error {
-		if has[name] {
-			return nil
+	add := func(name string, source *text.Source) {
+		if !has[name] && err == nil {
+			var content []byte
+			content, err = source.Hold(room)
+			has[name], room = true, room-int64(len(content))
+			texts = append(texts, Text{name, content})
 		}
-		has[name] = true
-		if source.Size > room {
-			return errTooMuch
-		}
-		content, err := source.Open(0)
-		if err != nil {
-			return err
-		}
-		defer content.Close()
-		held := bytes.NewBuffer(make([]byte, 0, max(source.Size, 0)+bytes.MinRead))
-		size, err := held.ReadFrom(io.LimitReader(content, room+1))
-		room -= size
-		if err == nil && room < 0 {
-			err = errTooMuch
-		}
-		texts = append(texts, Text{name, held.Bytes()})
-		return err
 	}
 	for _, name := range c.Files {
 		source := unpacked(text.NewSource(c.FS, name), c.FS)
-		content, err := source.OpenRegular()
-		if err != nil {
-			return nil, 0, err
-		}
-		_ = content.Close() // only its size was wanted
-		if stored.IsStore(name, source.Head(stored.HeadSize), source.Size) {
-			continue
-		}
-		if err := add(name, source); err != nil {
-			return nil, 0, err
+		if head := source.Head(stored.HeadSize); !stored.IsStore(name, head, source.Size) {
+			add(name, source)
 		}
 	}
 	if len(s.Stores) > 0 {
@@ -83,14 +59,13 @@ func (c Capture) Texts() (texts []Text, stores int, err error) {
 				name = metadataFolder + "/stored/" + d.Key() + ".json"
 			}
 		}
-		if err := add(name, d.Source); err != nil {
-			return nil, 0, err
-		}
+		add(name, d.Source)
 	}
 	for _, config := range s.Configs { // a compose file may name them
-		if err := add(string(config.Source.Name), config.Source); err != nil {
-			return nil, 0, err
-		}
+		add(string(config.Source.Name), config.Source)
 	}
-	return texts, len(s.Stores), nil
+	if errors.Is(err, text.ErrNoRoom) {
+		err = errTooMuch
+	}
+	return texts, len(s.Stores), err
 }

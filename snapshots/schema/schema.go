@@ -42,8 +42,8 @@ type Deployment struct {
 	Services                   []ServiceRevision
 	// Secrets are the names of what seems to hold a secret, in ascending order.
 	Secrets []Secret
-	// At is the deployment, EndpointAt its type, ProtocolAt the range of protocols.
-	At, EndpointAt, ProtocolAt text.Position
+	// EndpointAt is its type, ProtocolAt the range of protocols; the deployment where that is left out.
+	EndpointAt, ProtocolAt text.Position
 }
 
 // A ServiceRevision is a service as one deployment serves it.
@@ -191,7 +191,7 @@ func (r *Registry) addDeployment(id text.Untrusted, v text.Value) bool {
 	if metadata := v.Find("metadata"); metadata.Get("supported_protocol_versions").Exists() {
 		about = metadata
 	}
-	d := Deployment{ID: cmp.Or(id, text.Kept(v.Get("id").Str)), At: v.At(), EndpointAt: v.At(), ProtocolAt: v.At(), SDK: text.Kept(about.Get("sdk_version").Str)}
+	d := Deployment{ID: cmp.Or(id, text.Kept(v.Get("id").Str)), ProtocolAt: v.At(), SDK: text.Kept(about.Get("sdk_version").Str)}
 	if !v.IsObject() || d.ID == "" {
 		return false
 	}

@@ -62,6 +62,15 @@ type Store struct {
 	historySize int // of the payloads
 }
 
+// Whole reports whether a key that the store lacks does not exist. Of a bucket, and of what etcdctl printed, there may be a part only. Whoever has
+// these three keys has them all.
+func (s *Store) Whole() bool {
+	has := func(key documents.Kind) bool {
+		return slices.ContainsFunc(s.Values, func(v Value) bool { return v.Key == string(key) })
+	}
+	return s.Kind != ObjectStore && len(s.Problems) == 0 && !s.Unsure && has(documents.NodesConfig) && has(documents.BifrostConfig) && has(documents.PartitionTable)
+}
+
 // mostHistory bounds the payloads of a history, in bytes.
 const mostHistory = 16 << 20
 

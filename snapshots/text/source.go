@@ -108,26 +108,29 @@ func RegularSize(info fs.FileInfo, err error) (int64, error) {
 	return info.Size(), nil
 }
 
-// Hold reads the source into memory if it has at most so many bytes: a small file is then opened but once. It returns how many it holds.
-func (s *Source) Hold(most int64) int64 {
+// ErrNoRoom says that a source is too large to be held.
+var ErrNoRoom = errors.New("too large to be held")
+
+// Hold reads the source into memory if it has at most so many bytes: a small file is then opened but once. Nobody may change the content.
+func (s *Source) Hold(most int64) ([]byte, error) {
 	f, err := s.OpenRegular()
 	if err != nil {
-		return 0 // whoever reads it will say so
+		return nil, err
 	}
 	defer f.Close()
 	if s.Size > most {
-		return 0
+		return nil, ErrNoRoom
 	}
 	if file, ok := f.(interface{ Content() []byte }); ok { // it is in memory already
 		s.held = file.Content()
-		return s.Size
+	} else if s.held == nil {
+		content := make([]byte, s.Size)
+		if _, err := io.ReadFull(f, content); err != nil {
+			return nil, err
+		}
+		s.held = content
 	}
-	held := make([]byte, s.Size)
-	if _, err := io.ReadFull(f, held); err != nil {
-		return 0
-	}
-	s.held = held
-	return s.Size
+	return s.held, nil
 }
 
 // Head is how the source begins, up to so many bytes; empty where it cannot be read.

@@ -47,30 +47,6 @@ func (e *PathError) Name() string {
 // Unwrap returns the reason.
 func (e *PathError) Unwrap() error { return e.Err }
 
-// metadataFolder is the sub-folder whose documents make a directory a snapshot; exportFolders are all those that
-// belong to one. logsFolder has server logs. Without a metadata majority there are no documents: the tables of tableFolders make a snapshot, too.
-const (
-	metadataFolder   = "metadata"
-	logsFolder       = "logs"
-	repositoryFolder = "snapshots"
-)
-
-var (
-	exportFolders = []string{metadataFolder, "config", logsFolder, "restatectl", repositoryFolder, "sql"}
-	tableFolders  = []string{"restatectl", "sql"}
-)
-
-// nodeFolders are the databases in the data directory of a node that are read.
-var nodeFolders = []string{"replicated-metadata-server", "log-store"}
-
-// holdsData reports whether a folder is the data directory of a node.
-func holdsData(at folder) bool {
-	return slices.ContainsFunc(nodeFolders, func(name string) bool {
-		info, err := fs.Stat(at.fsys, path.Join(at.dir, name))
-		return err == nil && info.IsDir()
-	})
-}
-
 // A finder gathers captures, and what went wrong.
 type finder struct {
 	stdin    io.Reader // nil if there is none, or it was used
@@ -104,59 +80,14 @@ func (f *finder) problem(path string, err error) {
 	}
 }
 
-// A folder is a directory of a file system that is searched.
-type folder struct {
-	fsys     fs.FS
-	dir      string // within fsys
-	absolute string // tells it from all others; with forward slashes
-	label    string // what a snapshot in it is named after, which mostly is the same
-	file     string // the absolute path of the archive that it lies in; empty if it lies in none
-	shown    string // how it is called where something is wrong with it
-}
-
-// sub is a folder of the folder.
-func (at folder) sub(name string) folder {
-	at.dir = path.Join(at.dir, name)
-	at.absolute = path.Join(at.absolute, name)
-	at.label = path.Join(at.label, name)
-	at.shown = filepath.Join(at.shown, name)
-	return at
-}
-
-// within is what a file system has below a directory. Unlike fs.Sub it never opens what it is asked to tell about, which may
-// be a pipe.
-func within(fsys fs.FS, dir string) fs.FS {
-	if dir == "." {
-		return fsys
-	}
-	return below{fsys, dir}
-}
-
-type below struct {
-	fsys fs.FS
-	dir  string
-}
-
-func (b below) Open(name string) (fs.File, error) { return b.fsys.Open(path.Join(b.dir, name)) }
-
-func (b below) OpenRegular(name string) (fs.File, int64, error) {
-	return text.OpenRegular(b.fsys, b.dir+"/"+name)
-}
-
-func (b below) Stat(name string) (fs.FileInfo, error) { return fs.Stat(b.fsys, path.Join(b.dir, name)) }
-
-func (b below) ReadDir(name string) ([]fs.DirEntry, error) {
-	return fs.ReadDir(b.fsys, path.Join(b.dir, name))
-}
-
-// below returns all files from a folder down, with the given prefix.
-func (f *finder) below(at folder, prefix string) []string {
-	files, folders := f.entries(at)
+// below returns all files from a folder of a directory down, with their paths in the directory.
+func (f *finder) below(at folder, dir string) []string {
+	files, folders := f.entries(at.sub(dir))
 	for i, file := range files {
-		files[i] = path.Join(prefix, file)
+		files[i] = path.Join(dir, file)
 	}
 	for _, name := range folders {
-		files = append(files, f.below(at.sub(name), path.Join(prefix, name))...)
+		files = append(files, f.below(at, path.Join(dir, name))...)
 	}
 	return files
 }
@@ -177,7 +108,7 @@ func (f *finder) entries(at folder) (files, folders []string) {
 			folders = append(folders, entry.Name())
 		case mode&fs.ModeSymlink != 0:
 			info, err := fs.Stat(at.fsys, path.Join(at.dir, entry.Name()))
-			if err == nil && info.IsDir() && at.dir == "." && (entry.Name() == repositoryFolder || holdsData(at.sub(entry.Name()))) {
+			if err == nil && info.IsDir() && at.dir == "." && (entry.Name() == repositoryFolder || slices.ContainsFunc(nodeFolders, at.sub(entry.Name()).hasFolder)) {
 				folders = append(folders, entry.Name())
 			} else if err == nil && info.Mode().IsRegular() || documents.NamesDocument(entry.Name()) && (err != nil || !info.IsDir()) {
 				files = append(files, entry.Name())
@@ -187,4 +118,54 @@ func (f *finder) entries(at folder) (files, folders []string) {
 		}
 	}
 	return files, folders
+}
+
+// storeFiles returns the files of the stores that belong to a directory, given its folders: what is in a folder for stores,
+// what is in the databases of the data directory of a node or of etcd, and that of every such directory directly below.
+func (f *finder) storeFiles(at folder, folders []string) (files []string) {
+	for _, name := range folders {
+		switch {
+		case slices.Contains(storeFolders, name), slices.Contains(nodeFolders, name):
+			files = append(files, f.below(at, name)...)
+		case slices.Contains(exportFolders, name):
+		case name == path.Dir(path.Dir(etcdFile)):
+			files = append(files, etcdFiles(at, ".")...)
+		default:
+			files = append(files, f.dataFiles(at, name)...)
+		}
+	}
+	return files
+}
+
+// dataFiles returns the files of the stores in a data directory; none if it is no data directory, or a snapshot of its own.
+func (f *finder) dataFiles(at folder, dir string) (files []string) {
+	entries, err := fs.ReadDir(at.fsys, path.Join(at.dir, dir))
+	if err != nil {
+		return nil // whoever searches it will say so
+	}
+	marker := ""
+	for _, entry := range entries {
+		switch name := entry.Name(); {
+		case name == metadataFolder:
+			return nil
+		case name == documents.MarkerFile && entry.Type().IsRegular():
+			marker = path.Join(dir, name)
+		case entry.IsDir() && slices.Contains(nodeFolders, name):
+			files = append(files, f.below(at, path.Join(dir, name))...)
+		case entry.IsDir() && name == path.Dir(path.Dir(etcdFile)):
+			files = append(files, etcdFiles(at, dir)...)
+		}
+	}
+	if len(files) > 0 && marker != "" {
+		files = append(files, marker)
+	}
+	return files
+}
+
+// etcdFiles returns the database of a data directory of etcd's.
+func etcdFiles(at folder, dir string) []string {
+	if info, err := fs.Stat(at.fsys, path.Join(at.dir, dir, etcdFile)); err == nil && info.Mode().IsRegular() {
+		return []string{path.Join(dir, etcdFile)}
+	}
+	return nil
 }
