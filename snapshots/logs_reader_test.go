@@ -8,6 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"restate-lint/snapshots/text"
 )
 
 // readSegments describes everything that is read of log metadata, with its positions.
@@ -75,5 +78,37 @@ func TestBothWaysToReadSegmentsAgree(t *testing.T) {
 			damaged[at] = with
 			compare(damaged, fmt.Sprintf("%s: byte %d is %q", file, at, with))
 		}
+	}
+}
+
+// BenchmarkLongNodesets reads as many nodes that nobody knows in one nodeset, and in a thousand. The first may take five times as long.
+func BenchmarkLongNodesets(b *testing.B) {
+	read := func(nodesets int) time.Duration {
+		var chain []string
+		for i := range nodesets {
+			var ids []string
+			for id := range 100_000 / nodesets {
+				ids = append(ids, fmt.Sprint(10_000+i+id))
+			}
+			params := `{"loglet_id":0,"sequencer":"N1:1","replication":{"node":2},"nodeset":[` + strings.Join(ids, ",") + `]}`
+			chain = append(chain, fmt.Sprintf(`[%d,{"kind":"replicated","params":%q}]`, i+1, params))
+		}
+		source := text.Held("bifrost_config.json", []byte(`{"version":1,"logs":[[0,{"chain":[`+strings.Join(chain, ",")+`]}]]}`))
+		start, r := time.Now(), NewReader("")
+		r.File(source, "", true)
+		if got := r.Snapshot().Logs.Get(0).Tail().Placement.Count.Distinct; got != 100_000/nodesets {
+			b.Fatalf("%d members", got)
+		}
+		return time.Since(start)
+	}
+	one, many := time.Hour, time.Hour
+	for b.Loop() {
+		for range 5 {
+			one, many = min(one, read(1)), min(many, read(1000))
+		}
+	}
+	b.ReportMetric(float64(one)/float64(many), "x-short-ones")
+	if one > 5*many {
+		b.Errorf("one nodeset takes %v, and a thousand %v", one, many)
 	}
 }
