@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"path"
 	"slices"
@@ -138,10 +139,17 @@ func in[T any](t *Tree, operation, name string, do func(fsys fs.FS, name string)
 	return result, &fs.PathError{Op: operation, Path: name, Err: fs.ErrNotExist}
 }
 
-// Open opens a regular file. Directories are only ever listed.
+// Open opens a regular file or a directory.
 func (t *Tree) Open(name string) (fs.File, error) {
 	f, _, err := t.OpenRegular(name)
-	return f, err
+	if err == nil {
+		return f, nil
+	}
+	if info, _ := t.Stat(name); info != nil && info.IsDir() {
+		entries, err := t.ReadDir(name)
+		return &directory{Held(name, nil), info, entries}, err
+	}
+	return nil, err
 }
 
 // OpenRegular opens a regular file; see text.OpenRegular. Where the listing has nothing that must not be opened, it asks the open file what it is: that
@@ -173,6 +181,28 @@ func (t *Tree) OpenRegular(name string) (f fs.File, size int64, err error) {
 		return Held(name, []byte{}), 0, f.Close()
 	}
 	return f, size, err
+}
+
+// A directory is an open one. It reads what the tree lists.
+type directory struct {
+	fs.File
+	info    fs.FileInfo
+	entries []fs.DirEntry
+}
+
+// Stat describes the directory.
+func (d *directory) Stat() (fs.FileInfo, error) { return d.info, nil }
+
+// ReadDir returns the next entries, as fs.ReadDirFile wants it.
+func (d *directory) ReadDir(n int) ([]fs.DirEntry, error) {
+	if n <= 0 {
+		n = len(d.entries)
+	} else if len(d.entries) == 0 {
+		return nil, io.EOF
+	}
+	next := d.entries[:min(n, len(d.entries))]
+	d.entries = d.entries[len(next):]
+	return next, nil
 }
 
 // Stat describes a file or a directory. An archive is opened for it.

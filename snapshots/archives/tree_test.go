@@ -193,37 +193,6 @@ func containers(t testing.TB, content files) map[string][]byte {
 	}
 }
 
-// withDirectories also opens the directories of a tree, as fstest wants it.
-type withDirectories struct{ *Tree }
-
-func (w withDirectories) Open(name string) (fs.File, error) {
-	info, err := w.Stat(name)
-	if err != nil || !info.IsDir() {
-		return w.Tree.Open(name)
-	}
-	entries, err := w.ReadDir(name)
-	return &directory{Held(name, nil), info, entries}, err
-}
-
-type directory struct {
-	fs.File
-	info    fs.FileInfo
-	entries []fs.DirEntry
-}
-
-func (d *directory) Stat() (fs.FileInfo, error) { return d.info, nil }
-
-func (d *directory) ReadDir(n int) ([]fs.DirEntry, error) {
-	if n <= 0 {
-		n = len(d.entries)
-	} else if len(d.entries) == 0 {
-		return nil, io.EOF
-	}
-	next := d.entries[:min(n, len(d.entries))]
-	d.entries = d.entries[len(next):]
-	return next, nil
-}
-
 func TestArchivesLookLikeDirectories(t *testing.T) {
 	for name, text := range containers(t, sample) {
 		t.Run(name, func(t *testing.T) {
@@ -234,7 +203,7 @@ func TestArchivesLookLikeDirectories(t *testing.T) {
 			if got := problems(tree); got != "" {
 				t.Errorf("problems: %s", got)
 			}
-			if err := fstest.TestFS(withDirectories{tree}, slices.Collect(maps.Keys(want))...); err != nil {
+			if err := fstest.TestFS(tree, slices.Collect(maps.Keys(want))...); err != nil {
 				t.Error(err)
 			}
 		})
