@@ -223,9 +223,7 @@ func (r *remover) needs(node *snapshots.Node, named *references.Node, blockers [
 	if _, missing := needs[condition.SetRepository]; missing {
 		r.setRepository(needs, node.ID)
 	}
-	if missing := r.now.Snapshots.Missing; len(missing) > 0 {
-		needs[condition.SnapshotGap] = condition.Partitions(missing...)
-	}
+	needs.Add(condition.SnapshotGap, condition.Partitions(r.now.Snapshots.Missing...))
 	if len(blockers)+len(r.undecided) > 0 {
 		needs[condition.AskAgain] = it
 		return needs

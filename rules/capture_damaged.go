@@ -28,13 +28,13 @@ var _ = register(Rule{
 			snapshots.ForeignText:      "other text before the document",
 		}
 		var rounded []snapshots.Oddity
-		for oddity, subject := range oddities(pass) {
+		eachOddity(pass, func(oddity snapshots.Oddity, subject Subject) {
 			if oddity.Kind == snapshots.RoundedNumber {
 				rounded = append(rounded, oddity)
 			}
 			title, ok := titles[oddity.Kind]
 			if !ok {
-				continue
+				return
 			}
 			f := Finding{
 				Subject:  subject,
@@ -54,7 +54,7 @@ var _ = register(Rule{
 				f.Why += " The first value is used here; other tools may use the last."
 			}
 			pass.Report(f)
-		}
+		})
 		for _, list := range grouped(rounded, func(o snapshots.Oddity) *snapshots.Document { return o.Document }) {
 			document := list[0].Document
 			first := slices.MinFunc(list, func(a, b snapshots.Oddity) int { return cmp.Compare(a.What, b.What) }) // lists come in any order

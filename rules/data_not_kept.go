@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"path"
-	"slices"
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/settings"
@@ -20,8 +19,7 @@ var _ = register(Rule{
 				checkVolume(pass, config)
 			}
 			nodes := nodesIn(together)
-			if i := slices.IndexFunc(together, keepsOneCopy); i >= 0 && nodes >= 3 {
-				config := together[i]
+			if config := find(together, keepsOneCopy); config != nil && nodes >= 3 {
 				pass.Report(Finding{
 					Subject:  subjectServer(config, "default-replication"),
 					Title:    fmt.Sprintf("Each record is on one of %d nodes only", nodes),

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/condition"
 )
 
 var _ = register(Rule{
@@ -91,7 +92,7 @@ func reportSome(pass *Pass, noun string, flaws []Finding) {
 
 func reportTable(pass *Pass, flaws ...Finding) {
 	for _, f := range flaws {
-		f.Steps = repair(pass, snapshots.PartitionTable)
+		f.Steps = condition.Repair(pass.Snapshot, snapshots.PartitionTable)
 		pass.Report(f)
 	}
 }

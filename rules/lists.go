@@ -53,3 +53,11 @@ func shown[T any](things []T) []T { return things[:min(len(things), listShown)] 
 func ascending[T cmp.Ordered](lists ...[]T) []T {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
 }
+
+// find is the first wanted one of some things; nil if there is none.
+func find[T any](things []*T, want func(*T) bool) *T {
+	if i := slices.IndexFunc(things, want); i >= 0 {
+		return things[i]
+	}
+	return nil
+}

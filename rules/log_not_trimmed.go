@@ -8,7 +8,7 @@ import (
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/repository"
 )
 
 var _ = register(Rule{
@@ -38,7 +38,7 @@ var _ = register(Rule{
 			Expected: fmt.Sprintf("at most %d segments", most),
 			Why:      "The disks fill up. Nodes that old segments list cannot be removed.",
 			At:       long[0].At(),
-			Steps:    trimSteps(pass, condition.Trim, long[0].ID),
+			Steps:    trimSteps(pass, long[0].ID),
 		})
 	},
 })
@@ -68,21 +68,18 @@ func reportOverdue(pass *Pass) {
 
 // reportStale reports partitions whose newest snapshot is far older than those of the others.
 func reportStale(pass *Pass) {
-	repository, patience := pass.Snapshot.Repository, time.Duration(pass.Option("max-days"))*24*time.Hour
-	if repository == nil {
+	kept, patience := pass.Snapshot.Repository, time.Duration(pass.Option("max-days"))*24*time.Hour
+	if kept == nil {
 		return
 	}
-	var times []time.Time
-	for _, latest := range repository.Latest {
-		times = append(times, latest.CreatedAt)
-	}
+	times := mapped(kept.Latest, func(latest *repository.LatestSnapshot) time.Time { return latest.CreatedAt })
 	times = slices.DeleteFunc(times, time.Time.IsZero)
 	if len(times) < 2 {
 		return
 	}
 	slices.SortFunc(times, time.Time.Compare)
 	usual := times[len(times)/2]
-	for _, latest := range repository.Latest {
+	for _, latest := range kept.Latest {
 		nodes, said := appliedUpTo(pass, latest.Partition, latest.MinAppliedLSN+2) // the LSN is a lower bound
 		if overdue, _ := pass.Condition.Evidence().Overdue(latest.Partition); overdue != nil {
 			continue // was said

@@ -72,7 +72,7 @@ var _ = register(Rule{
 				Severity: Warning,
 				Title:    "Old log segments are on the disk of one node only",
 				Why:      "No other node can read them. No node can be removed before they are trimmed.",
-				Steps:    trimSteps(pass, condition.Trim, local.Logs()...),
+				Steps:    trimSteps(pass, local.Logs()...),
 			})
 		}
 		if len(writers) > 1 {

@@ -2,7 +2,6 @@ package rules
 
 import (
 	"cmp"
-	"slices"
 
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
@@ -31,23 +30,23 @@ var _ = register(Rule{
 			if len(addresses) != 1 {
 				continue
 			}
-			only := slices.IndexFunc(members, func(n *snapshots.Node) bool { return sameEndpoint(n.Address, snapshots.Untrusted(addresses[0])) })
-			if only < 0 {
+			only := find(members, func(n *snapshots.Node) bool { return sameEndpoint(n.Address, snapshots.Untrusted(addresses[0])) })
+			if only == nil {
 				continue // it may lead to several
 			}
-			others := slices.Delete(slices.Clone(members), only, only+1)
+			others := those(members, func(n *snapshots.Node) bool { return n != only })
 			f := Finding{
 				Subject:  subjectNode(node),
-				Says:     "finds the cluster through " + members[only].String() + " only",
-				Together: "find the cluster through " + members[only].String() + " only",
+				Says:     "finds the cluster through " + only.String() + " only",
+				Together: "find the cluster through " + only.String() + " only",
 				Observed: "metadata-client.addresses names one metadata server",
 				Expected: "the addresses of all metadata servers",
-				Why:      "If it restarts while " + members[only].ID.String() + " is down, it does not come back.",
+				Why:      "If it restarts while " + only.ID.String() + " is down, it does not come back.",
 				At:       setting.At(),
 				Steps:    []Step{restart(pass, say("Add the addresses of {} to metadata-client.addresses of {}, and restart it.", wording.And(others), node), node)},
 			}
-			if pass.Condition.IsSilent(node.ID) && pass.Condition.IsSilent(members[only].ID) {
-				f.Why = members[only].ID.String() + " is down. If " + node.ID.String() + " runs, it waits for that."
+			if pass.Condition.IsSilent(node.ID) && pass.Condition.IsSilent(only.ID) {
+				f.Why = only.ID.String() + " is down. If " + node.ID.String() + " runs, it waits for that."
 			}
 			pass.Report(f)
 		}

@@ -25,9 +25,9 @@ var _ = register(Rule{
 })
 
 func reportValues(pass *Pass) {
-	for oddity, subject := range oddities(pass) {
+	eachOddity(pass, func(oddity snapshots.Oddity, subject Subject) {
 		if subject.Log != nil && len(pass.Snapshot.Logs.Get(*subject.Log).Defects) > 0 {
-			continue // reportChains says so
+			return // reportChains says so
 		}
 		f := Finding{
 			Subject:  subject,
@@ -47,10 +47,10 @@ func reportValues(pass *Pass) {
 			f.Why = "A newer Restate may have written it. Releases that do not know it cannot read the document."
 			f.Steps = []Step{{Do: say("Check with a newer restate-lint, if the cluster runs a newer Restate.")}, {Command: captureAgain(oddity.Document)}}
 		default:
-			continue
+			return
 		}
 		pass.Report(f)
-	}
+	})
 }
 
 // reportNoNode reports a node with the id 0. Restate 1.0 and 1.1 counted nodes from 0. Their nodes stated no release, and their
@@ -98,7 +98,7 @@ func reportChains(pass *Pass) {
 				Why:      consequence(log, i),
 				At:       at(i),
 				Place:    i,
-				Steps:    repairChain(pass),
+				Steps:    repairChain(pass.Snapshot),
 			})
 		}
 	}
@@ -112,17 +112,16 @@ func corruptLog(pass *Pass, log *snapshots.Log, part, observed, expected string)
 		Expected: expected,
 		Why:      "Restate and restatectl panic on it.",
 		At:       log.At(),
-		Steps:    repairChain(pass),
+		Steps:    repairChain(pass.Snapshot),
 	}
 }
 
 // repairChain are the steps for a chain that somebody edited.
-func repairChain(pass *Pass) []Step {
-	s := pass.Snapshot
+func repairChain(s *snapshots.Snapshot) []Step {
 	if view := s.Live.View(snapshots.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
 		return do("Have the log metadata repaired together with Restate's developers. The servers use the damaged version, too.")
 	}
-	return repair(pass, snapshots.BifrostConfig)
+	return condition.Repair(s, snapshots.BifrostConfig)
 }
 
 // consequence is what Restate makes of an unsound segment, as far as that is known.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
 )
 
 const (
@@ -60,7 +59,7 @@ var _ = register(Rule{
 			case snapshots.SchemaRegistry:
 				f.Steps = []Step{{Command: say("restate deployments list")}, {Command: say("restate deployments remove ID")}}
 			case snapshots.BifrostConfig:
-				f.Steps = trimSteps(pass, condition.Trim)
+				f.Steps = trimSteps(pass)
 			}
 			pass.Report(f)
 		}

@@ -45,8 +45,8 @@ var _ = register(Rule{
 		case len(members) == 0 && len(nodes) > 0 && !pass.Snapshot.Manifest.StoreSilent():
 			f.Title = "No metadata server is a member of the metadata store"
 			f.At = nodes[0].MetadataAt
-			if i := slices.IndexFunc(nodes, func(n *snapshots.Node) bool { return n.Has(cluster.RoleMetadataServer) }); i >= 0 {
-				f.Steps = pass.steps(condition.ReplaceMember, condition.Nodes(nodes[i].ID))
+			if server := find(nodes, func(n *snapshots.Node) bool { return n.Has(cluster.RoleMetadataServer) }); server != nil {
+				f.Steps = pass.steps(condition.ReplaceMember, condition.Nodes(server.ID))
 			}
 		}
 		if len(back) > 0 {

@@ -20,16 +20,9 @@ var _ = register(Rule{
 		for _, epoch := range pass.Snapshot.Epochs {
 			id := epoch.Partition
 			if freeze := epoch.PlacementFreeze; freeze != nil {
-				f := Finding{
-					Subject:  Subject{Partition: &id, Part: "placement-freeze"},
-					Says:     "is frozen on its nodes",
-					Together: "are frozen on their nodes",
-					Observed: fmt.Sprintf("frozen for the reason %q", freeze.Reason),
-					Expected: "no freeze, once the maintenance is over",
-					Why:      "Copies that are lost are not replaced.",
-					At:       freeze.At,
-					Steps:    pass.steps(condition.UnfreezePlacement, condition.Partitions(id)),
-				}
+				f := frozen(pass, id, freeze, "placement-freeze", condition.UnfreezePlacement)
+				f.Says, f.Together = "is frozen on its nodes", "are frozen on their nodes"
+				f.Why = "Copies that are lost are not replaced."
 				if epoch.Current != nil && len(epoch.Current.ReplicaSet) == 0 {
 					f.Says, f.Together = "was stopped on purpose", "were stopped on purpose"
 					f.Why = "It is frozen without any node to run on."
@@ -39,23 +32,15 @@ var _ = register(Rule{
 					one, several := pass.Condition.Down(on...)
 					f.Says, f.Together = fmt.Sprintf("is down: it is frozen on %s, and %s", idList(on), wording.Agree(len(on), idList(on)+" "+one, "they "+several)), ""
 					f.Why = "No other node may take over."
-					move := pass.steps(condition.UnfreezePlacement, condition.Partitions(id))
-					move[0].Do = say("If that is not possible, let other nodes run the partition.")
-					f.Steps = append(startAgain(pass, on), move...)
+					f.Steps[0].Do = say("If that is not possible, let other nodes run the partition.")
+					f.Steps = append(startAgain(pass, on), f.Steps...)
 				}
 				pass.Report(f)
 			}
 			if freeze := epoch.LeadershipFreeze; freeze != nil {
-				f := Finding{
-					Subject:  Subject{Partition: &id, Part: "leadership-freeze"},
-					Says:     "has a frozen leader election",
-					Together: "have a frozen leader election",
-					Observed: fmt.Sprintf("frozen for the reason %q", freeze.Reason),
-					Expected: "no freeze, once the maintenance is over",
-					Why:      "If its leader stops, no other node may take over.",
-					At:       freeze.At,
-					Steps:    pass.steps(condition.UnfreezeLeadership, condition.Partitions(id)),
-				}
+				f := frozen(pass, id, freeze, "leadership-freeze", condition.UnfreezeLeadership)
+				f.Says, f.Together = "has a frozen leader election", "have a frozen leader election"
+				f.Why = "If its leader stops, no other node may take over."
 				if why := leaderGone(pass, epoch); why != "" {
 					f.Severity = Warning
 					f.Says, f.Together = "is down: leader election is frozen, and "+why, "are down: leader election is frozen, and "+why
@@ -81,6 +66,17 @@ var _ = register(Rule{
 		}
 	},
 })
+
+// frozen is what findings about both kinds of freeze have in common.
+func frozen(pass *Pass, id cluster.PartitionID, freeze *snapshots.Freeze, part string, ends condition.Need) Finding {
+	return Finding{
+		Subject:  Subject{Partition: &id, Part: part},
+		Observed: fmt.Sprintf("frozen for the reason %q", freeze.Reason),
+		Expected: "no freeze, once the maintenance is over",
+		At:       freeze.At,
+		Steps:    pass.steps(ends, condition.Partitions(id)),
+	}
+}
 
 // pinMet reports whether one of some replicas can meet a pin.
 func pinMet(nodes *snapshots.Nodes, pin *snapshots.Affinity, replicas []cluster.NodeID) bool {

@@ -26,20 +26,14 @@ func referencesTo(pass *Pass, nodes []*snapshots.Node) *references.Index {
 // The copies of its records may be lost, or out of reach.
 func ToLeave(now *condition.Condition, index *references.Index, n *references.Node, lost bool) condition.Needs {
 	s, needs := now.Evidence().Snapshot, make(condition.Needs)
-	add := func(need condition.Need, ids []cluster.PartitionID) {
-		if len(ids) > 0 {
-			needs[need] = condition.Partitions(ids...)
-		}
-	}
-	add(condition.Unpin, n.Pinned)
-	add(condition.UnfreezeLeadership, n.Frozen)
 	replicas := ascending(n.Current, n.Next)
+	held := those(replicas, func(id cluster.PartitionID) bool { return s.Epoch(id).PlacementFreeze != nil })
+	needs.Add(condition.Unpin, condition.Partitions(n.Pinned...))
+	needs.Add(condition.UnfreezeLeadership, condition.Partitions(n.Frozen...))
+	needs.Add(condition.UnfreezePlacement, condition.Partitions(held...))
+	needs.Add(condition.WriteElsewhere, condition.Logs(slices.Concat(n.Nodesets, n.Sequences).Only(references.Open).Logs()...))
 	if len(replicas) > 0 {
 		needs[condition.PartitionsMove] = condition.Nodes(n.ID)
-	}
-	add(condition.UnfreezePlacement, those(replicas, func(id cluster.PartitionID) bool { return s.Epoch(id).PlacementFreeze != nil }))
-	if open := slices.Concat(n.Nodesets, n.Sequences).Only(references.Open).Logs(); len(open) > 0 {
-		needs[condition.WriteElsewhere] = condition.Logs(open...)
 	}
 	if named := slices.Concat(n.Nodesets, index.Local).Logs(); len(named) > 0 {
 		trim := condition.Trim
@@ -98,35 +92,27 @@ func usesOf(n *references.Node) (text string, places []Related) {
 		uses = append(uses, listed(open, "open segment", " that it sequences"))
 		places = append(places, Related{"an open segment that it sequences", open[0].Log.SequencerAt(open[0].Place)})
 	}
-	partitions := func(ids []cluster.PartitionID, before string) {
-		if len(ids) > 0 {
-			uses = append(uses, before+" of "+wording.Numbered("partition", ids))
-		}
+	of := func(what string, ids []cluster.PartitionID) string {
+		return ifAny(ids, what+" of "+wording.Numbered("partition", ids))
 	}
-	partitions(n.Current, "the replica set")
-	partitions(n.Next, "the pending replica set")
-	partitions(n.Pinned, "the leadership pin")
-	partitions(n.Frozen, "the frozen leadership")
+	uses = append(uses, nonEmpty(
+		of("the replica set", n.Current), of("the pending replica set", n.Next), of("the leadership pin", n.Pinned), of("the frozen leadership", n.Frozen),
+	)...)
 	if n.PartitionAt.Source != nil {
 		places = append(places, Related{"a partition that names it", n.PartitionAt})
 	}
 	return wording.And(uses), places
 }
 
-// listed is "2 open segments (1_1 and 3_1)".
+// listed is "2 open segments (1_1 and 3_1)"; empty if there are none.
 func listed(segments references.Segments, noun, after string) string {
-	return wording.Count(len(segments), noun) + after + " (" + wording.And(segments) + ")"
+	return ifAny(segments, counted(segments, noun)+after+" ("+wording.And(segments)+")")
 }
 
 // tally is "2 open tails (1_1 and 3_1) and 9 sealed segments (0_0, 1_0 and 7 more)".
 func tally(segments references.Segments) string {
-	var parts []string
-	if open := segments.Only(references.Open); len(open) > 0 {
-		parts = append(parts, listed(open, "open tail", ""))
-	}
-	if sealed := segments.Only(references.Sealed | references.Trimmed); len(sealed) > 0 {
-		parts = append(parts, listed(sealed, "sealed segment", ""))
-	}
+	open, sealed := segments.Only(references.Open), segments.Only(references.Sealed|references.Trimmed)
+	parts := nonEmpty(listed(open, "open tail", ""), listed(sealed, "sealed segment", ""))
 	return cmp.Or(strings.Join(parts, " and "), "no segment")
 }
 

@@ -163,13 +163,6 @@ var knownFaults = []fault{
 	},
 }
 
-func ifAny[T any](list []T, text string) string {
-	if len(list) == 0 {
-		return ""
-	}
-	return text
-}
-
 // copiesThat names copies of partitions, where the nodes were asked.
 func copiesThat(pass *Pass, are string, want func(snapshots.Processor) bool) string {
 	if !pass.Has(snapshots.LiveProcessors) {

@@ -104,9 +104,7 @@ func checkPartitionReplication(pass *Pass) {
 		Why:      "Partitions stay on their nodes, even if those are lost or being drained.",
 		At:       table.ReplicationAt,
 	}
-	if len(selection.Unlocated) > 0 {
-		f.Observed += "; without the zone that the replication needs: " + idList(selection.Unlocated)
-	}
+	f.Observed += ifAny(selection.Unlocated, "; without the zone that the replication needs: "+idList(selection.Unlocated))
 	ways := lowerReplication(pass, cluster.RoleWorker, table.Replication, candidates)
 	if cluster.SelectReplicas(pass.Snapshot.Nodes.Members(idsOf(slices.Concat(candidates, left))), table.Replication).Possible() {
 		ways = append([]way{{"take the workers back", []Step{{Command: condition.KeepWorker.Command(condition.Nodes(idsOf(left)...))}}}}, ways...)

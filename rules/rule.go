@@ -2,6 +2,9 @@
 //
 // A rule is a value in a file of its own: its identity, and the function that checks it. Registering it is all that is needed.
 // What it checks and why is in docs/<rule id>.md, and its cases are in testdata/<rule id>.
+//
+// A finding takes its steps from the table of actions in package condition. A remedy that no other rule has stays in the file of
+// its rule, as a constant sentence with values: do("Set {} to 2.", setting).
 package rules
 
 import (
@@ -114,10 +117,7 @@ func All() []*Rule {
 
 // Find returns the rule with the given id, or nil.
 func Find(id string) *Rule {
-	if i := slices.IndexFunc(registry, func(r *Rule) bool { return r.ID == id }); i >= 0 {
-		return registry[i]
-	}
-	return nil
+	return find(registry, func(r *Rule) bool { return r.ID == id })
 }
 
 // Option returns the option of that name, or nil.

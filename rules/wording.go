@@ -22,3 +22,21 @@ func shortfalls(missing []cluster.Shortfall) (have, want string) {
 func partName(text string) string {
 	return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune("{}:, ", r) }), "-")
 }
+
+// ifAny is a text about some things; empty if there are none.
+func ifAny[T any](things []T, text string) string {
+	if len(things) == 0 {
+		return ""
+	}
+	return text
+}
+
+// nonEmpty leaves out the texts that say nothing.
+func nonEmpty(texts ...string) []string {
+	return those(texts, func(text string) bool { return text != "" })
+}
+
+// counted is "2 logs" of as many things; empty if there are none.
+func counted[T any](things []T, noun string) string {
+	return ifAny(things, wording.Count(len(things), noun))
+}

@@ -70,9 +70,9 @@ func (p *page) freshStarts(list []condition.FreshStart, now *condition.Condition
 		case condition.FromLog:
 			from = append(from, partitions+wording.Agree(len(start.Partitions), " from its log (no snapshot yet)", " from their logs (no snapshots yet)"))
 		case condition.FromNothing:
-			no = append(no, [2]string{partitions, start.Why})
+			no = append(no, [2]string{partitions, start.Why.String()})
 		default:
-			unknown = append(unknown, [2]string{partitions, start.Why})
+			unknown = append(unknown, [2]string{partitions, start.Why.String()})
 		}
 	}
 	if len(no)+len(unknown) == 0 && len(from) > 0 {

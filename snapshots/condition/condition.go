@@ -35,13 +35,12 @@ type Condition struct {
 	Steps     []Step    `json:"steps"`
 
 	evidence *worlds.Evidence
-	expected []string                              // the addresses of metadata servers that may have clusters of their own
-	spare    bool                                  // any one node can be lost
-	needed   []cluster.NodeID                      // the critical nodes that nothing is wrong with
-	parted   About                                 // the groups of nodes that a cut of the network parts
-	covered  map[cluster.PartitionID]worlds.Answer // by a snapshot, as far as their logs were trimmed
-	endless  []cluster.LogID                       // logs with an old segment that cannot be trimmed
-	blocked  bool                                  // a log can be neither written nor trimmed without nodes that lost their data
+	expected []string         // the addresses of metadata servers that may have clusters of their own
+	spare    bool             // any one node can be lost
+	needed   []cluster.NodeID // the critical nodes that nothing is wrong with
+	parted   About            // the groups of nodes that a cut of the network parts
+	endless  []cluster.LogID  // logs with an old segment that cannot be trimmed
+	blocked  bool             // a log can be neither written nor trimmed without nodes that lost their data
 	next     map[cluster.NodeID]*Loss
 }
 
@@ -153,12 +152,6 @@ func (c *Condition) critical() []cluster.NodeID { return sorted(c.next) }
 // Stray reports whether the only node has made a cluster of its own, though it was told of others.
 func (c *Condition) Stray() bool { return len(c.expected) > 0 }
 
-// Covers reports whether the newest snapshot of a partition has all records that its log lost. known is false where the capture cannot tell.
-func (c *Condition) Covers(id cluster.PartitionID) (covers, known bool) {
-	covered, has := c.covered[id]
-	return covered == worlds.Yes, has && covered != worlds.Unknown
-}
-
 // Untrimmable are the logs with an old segment that too few log servers can trim while the silent ones are silent, in ascending order. Restate tries again and
 // again, and restatectl reports no error.
 func (c *Condition) Untrimmable() []cluster.LogID { return c.endless }
@@ -169,7 +162,7 @@ func (c *Condition) NeedsLost() bool { return c.blocked }
 // Valid reports whether the state of the service and of the data are known ones: a condition may come from a file.
 func (c *Condition) Valid() bool {
 	return slices.Contains([]Service{Working, Degraded, UndecidedService, Outage}, c.Service) &&
-		slices.Contains([]Data{Safe, UndecidedData, AtRisk, Lost}, c.Data)
+		slices.Contains(dataOrder, c.Data)
 }
 
 // Service says whether the cluster serves requests.
@@ -193,6 +186,8 @@ const (
 	AtRisk        Data = "at-risk" // some records have fewer copies than configured, or are neither in a log nor in a snapshot
 	Lost          Data = "lost"    // no node has the records of a segment, and nothing shows that a partition applied them
 )
+
+var dataOrder = []Data{Safe, UndecidedData, AtRisk, Lost}
 
 // Basis says how it is known which nodes live.
 type Basis string

@@ -29,7 +29,7 @@ func (j *judge) data() {
 		j.copies(log)
 	}
 	for _, partition := range j.Partitions {
-		switch c.covered[partition.ID] {
+		switch j.Covered(&partition) {
 		case worlds.No:
 			c.Snapshots.Missing = append(c.Snapshots.Missing, partition.ID)
 			c.worsen(AtRisk)
@@ -46,8 +46,7 @@ func (j *judge) data() {
 }
 
 func (c *Condition) worsen(to Data) {
-	order := []Data{Safe, UndecidedData, AtRisk, Lost}
-	c.Data = order[max(slices.Index(order, c.Data), slices.Index(order, to))]
+	c.Data = dataOrder[max(slices.Index(dataOrder, c.Data), slices.Index(dataOrder, to))]
 }
 
 // copies judges the copies of the records that a log still has.
@@ -105,17 +104,4 @@ func (j *judge) hasCopies(id cluster.NodeID) bool {
 func (j *judge) unapplied(log cluster.LogID, from cluster.LSN) bool {
 	said := j.Live.ProcessorsOf(j.FedBy(log))
 	return len(said) > 0 && !slices.ContainsFunc(said, func(p snapshots.Processor) bool { return p.Applied >= from })
-}
-
-// coverage says for every partition whether its newest snapshot holds what its log lost. Without a partition table they have the numbers of their logs.
-func coverage(e *worlds.Evidence) map[cluster.PartitionID]worlds.Answer {
-	covered := make(map[cluster.PartitionID]worlds.Answer)
-	for log := range e.InUse().Logs.All() {
-		partition := snapshots.Partition{ID: e.FedBy(log.ID), Log: log.ID}
-		covered[partition.ID] = e.Covered(&partition)
-	}
-	for i := range e.Partitions {
-		covered[e.Partitions[i].ID] = e.Covered(&e.Partitions[i])
-	}
-	return covered
 }

@@ -33,39 +33,40 @@ const (
 	Doubted Fault = "doubted"
 )
 
-type faultWords struct {
+type faultRow struct {
 	fault Fault
 	says  Row
 	brief string
+	mend  Need
 }
 
-// faults has them in their order, with what is wrong with the nodes, and that in two or three words.
-var faults = []faultWords{
-	{Restarts, "{does|do} not stay up", "restarts"},
-	{Clock, "{runs|run}, but the others take {it|them} for dead: {its clock is|their clocks are} wrong", "wrong clock"},
-	{CutOff, "{runs|run}, and {is|are} cut off from other nodes", "cut off"},
-	{Unreached, "{runs|run}, but other nodes cannot reach {it|them}", "not reached"},
-	{Closed, "{takes|take} no log records: {its disk was|their disks were} full or failed", "disk full"},
-	{NoLogServer, "{runs|run} no log server, and logs write to {it|them}", "no log server"},
-	{NoVote, "{does|do} not vote in the metadata store", "no metadata vote"},
-	{NoStore, "{does|do} not reach the metadata store, and others do", "no metadata"},
-	{Hangs, "{hangs|hang}: {it takes|they take} connections, and {does|do} not answer in time", "hangs"},
-	{Flickers, "{answers|answer} only now and then", "answers at times"},
-	{Hidden, "{answers|answer} other nodes, and did not answer restatectl", "hidden"},
-	{Doubted, "failed to answer {a request|requests}, for an unknown reason", "failed a request"},
+// faults has them in their order, with what is wrong with the nodes, that in two or three words, and what mends it.
+var faults = []faultRow{
+	{Restarts, "{does|do} not stay up", "restarts", ReadNodeLog},
+	{Clock, "{runs|run}, but the others take {it|them} for dead: {its clock is|their clocks are} wrong", "wrong clock", SetClock},
+	{CutOff, "{runs|run}, and {is|are} cut off from other nodes", "cut off", MendNetwork},
+	{Unreached, "{runs|run}, but other nodes cannot reach {it|them}", "not reached", Reach},
+	{Closed, "{takes|take} no log records: {its disk was|their disks were} full or failed", "disk full", FreeDisk},
+	{NoLogServer, "{runs|run} no log server, and logs write to {it|them}", "no log server", AddRole},
+	{NoVote, "{does|do} not vote in the metadata store", "no metadata vote", Rejoin},
+	{NoStore, "{does|do} not reach the metadata store, and others do", "no metadata", ReachStore},
+	{Hangs, "{hangs|hang}: {it takes|they take} connections, and {does|do} not answer in time", "hangs", Unhang},
+	{Flickers, "{answers|answer} only now and then", "answers at times", Steady},
+	{Hidden, "{answers|answer} other nodes, and did not answer restatectl", "hidden", FromANode},
+	{Doubted, "failed to answer {a request|requests}, for an unknown reason", "failed a request", ReadComplaint},
 }
 
-func (f Fault) words() faultWords {
-	if i := slices.IndexFunc(faults, func(known faultWords) bool { return known.fault == f }); i >= 0 {
+func (f Fault) row() faultRow {
+	if i := slices.IndexFunc(faults, func(known faultRow) bool { return known.fault == f }); i >= 0 {
 		return faults[i]
 	}
-	return faultWords{}
+	return faultRow{}
 }
 
 // Says is what is wrong with so many nodes, behind their names.
 func (f Fault) Says(nodes int) string {
-	return placeholder().ReplaceAllStringFunc(string(f.words().says), func(forms string) string { return agree(nodes, forms) })
+	return placeholder().ReplaceAllStringFunc(string(f.row().says), func(forms string) string { return agree(nodes, forms) })
 }
 
 // Brief is what is wrong in two or three words; empty if nothing is.
-func (f Fault) Brief() string { return f.words().brief }
+func (f Fault) Brief() string { return f.row().brief }

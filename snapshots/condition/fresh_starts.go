@@ -14,7 +14,7 @@ type FreshStart struct {
 	// Partitions are in ascending order.
 	Partitions []cluster.PartitionID `json:"partitions"`
 	// Why says what is in the way, or what the capture lacks; empty where a partition could start.
-	Why string `json:"why,omitempty"`
+	Why Text `json:"why,omitempty"`
 }
 
 // A Source is what a copy of a partition starts from.
@@ -38,7 +38,7 @@ func FreshStarts(e *worlds.Evidence) []FreshStart {
 	for i := range e.Partitions {
 		partition := &e.Partitions[i]
 		from, why := start(e, now, partition)
-		i := slices.IndexFunc(list, func(other FreshStart) bool { return other.From == from && other.Why == why })
+		i := slices.IndexFunc(list, func(other FreshStart) bool { return other.From == from && other.Why.Same(why) })
 		if i < 0 {
 			i = len(list)
 			list = append(list, FreshStart{From: from, Why: why})
@@ -48,11 +48,11 @@ func FreshStarts(e *worlds.Evidence) []FreshStart {
 	return list
 }
 
-func start(e *worlds.Evidence, now worlds.Worlds, partition *snapshots.Partition) (from Source, why string) {
+func start(e *worlds.Evidence, now worlds.Worlds, partition *snapshots.Partition) (from Source, why Text) {
 	latest, leader := e.Repository.Get(partition.ID), e.Leading(partition.ID)
 	if latest != nil { // Restate looks for a snapshot first, even if the log has everything
 		if flaw := e.Flaw(latest); flaw != "" {
-			return FromNothing, "the newest snapshot " + string(flaw)
+			return FromNothing, Say("the newest snapshot {}", flaw)
 		}
 	}
 	at, known := e.Place(partition.ID), e.Captured(snapshots.SnapshotRepository)
@@ -60,21 +60,21 @@ func start(e *worlds.Evidence, now worlds.Worlds, partition *snapshots.Partition
 	overdue, _ := e.Overdue(partition.ID)
 	switch covered := e.Covered(partition); {
 	case covered == worlds.No && known && !e.Repository.Holds(partition.ID):
-		return FromNothing, "the log was trimmed, and there is no snapshot"
+		return FromNothing, Say("the log was trimmed, and there is no snapshot")
 	case covered == worlds.No:
-		return FromNothing, "the log was trimmed further than the newest snapshot reaches"
+		return FromNothing, Say("the log was trimmed further than the newest snapshot reaches")
 	case overdue != nil:
-		return FromNothing, "new snapshots are overdue: the repository may not answer"
+		return FromNothing, Say("new snapshots are overdue: the repository may not answer")
 	case at.Stuck || len(at.Late) > 0:
-		return FromNothing, "a copy tries to start, and does not get ready"
+		return FromNothing, Say("a copy tries to start, and does not get ready")
 	case now.Agree(func(w *worlds.World) worlds.Answer { return w.Readable(partition) }) == worlds.No:
-		return FromNothing, "nodes that are down have the only copies of some records"
+		return FromNothing, Say("nodes that are down have the only copies of some records")
 	case covered == worlds.Unknown:
-		return FromUndecidable, "the capture does not show the newest snapshot (restate-lint capture --snapshots BUCKET does)"
+		return FromUndecidable, Say("the capture does not show the newest snapshot (restate-lint capture --snapshots BUCKET does)")
 	case e.Trimmed(partition.Log) > 0 || e.Repository.Holds(partition.ID) || !known && leader != nil && leader.Archived > 0:
-		return FromSnapshot, ""
+		return FromSnapshot, nil
 	case log == nil || e.Live.TrimPoint(log).Worker == nil:
-		return FromUndecidable, "the capture does not show how far the log was trimmed"
+		return FromUndecidable, Say("the capture does not show how far the log was trimmed")
 	}
-	return FromLog, ""
+	return FromLog, nil
 }

@@ -485,6 +485,13 @@ var (
 	Remove = need("remove", Words{Do: "Remove {nodes} from the cluster.", Command: "restatectl nodes remove --nodes {ids}"})
 )
 
+// Add adds a need if there are nodes, logs or partitions that have it.
+func (n Needs) Add(need Need, about About) {
+	if len(about.Nodes)+len(about.Logs)+len(about.Partitions) > 0 {
+		n[need] = about
+	}
+}
+
 // Steps are what to do, in the order of doing it.
 func (n Needs) Steps(s *snapshots.Snapshot) (list []Step) {
 	nodes := s.InUse().Nodes

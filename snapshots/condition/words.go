@@ -39,6 +39,11 @@ func Logs(ids ...cluster.LogID) About { return About{Logs: ids} }
 // Partitions are what an action is done to.
 func Partitions(ids ...cluster.PartitionID) About { return About{Partitions: ids} }
 
+// those are the wanted ones of some things, in a list of their own.
+func those[T any](things []T, want func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(things), func(thing T) bool { return !want(thing) })
+}
+
 // distinct are ids in ascending order, each once.
 func distinct[ID ~uint32](ids []ID) []ID { return slices.Compact(slices.Sorted(slices.Values(ids))) }
 
