@@ -38,7 +38,7 @@ type Copy struct {
 	node        *snapshots.Node
 	fingerprint cluster.Fingerprint
 	logServer   *stores.Store
-	partitions  map[uint16]datadir.Partition
+	partitions  map[cluster.PartitionID]datadir.Partition
 	damage      error // why there are no partitions
 	blank       bool  // its log store is whole, and never had anything
 	services    bool  // somebody registered some in its cluster; known for other clusters only
@@ -194,7 +194,7 @@ func (c *Copy) readPartitions(fsys fs.FS) {
 			folders = append(folders, entry.Name())
 		}
 	}
-	c.partitions = make(map[uint16]datadir.Partition)
+	c.partitions = make(map[cluster.PartitionID]datadir.Partition)
 	for _, folder := range folders {
 		found, err := datadir.Partitions(fsys, path.Join(c.Folder, folder))
 		if errors.Is(err, rocksdb.ErrNone) || errors.Is(err, fs.ErrNotExist) && len(folders) > 1 { // no partition is there

@@ -191,7 +191,7 @@ func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []string
 	for i, p := range table {
 		partitions[i].Partition = p
 		for _, c := range r.left {
-			if known := c.partitions[uint16(p.ID)]; known.Applied > partitions[i].Known.Applied {
+			if known := c.partitions[p.ID]; known.Applied > partitions[i].Known.Applied {
 				partitions[i].Known = known
 			}
 		}
@@ -205,7 +205,7 @@ func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []string
 		log, latest := s.Logs.Get(p.Log), s.Repository.Get(p.ID)
 		left := logs.follow(p, log)
 		r.read(p.Known)
-		if latest != nil && cluster.LSN(p.Known.Applied) < latest.MinAppliedLSN {
+		if latest != nil && p.Known.Applied < latest.MinAppliedLSN {
 			saved, err := wholeSnapshot(s, fsys, latest)
 			if err == nil {
 				r.read(saved)
@@ -216,7 +216,7 @@ func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []string
 				}
 				p.Known = saved
 				left = logs.follow(p, log)
-				if uint64(left.Until) == saved.Applied {
+				if left.Until == saved.Applied {
 					left.Saved = &latest.CreatedAt
 				}
 			}
@@ -231,10 +231,10 @@ func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []string
 		}
 		if e := s.Epoch(p.ID); e != nil {
 			known := &left.begin.Known
-			known.Epoch = max(known.Epoch, uint64(e.Epoch))
-			known.Version = max(known.Version, uint64(e.Document.Version))
+			known.Epoch = max(known.Epoch, e.Epoch)
+			known.Version = max(known.Version, e.Document.Version)
 			if e.Current != nil {
-				known.Replicas = max(known.Replicas, uint64(e.Current.Version))
+				known.Replicas = max(known.Replicas, e.Current.Version)
 			}
 		}
 		r.Partitions = append(r.Partitions, left)
@@ -256,21 +256,21 @@ func (r *Plan) catchUp(p *metadata.Partition, latest *repository.LatestSnapshot,
 	if latest != nil {
 		saved = latest.MinAppliedLSN
 	}
-	applied := func(c *Copy) cluster.LSN { return cluster.LSN(c.partitions[uint16(p.ID)].Applied) }
+	applied := func(c *Copy) cluster.LSN { return c.partitions[p.ID].Applied }
 	kind, until := SkipGaps, saved
 	p.Workers = r.survivors(func(c *Copy) bool {
-		return c.node.Has(cluster.RoleWorker) && applied(c) > 0 && uint64(applied(c)) == p.Known.Applied
+		return c.node.Has(cluster.RoleWorker) && applied(c) > 0 && applied(c) == p.Known.Applied
 	})
 	if len(p.Workers) > 0 {
-		kind, until = TrimLogs, cluster.LSN(p.Known.Applied)
+		kind, until = TrimLogs, p.Known.Applied
 	}
 	if len(p.Older) == 0 {
 		return
 	}
-	oldest := p.Older[0].BaseLSN + cluster.LSN(logs.trims[uint64(p.Older[0].Loglet)])
+	oldest := p.Older[0].BaseLSN + cluster.LSN(logs.trims[p.Older[0].Loglet])
 	waits := func(c *Copy) bool {
 		has := saved
-		if _, made := c.partitions[uint16(p.ID)]; made { // only a new store loads the snapshot, and an empty one does not (Restate 1.8.1)
+		if _, made := c.partitions[p.ID]; made { // only a new store loads the snapshot, and an empty one does not (Restate 1.8.1)
 			has = applied(c)
 		}
 		return c.node.Has(cluster.RoleWorker) && oldest <= has+1 && has < until

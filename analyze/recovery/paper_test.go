@@ -213,11 +213,11 @@ func (p *paper) read(left *PartitionLeft) {
 	begin, log := left.begin.Known.Applied, p.after.Logs.Get(left.begin.Log)
 	latest := p.before.Repository.Get(left.Partition)
 	stored := slices.ContainsFunc(p.left, func(c *Copy) bool {
-		return !slices.Contains(p.moved, c.node.ID) && c.partitions[uint16(left.Partition)].Applied == begin
+		return !slices.Contains(p.moved, c.node.ID) && c.partitions[left.Partition].Applied == begin
 	})
 	p.unless(begin == 0 || stored || latest != nil && latest.MinAppliedLSN <= cluster.LSN(begin), "nobody has partition %d up to %d", left.Partition, begin)
 	p.unless(latest == nil || latest.MinAppliedLSN <= left.Until, "partition %d ends before its snapshot", left.Partition)
-	p.unless(uint64(log.Segments[0].BaseLSN) <= begin+1 && log.Tail().BaseLSN == left.Until+1, "log %d does not lead from %d to %d", log.ID, begin, left.Until)
+	p.unless(log.Segments[0].BaseLSN <= begin+1 && log.Tail().BaseLSN == left.Until+1, "log %d does not lead from %d to %d", log.ID, begin, left.Until)
 	for _, segment := range log.Segments[:len(log.Segments)-1] {
 		chain := p.before.Logs.Get(log.ID).Segments
 		old := chain[slices.IndexFunc(chain, func(s snapshots.Segment) bool { return s.Loglet == segment.Loglet })]

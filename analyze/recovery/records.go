@@ -44,22 +44,21 @@ func (p *PartitionLeft) End() time.Time { return *cmp.Or(p.Saved, p.Last, new(ti
 
 // A leftover is what copies have of the logs.
 type leftover struct {
-	has     []cluster.NodeID            // nodes that have records
-	current []cluster.NodeID            // those of them that are no backups beside a disk
-	tails   map[uint64]uint64           // the offset behind the last known record, by the ids of loglets
-	trims   map[uint64]uint64           // the last trimmed one
-	records map[uint64][]datadir.Record // those that are left, ascending
+	has     []cluster.NodeID                      // nodes that have records
+	current []cluster.NodeID                      // those of them that are no backups beside a disk
+	tails   map[cluster.LogletID]uint64           // the offset behind the last known record, by the ids of loglets
+	trims   map[cluster.LogletID]uint64           // the last trimmed one
+	records map[cluster.LogletID][]datadir.Record // those that are left, ascending
 }
 
 // readLogs reads what copies have of the logs, from the last record on that a partition has.
 func readLogs(fsys fs.FS, copies []*Copy, partitions []metadata.Partition, logs *snapshots.Logs) (*leftover, error) {
-	l := &leftover{tails: make(map[uint64]uint64), trims: make(map[uint64]uint64), records: make(map[uint64][]datadir.Record)}
-	from := make(map[uint64]uint64)
+	l := &leftover{tails: make(map[cluster.LogletID]uint64), trims: make(map[cluster.LogletID]uint64), records: make(map[cluster.LogletID][]datadir.Record)}
+	from := make(map[cluster.LogletID]uint64)
 	for _, p := range partitions {
-		log := logs.Get(p.Log)
-		if log != nil {
+		if log := logs.Get(p.Log); log != nil {
 			for i := range log.Segments {
-				from[uint64(log.Segments[i].Loglet)] = max(offset(&log.Segments[i], cluster.LSN(p.Known.Applied)), 2) - 1
+				from[log.Segments[i].Loglet] = max(offset(&log.Segments[i], p.Known.Applied), 2) - 1
 			}
 		}
 	}
@@ -73,8 +72,9 @@ func readLogs(fsys fs.FS, copies []*Copy, partitions []metadata.Partition, logs 
 			l.current = append(l.current, c.node.ID)
 		}
 		for _, loglet := range c.logServer.LogServer.Loglets {
-			l.tails[loglet.ID] = max(l.tails[loglet.ID], loglet.LocalTail, uint64(loglet.KnownGlobalTail))
-			l.trims[loglet.ID] = max(l.trims[loglet.ID], uint64(loglet.TrimPoint))
+			id := cluster.LogletID(loglet.ID)
+			l.tails[id] = max(l.tails[id], loglet.LocalTail, uint64(loglet.KnownGlobalTail))
+			l.trims[id] = max(l.trims[id], uint64(loglet.TrimPoint))
 		}
 		records, err := datadir.Records(fsys, c.logServer.Name, from)
 		if err != nil {
@@ -97,10 +97,10 @@ func offset(segment *snapshots.Segment, behind cluster.LSN) uint64 {
 
 // follow goes on from the last record that a partition has, until one is missing. The log may be nil.
 func (l *leftover) follow(p metadata.Partition, log *snapshots.Log) PartitionLeft {
-	left := PartitionLeft{Partition: p.ID, Until: cluster.LSN(p.Known.Applied)}
+	left := PartitionLeft{Partition: p.ID, Until: p.Known.Applied}
 	whole, ends := log != nil && len(log.Segments) > 0, true // ends: the copies show where
-	for id, tail := range l.tails {
-		if loglet := cluster.LogletID(id); loglet.Log() == p.Log {
+	for loglet, tail := range l.tails {
+		if loglet.Log() == p.Log {
 			p.Index = max(p.Index, loglet.Index()+1)                                 // one that no log server knows
 			ends = ends && !(whole && tail > 1 && loglet.Index() > log.Tail().Index) // else the metadata is older than the disk
 		}
@@ -112,7 +112,7 @@ func (l *leftover) follow(p metadata.Partition, log *snapshots.Log) PartitionLef
 			ends = ends && (segment.Kind == snapshots.SealMarker || i+1 < len(log.Segments))
 			continue
 		}
-		id, last := uint64(segment.Loglet), i+1 == len(log.Segments) // if no node has the last one, nobody knows its end
+		id, last := segment.Loglet, i+1 == len(log.Segments) // if no node has the last one, nobody knows its end
 		end := max(l.tails[id], 1)
 		if !last {
 			end = uint64(log.Segments[i+1].BaseLSN-segment.BaseLSN) + 1
@@ -150,7 +150,7 @@ func (l *leftover) follow(p metadata.Partition, log *snapshots.Log) PartitionLef
 
 // trimmed reports whether a log had older records, which may be nil.
 func (l *leftover) trimmed(log *snapshots.Log) bool {
-	return log != nil && len(log.Segments) > 0 && (log.Segments[0].BaseLSN > cluster.OldestLSN || l.trims[uint64(log.Segments[0].Loglet)] > 0)
+	return log != nil && len(log.Segments) > 0 && (log.Segments[0].BaseLSN > cluster.OldestLSN || l.trims[log.Segments[0].Loglet] > 0)
 }
 
 // wholeSnapshot reads the newest snapshot of a partition. What describes it has a lower bound of its last record only.
@@ -171,12 +171,12 @@ func wholeSnapshot(s *snapshots.Snapshot, fsys fs.FS, latest *repository.LatestS
 			return cannot(path.Base(file.Name) + " is missing, or was cut off")
 		}
 	}
-	p, err = datadir.Snapshot(fsys, folder, uint16(latest.Partition))
+	p, err = datadir.Snapshot(fsys, folder, latest.Partition)
 	switch {
 	case err != nil:
 		return cannot(err.Error())
-	case len(stored.Files) == 0, p.Applied < uint64(max(latest.MinAppliedLSN, stored.MinAppliedLSN)), p.Applied == uint64(cluster.MaxLSN):
-		return cannot(fmt.Sprintf("its tables end at LSN %d, and metadata.json describes %d tables up to LSN %d", p.Applied, len(stored.Files), uint64(stored.MinAppliedLSN)))
+	case len(stored.Files) == 0, p.Applied < max(latest.MinAppliedLSN, stored.MinAppliedLSN), p.Applied == cluster.MaxLSN:
+		return cannot(fmt.Sprintf("its tables end at LSN %d, and metadata.json describes %d tables up to LSN %d", p.Applied, len(stored.Files), stored.MinAppliedLSN))
 	case stored.Fingerprint != latest.Fingerprint:
 		return cannot("latest.json and metadata.json are of different clusters")
 	}

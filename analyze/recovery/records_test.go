@@ -21,7 +21,7 @@ func TestLogsAreReadUpToAMissingRecord(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const log = cluster.LogID(2)
 		var chain []snapshots.Segment
-		l := &leftover{has: []cluster.NodeID{1}, current: []cluster.NodeID{1}, tails: make(map[uint64]uint64), records: make(map[uint64][]datadir.Record)}
+		l := &leftover{has: []cluster.NodeID{1}, current: []cluster.NodeID{1}, tails: make(map[cluster.LogletID]uint64), records: make(map[cluster.LogletID][]datadir.Record)}
 		start := cluster.LSN(rapid.IntRange(0, 30).Draw(t, "start"))
 		next, until, broken, sizes := cluster.OldestLSN, start, false, rapid.SliceOfN(rapid.IntRange(0, 12), 1, 4).Draw(t, "sizes")
 		for i, size := range sizes {
@@ -29,8 +29,8 @@ func TestLogsAreReadUpToAMissingRecord(t *testing.T) {
 			chain = append(chain, snapshots.Segment{BaseLSN: next, Index: cluster.SegmentIndex(i), Loglet: id, Kind: snapshots.Replicated, Placement: &snapshots.Placement{Nodeset: []cluster.NodeID{1}}})
 			for offset := 1; offset <= size; offset, next = offset+1, next+1 {
 				if last := offset == size && i == len(sizes)-1; last || rapid.IntRange(0, 19).Draw(t, "kept") > 0 { // nobody knows of more
-					l.records[uint64(id)] = append(l.records[uint64(id)], datadir.Record{Offset: uint64(offset), Written: uint64(next)})
-					l.tails[uint64(id)] = uint64(offset) + 1
+					l.records[id] = append(l.records[id], datadir.Record{Offset: uint64(offset), Written: uint64(next)})
+					l.tails[id] = uint64(offset) + 1
 					if !broken && next == until+1 {
 						until = next
 					}
@@ -39,7 +39,7 @@ func TestLogsAreReadUpToAMissingRecord(t *testing.T) {
 				}
 			}
 		}
-		p := l.follow(metadata.Partition{Partition: snapshots.Partition{Log: log}, Known: datadir.Partition{Applied: uint64(start)}}, &snapshots.Log{ID: log, Segments: chain})
+		p := l.follow(metadata.Partition{Partition: snapshots.Partition{Log: log}, Known: datadir.Partition{Applied: cluster.LSN(start)}}, &snapshots.Log{ID: log, Segments: chain})
 		if p.Until != until || p.Gone != uint64(max(next-1, until)-until) || p.Cut != (until != next-1) {
 			t.Fatalf("up to %d with %d gone (cut: %v), and it is up to %d of %d", p.Until, p.Gone, p.Cut, until, next-1)
 		}
@@ -74,17 +74,17 @@ func TestPartitionsGoOnWithWhatTheyHave(t *testing.T) {
 		{kept: 101, until: 101, anew: true},
 		{missing: 1, anew: true},
 	} {
-		id := uint64(segment.Loglet)
+		id := segment.Loglet
 		l := &leftover{
 			has: segment.Placement.Nodeset[:1], current: segment.Placement.Nodeset[:1],
-			tails: map[uint64]uint64{id: 101}, trims: map[uint64]uint64{id: uint64(test.trimmed)}, records: make(map[uint64][]datadir.Record),
+			tails: map[cluster.LogletID]uint64{id: 101}, trims: map[cluster.LogletID]uint64{id: uint64(test.trimmed)}, records: make(map[cluster.LogletID][]datadir.Record),
 		}
 		for offset := uint64(test.trimmed) + 1; offset <= 100; offset++ {
 			if offset != uint64(test.missing) {
 				l.records[id] = append(l.records[id], datadir.Record{Offset: offset})
 			}
 		}
-		begin := metadata.Partition{Partition: *s.Partitions.Get(0), Known: datadir.Partition{Applied: uint64(test.kept)}}
+		begin := metadata.Partition{Partition: *s.Partitions.Get(0), Known: datadir.Partition{Applied: cluster.LSN(test.kept)}}
 		if p := l.follow(begin, s.Logs.Get(0)); p.Until != test.until || p.Gone != uint64(max(test.until, 100)-test.until) || p.Cut != test.anew {
 			t.Errorf("%+v: got %+v", test, p)
 		}
@@ -93,12 +93,12 @@ func TestPartitionsGoOnWithWhatTheyHave(t *testing.T) {
 
 // All records may be there, and still nobody knows whether the log ends with them.
 func TestLogsThatMayGoOn(t *testing.T) {
-	id := uint64(cluster.NewLogletID(0, 0))
-	log := &snapshots.Log{Segments: []snapshots.Segment{{BaseLSN: 1, Loglet: cluster.LogletID(id), Placement: &snapshots.Placement{Nodeset: []cluster.NodeID{1}}}}}
-	one, records := []cluster.NodeID{1}, map[uint64][]datadir.Record{id: {{Offset: 1}}}
+	id := cluster.NewLogletID(0, 0)
+	log := &snapshots.Log{Segments: []snapshots.Segment{{BaseLSN: 1, Loglet: id, Placement: &snapshots.Placement{Nodeset: []cluster.NodeID{1}}}}}
+	one, records := []cluster.NodeID{1}, map[cluster.LogletID][]datadir.Record{id: {{Offset: 1}}}
 	for name, l := range map[string]*leftover{
-		"only a backup has the open segment":  {has: one, tails: map[uint64]uint64{id: 2}, records: records},
-		"the metadata is older than the disk": {has: one, current: one, tails: map[uint64]uint64{id: 2, id + 1: 5}, records: records},
+		"only a backup has the open segment":  {has: one, tails: map[cluster.LogletID]uint64{id: 2}, records: records},
+		"the metadata is older than the disk": {has: one, current: one, tails: map[cluster.LogletID]uint64{id: 2, id + 1: 5}, records: records},
 	} {
 		if p := l.follow(metadata.Partition{}, log); p.Until != 1 || !p.Cut {
 			t.Errorf("%s: %+v", name, p)
@@ -112,7 +112,7 @@ func TestLogsThatMayGoOn(t *testing.T) {
 	if p := new(leftover).follow(metadata.Partition{}, local); !p.Cut {
 		t.Errorf("a local segment counts as read: %+v", p)
 	}
-	stray := &leftover{has: []cluster.NodeID{2}, tails: map[uint64]uint64{id: 2}, records: records}
+	stray := &leftover{has: []cluster.NodeID{2}, tails: map[cluster.LogletID]uint64{id: 2}, records: records}
 	if p := stray.follow(metadata.Partition{}, log); p.Until != 0 || !p.Cut {
 		t.Errorf("a node outside of the nodeset counts: %+v", p)
 	}
@@ -122,23 +122,23 @@ func TestLogsThatMayGoOn(t *testing.T) {
 func TestWorkersThatAreBehind(t *testing.T) {
 	const none = math.MaxUint64 // the worker has no store
 	for _, test := range []struct {
-		stores  []uint64
-		begins  uint64
+		stores  []cluster.LSN
+		begins  cluster.LSN
 		trimmed uint64
 		want    string
 	}{
-		{[]uint64{100}, 122, 0, "[] map[skip-gaps:[{0 120}]]"},
-		{[]uint64{100}, 122, 60, "[] map[]"},
-		{[]uint64{10}, 122, 0, "[] map[]"},
-		{[]uint64{none}, 122, 0, "[] map[]"},
-		{[]uint64{200, 200}, 200, 0, "[N1 N2] map[]"},
-		{[]uint64{200, 150}, 200, 0, "[N1] map[trim-logs:[{0 200}]]"},
-		{[]uint64{none, 200}, 200, 0, "[N2] map[trim-logs:[{0 200}]]"},
+		{[]cluster.LSN{100}, 122, 0, "[] map[skip-gaps:[{0 120}]]"},
+		{[]cluster.LSN{100}, 122, 60, "[] map[]"},
+		{[]cluster.LSN{10}, 122, 0, "[] map[]"},
+		{[]cluster.LSN{none}, 122, 0, "[] map[]"},
+		{[]cluster.LSN{200, 200}, 200, 0, "[N1 N2] map[]"},
+		{[]cluster.LSN{200, 150}, 200, 0, "[N1] map[trim-logs:[{0 200}]]"},
+		{[]cluster.LSN{none, 200}, 200, 0, "[N2] map[trim-logs:[{0 200}]]"},
 	} {
 		r := &Plan{trims: make(map[Kind][]trim)}
 		for i, applied := range test.stores {
 			node := &snapshots.Node{ID: cluster.NodeID(i + 1), Roles: []cluster.Role{cluster.RoleWorker}}
-			r.left = append(r.left, &Copy{node: node, partitions: map[uint16]datadir.Partition{0: {Applied: applied}}})
+			r.left = append(r.left, &Copy{node: node, partitions: map[cluster.PartitionID]datadir.Partition{0: {Applied: applied}}})
 			if applied == none {
 				clear(r.left[i].partitions)
 			}
@@ -146,7 +146,7 @@ func TestWorkersThatAreBehind(t *testing.T) {
 		p := &metadata.Partition{Known: datadir.Partition{Applied: test.begins}, Older: []snapshots.Segment{{BaseLSN: 50}}}
 		latest := new(repository.LatestSnapshot)
 		latest.MinAppliedLSN = 120
-		r.catchUp(p, latest, &leftover{trims: map[uint64]uint64{0: test.trimmed}})
+		r.catchUp(p, latest, &leftover{trims: map[cluster.LogletID]uint64{0: test.trimmed}})
 		if got := fmt.Sprint(p.Workers, r.trims); got != test.want {
 			t.Errorf("%+v: got %s", test, got)
 		}
@@ -156,7 +156,7 @@ func TestWorkersThatAreBehind(t *testing.T) {
 // The node was killed before it had written anything of the partition. It read the log from its first record on, and waited at a gap for ever.
 func TestAnEmptyStoreLoadsNoSnapshot(t *testing.T) {
 	node := &snapshots.Node{ID: 1, Roles: []cluster.Role{cluster.RoleWorker}}
-	r := &Plan{trims: make(map[Kind][]trim), left: []*Copy{{node: node, partitions: map[uint16]datadir.Partition{0: {}}}}}
+	r := &Plan{trims: make(map[Kind][]trim), left: []*Copy{{node: node, partitions: map[cluster.PartitionID]datadir.Partition{0: {}}}}}
 	latest := new(repository.LatestSnapshot)
 	latest.MinAppliedLSN = 120
 	r.catchUp(&metadata.Partition{Known: datadir.Partition{Applied: 120}, Older: []snapshots.Segment{{BaseLSN: 1}}}, latest, new(leftover))

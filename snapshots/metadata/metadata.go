@@ -67,7 +67,7 @@ func Begin(partitions []Partition, servers, workers Group) []Document {
 		if len(p.Workers) == 0 {
 			p.Workers = workers.Nodes
 		}
-		documents = append(documents, document(fmt.Sprint("pp_epoch_", p.ID), cluster.Version(p.Known.Version), map[string]any{
+		documents = append(documents, document(fmt.Sprint("pp_epoch_", p.ID), p.Known.Version, map[string]any{
 			"epoch": p.Known.Epoch, "leader_metadata": nil, "next": nil,
 			"current": map[string]any{
 				"version": p.Known.Replicas + 1, "replica_set": numbers(p.Workers), "replication": workers.Replication.String(), "context": struct{}{}, "modified_at": 1,

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"restate-lint/internal/testrocksdb"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/rocksdb"
 )
@@ -36,7 +37,7 @@ func checked(t *testing.T, files fs.FS, size int) {
 	runtime.ReadMemStats(&after)
 	_, _ = Partitions(files, "m")
 	_, _ = Snapshot(files, "m", 0)
-	_, _ = Records(files, "m", map[uint64]uint64{0: 1, 1<<32 | 3: 2})
+	_, _ = Records(files, "m", map[cluster.LogletID]uint64{0: 1, 1<<32 | 3: 2})
 	if got, limit := after.TotalAlloc-before.TotalAlloc, uint64(max(size, 1<<10))<<10; got > limit {
 		t.Errorf("%d bytes allocated for %d", got, size)
 	}

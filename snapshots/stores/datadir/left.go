@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/rocksdb"
 	"restate-lint/snapshots/stores/wire"
@@ -22,13 +23,13 @@ type Record struct{ Offset, Written uint64 }
 
 // Records returns the records that a log server has, in ascending order of their offsets, by the ids of their loglets: of those that are asked for, and from
 // the given offsets on. Trimmed ones may still be there. The name is that of the folder log-store. The error says that some may be missing.
-func Records(fsys fs.FS, name string, from map[uint64]uint64) (map[uint64][]Record, error) {
+func Records(fsys fs.FS, name string, from map[cluster.LogletID]uint64) (map[cluster.LogletID][]Record, error) {
 	dir, err := openDirectory(fsys, name)
 	if err != nil {
 		return nil, err
 	}
-	key := func(id, offset uint64) []byte {
-		return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte{recordKey}, id), offset)
+	key := func(id cluster.LogletID, offset uint64) []byte {
+		return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte{recordKey}, uint64(id)), offset)
 	}
 	wanted := func(after, last []byte) bool {
 		for id, offset := range from {
@@ -38,12 +39,12 @@ func Records(fsys fs.FS, name string, from map[uint64]uint64) (map[uint64][]Reco
 		}
 		return false
 	}
-	records := make(map[uint64][]Record)
+	records := make(map[cluster.LogletID][]Record)
 	for entry := range dir.db.Writes("data", wanted) {
 		if len(entry.Key) != logletKeySize+8 || entry.Key[0] != recordKey {
 			continue
 		}
-		id, offset := binary.BigEndian.Uint64(entry.Key[1:]), binary.BigEndian.Uint64(entry.Key[logletKeySize:])
+		id, offset := cluster.LogletID(binary.BigEndian.Uint64(entry.Key[1:])), binary.BigEndian.Uint64(entry.Key[logletKeySize:])
 		if least, ok := from[id]; ok && offset >= least {
 			records[id] = append(records[id], Record{offset, written(entry.Value)})
 		}
@@ -90,16 +91,17 @@ const (
 // A Partition is what a partition store says of itself.
 type Partition struct {
 	// Applied is the LSN of the last record that it has applied; 0 if the store was made, and nothing of it reached the disk.
-	Applied uint64
+	Applied cluster.LSN
 	// Services and Rules are the service registry and the rule book, as the metadata store keeps them; nil if there are none.
 	Services, Rules []byte
 	// Epoch is that of the newest leader, and Replicas the version of the replica set. Version is that of the document in the metadata store that had both.
 	// The partition takes over nothing older. They are 0 if the store does not have them.
-	Epoch, Replicas, Version uint64
+	Epoch             cluster.LeaderEpoch
+	Replicas, Version cluster.Version
 }
 
 // Partitions returns the partition stores of a node, by their ids. The name is that of the folder db. The error says that some may be missing, or too old.
-func Partitions(fsys fs.FS, name string) (map[uint16]Partition, error) {
+func Partitions(fsys fs.FS, name string) (map[cluster.PartitionID]Partition, error) {
 	db, err := rocksdb.Open(fsys, name)
 	if err != nil {
 		return nil, err
@@ -108,7 +110,7 @@ func Partitions(fsys fs.FS, name string) (map[uint16]Partition, error) {
 }
 
 // Snapshot returns the partition of a snapshot, whose tables make no whole database. The name is that of its folder.
-func Snapshot(fsys fs.FS, name string, id uint16) (p Partition, err error) {
+func Snapshot(fsys fs.FS, name string, id cluster.PartitionID) (p Partition, err error) {
 	db, err := rocksdb.Open(fsys, name)
 	if err != nil {
 		return p, err
@@ -120,8 +122,8 @@ func Snapshot(fsys fs.FS, name string, id uint16) (p Partition, err error) {
 	return p, err
 }
 
-func partitionsOf(db *rocksdb.DB) map[uint16]Partition {
-	partitions := make(map[uint16]Partition)
+func partitionsOf(db *rocksdb.DB) map[cluster.PartitionID]Partition {
+	partitions := make(map[cluster.PartitionID]Partition)
 	for _, family := range db.Families() {
 		id, err := strconv.ParseUint(strings.TrimPrefix(family, partitionFamily), 10, 16)
 		if err != nil || !strings.HasPrefix(family, partitionFamily) {
@@ -139,18 +141,17 @@ func partitionsOf(db *rocksdb.DB) map[uint16]Partition {
 				newest[key], values[key] = entry.Sequence, slices.Clone(entry.Value)
 			}
 		}
-		applied := values[string(first)]
-		if applied == nil {
-			partitions[uint16(id)] = Partition{}
-			continue
+		var p Partition
+		if applied := values[string(first)]; applied != nil {
+			p.Applied = cluster.LSN(wire.Protobuf(applied[1:]).Number(1))
+			p.Services, p.Rules = values[string(variable(serviceRegistry))], values[string(variable(ruleBook))]
+			if epoch := values[string(variable(leaderEpoch))]; epoch != nil {
+				leader := wire.Bilrost(epoch[1:]) // what cannot be read stays 0
+				p.Version, p.Epoch = cluster.Version(leader.Number(1)), cluster.LeaderEpoch(leader.Number(3))
+				p.Replicas = cluster.Version(leader.Message(4).Message(1).Number(1))
+			}
 		}
-		p := Partition{Applied: wire.Protobuf(applied[1:]).Number(1), Services: values[string(variable(serviceRegistry))], Rules: values[string(variable(ruleBook))]}
-		if epoch := values[string(variable(leaderEpoch))]; epoch != nil {
-			leader := wire.Bilrost(epoch[1:]) // what cannot be read stays 0
-			p.Version, p.Epoch = leader.Number(1), leader.Number(3)
-			p.Replicas = leader.Message(4).Message(1).Number(1)
-		}
-		partitions[uint16(id)] = p
+		partitions[cluster.PartitionID(id)] = p
 	}
 	return partitions
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"restate-lint/internal/testrocksdb"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/stores"
 )
 
@@ -33,9 +34,9 @@ func TestRecordsAreThoseOfAScan(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all, from := make(map[uint64][]Record), make(map[uint64]uint64)
+	all, from := make(map[cluster.LogletID][]Record), make(map[cluster.LogletID]uint64)
 	for entry := range dir.db.Scan("data") {
-		id, offset := binary.BigEndian.Uint64(entry.Key[1:]), binary.BigEndian.Uint64(entry.Key[logletKeySize:])
+		id, offset := cluster.LogletID(binary.BigEndian.Uint64(entry.Key[1:])), binary.BigEndian.Uint64(entry.Key[logletKeySize:])
 		all[id] = append(all[id], Record{offset, written(entry.Value)})
 	}
 	for id, offsets := range all {
@@ -100,7 +101,7 @@ func TestLittleIsReadOfLargeDisks(t *testing.T) {
 		return &counted{FS: files}, len(table)
 	}
 	files, size := database("data", records)
-	if found, err := Records(files, "db", map[uint64]uint64{0: 3900}); err != nil || len(found[0]) != 101 || files.bytes > size/20 {
+	if found, err := Records(files, "db", map[cluster.LogletID]uint64{0: 3900}); err != nil || len(found[0]) != 101 || files.bytes > size/20 {
 		t.Errorf("%d records (%v) took %d of %d bytes", len(found[0]), err, files.bytes, size)
 	}
 	files, size = database("data-0", state)
