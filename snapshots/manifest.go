@@ -74,8 +74,8 @@ var storedKey = text.Pattern(`^restatectl (?:.* )?metadata get --key (\S+)$`)
 // askedNode is the node that a query was for. `restate-lint capture` asks each one which nodes it sees, and then something that it has to ask all others for.
 var askedNode = text.Pattern(`SELECT '(N\d+)' AS (` + seenBy + `|reached_by)`)
 
-// cutLength is how much of a complaint was kept, in bytes, by captures that do not say how long each answer took.
-const cutLength = 250
+// CutLength is how much of a complaint was kept, in bytes, by captures that do not say how long each answer took.
+const CutLength = 250
 
 // parseManifest returns nil for a text that is no manifest. The sights are of nodes that were asked.
 func parseManifest(source *Source, manifest []byte) (m *Manifest, sights []Sight) {
@@ -151,10 +151,10 @@ func (m *Manifest) see(request *Request, answer gjson.Result, looked *Document) 
 	at := row{document: looked, offset: int64(answer.Get("error").Index)}
 	sights := warned(looked.Source, at.offset, problem)
 	for _, sight := range sights {
-		if id := sight.Of.ID; sight.State != Alive {
-			request.unreached = append(request.unreached, id)
-			if m.why[id] == "" && sight.Reason != Throttled {
-				m.why[id] = sight.Reason
+		if sight.State != Alive {
+			request.unreached = append(request.unreached, sight.Of.ID)
+			if m.why[sight.Of.ID] == "" && sight.Reason != Throttled {
+				m.why[sight.Of.ID] = sight.Reason
 			}
 		}
 	}
@@ -169,7 +169,7 @@ func (m *Manifest) see(request *Request, answer gjson.Result, looked *Document) 
 	if request.Failed && node[2] == seenBy && id > 0 {
 		sights = append(sights, asked(at, id, problem))
 	} else if !request.Failed && node[2] != seenBy {
-		all := len(problem) < cutLength || answer.Get("seconds").Exists() // else it may name more nodes than were kept
+		all := len(problem) < CutLength || answer.Get("seconds").Exists() // else it may name more nodes than were kept
 		all = all && (problem == "" || len(sights) > 0)                   // or name them in another way
 		sights = append(sights, Sight{row: at, By: id, Of: cluster.GenerationalNodeID{ID: id}, State: Alive, Asked: all})
 	}

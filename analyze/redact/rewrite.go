@@ -217,9 +217,6 @@ func (r *rewriter) value(out []byte, v gjson.Result, fields list, at *place) []b
 	return append(out, v.Raw...)
 }
 
-// cutLength is how much captures keep of a complaint, in bytes. Whether it was cut off tells whether it names all nodes.
-const cutLength = 250
-
 // text rewrites a text that stands at a place.
 func (r *rewriter) text(at *place, fields list, text string) string {
 	if text == "" || at.stays.MatchString(text) {
@@ -243,8 +240,8 @@ func (r *rewriter) text(at *place, fields list, text string) string {
 		}
 	case "MESSAGE":
 		said := r.message(listed().complaints, text)
-		if len(text) >= cutLength {
-			said += strings.Repeat(".", max(cutLength-len(said), 0))
+		if len(text) >= snapshots.CutLength { // whether it was cut off tells whether it names all nodes
+			said += strings.Repeat(".", max(snapshots.CutLength-len(said), 0))
 		}
 		return said
 	case "SETTING":
@@ -562,7 +559,7 @@ func (r *rewriter) variable(name string) string {
 	if !strings.HasPrefix(name, ofRestate) {
 		return r.name(name)
 	}
-	return ofRestate + strings.ToUpper(strings.NewReplacer(".", "__", "-", "_").Replace(r.settingName(settingOf(name))))
+	return settings.VariableOf(r.settingName(settingOf(name)))
 }
 
 // settingOf is the setting that a variable is for. Any other name stays.

@@ -182,7 +182,7 @@ func (s *Server) Spelt(setting, here string) string {
 	if s.InFile(here) || e != nil && !strings.HasPrefix(e.written, prefix) {
 		return setting
 	}
-	return variableOf(setting)
+	return VariableOf(setting)
 }
 
 // Missing returns what must stand beside the settings that somebody set, by the setting or the table that needs it.

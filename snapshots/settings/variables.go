@@ -33,7 +33,8 @@ func settingOf(variable string) string {
 	return strings.ToLower(strings.NewReplacer("__", ".", "_", "-").Replace(name))
 }
 
-func variableOf(setting string) string {
+// VariableOf is the variable that sets a setting.
+func VariableOf(setting string) string {
 	return prefix + strings.ToUpper(strings.NewReplacer(".", "__", "-", "_").Replace(setting))
 }
 

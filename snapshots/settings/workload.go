@@ -231,7 +231,7 @@ func (w *workload) findData(s *Server) {
 
 // findHost looks whether something has the host of the advertised address.
 func (w *workload) findHost() {
-	address, err := url.Parse(cmp.Or(last(w.variables, variableOf("advertised-address")), "//"+last(w.variables, variableOf("advertised-host"))))
+	address, err := url.Parse(cmp.Or(last(w.variables, VariableOf("advertised-address")), "//"+last(w.variables, VariableOf("advertised-host"))))
 	if err != nil || strings.ContainsAny(address.Hostname(), "<>{}") {
 		return
 	}
