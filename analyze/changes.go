@@ -85,10 +85,9 @@ func Compare(before, after *Picture) *Difference {
 			}
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(before.Nodesets)) {
-		if now, known := after.Nodesets[id]; known && !now.same(*before.Nodesets[id]) {
-			changed(numberedEntity("log", id.Log()), "nodes of segment", *before.Nodesets[id], *now)
-		}
+	for _, id := range slices.Sorted(maps.Keys(before.Chains)) {
+		edits := [2]string{"log", "nodes of segment"}
+		changes[edits] = append(changes[edits], editedSegments(before.Chains[id], after.Chains[id])...)
 	}
 	d := &Difference{Events: []Event{}, Findings: []FindingChange{}, Unseen: orEmpty(slices.Sorted(maps.Keys(unseen)))}
 	for _, fact := range facts {
@@ -101,6 +100,27 @@ func Compare(before, after *Picture) *Difference {
 	d.addFindings(before, after)
 	d.Headline = anotherCluster(before.Facts[WholeCluster], after.Facts[WholeCluster])
 	return d
+}
+
+// editedSegments has a change for each segment of a log that has other nodes afterwards.
+func editedSegments(before, after *snapshots.Log) (changes []*FactChange) {
+	log := numberedEntity("log", before.ID)
+	was, is := placements(before), placements(after)
+	var last [2]*snapshots.Placement // many segments in a row share theirs
+	var change *FactChange
+	for _, index := range slices.Sorted(maps.Keys(was)) {
+		pair := [2]*snapshots.Placement{was[index], is[index]}
+		if pair[1] == nil || slices.Equal(pair[0].Nodeset, pair[1].Nodeset) {
+			continue
+		}
+		if pair != last {
+			last, change = pair, &FactChange{log.Name, log.ID, nodeSet(pair[0].Nodeset), nodeSet(pair[1].Nodeset)}
+		}
+		if !change.Before.same(change.After) {
+			changes = append(changes, change)
+		}
+	}
+	return changes
 }
 
 // anotherCluster says so if the fingerprint changed, or the name where nothing has the fingerprint: no cluster gets another one. A server that finds an

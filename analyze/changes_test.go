@@ -17,6 +17,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/rules"
+	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/reading"
 )
@@ -238,14 +239,18 @@ func TestManyChangesAreSummedUp(t *testing.T) {
 }
 
 func TestEditedSegmentsAreToldInTheirOrder(t *testing.T) {
-	before, after := make(map[cluster.LogletID]*analyze.Value), make(map[cluster.LogletID]*analyze.Value)
+	before, after := &snapshots.Log{ID: 1}, &snapshots.Log{ID: 1}
 	var want, got []string
 	for segment := range cluster.SegmentIndex(8) {
-		id, other := cluster.NewLogletID(1, segment), cluster.NodeID(segment+2)
-		before[id], after[id] = &analyze.Value{Text: "N1 " + other.String(), Nodes: []cluster.NodeID{1, other}}, &analyze.Value{Text: "N1", Nodes: []cluster.NodeID{1}}
+		other := cluster.NodeID(segment + 2)
+		before.Segments = append(before.Segments, snapshots.Segment{Index: segment, Placement: &snapshots.Placement{Nodeset: []cluster.NodeID{1, other}}})
+		after.Segments = append(after.Segments, snapshots.Segment{Index: segment, Placement: &snapshots.Placement{Nodeset: []cluster.NodeID{1}}})
 		want = append(want, "segment edited: no longer on "+other.String())
 	}
-	for _, e := range analyze.Compare(&analyze.Picture{Nodesets: before}, &analyze.Picture{Nodesets: after}).Events {
+	picture := func(log *snapshots.Log) *analyze.Picture {
+		return &analyze.Picture{Chains: map[cluster.LogID]*snapshots.Log{log.ID: log}}
+	}
+	for _, e := range analyze.Compare(picture(before), picture(after)).Events {
 		got = append(got, e.What)
 	}
 	if !slices.Equal(got, want) {

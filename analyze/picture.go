@@ -20,8 +20,8 @@ import (
 type Picture struct {
 	// Facts has nothing of what was not captured.
 	Facts map[Entity]Facts
-	// Nodesets are those of all segments. They never change, unless somebody edits the metadata.
-	Nodesets map[cluster.LogletID]*Value
+	// Chains have the nodesets of all segments. These never change, unless somebody edits the metadata.
+	Chains map[cluster.LogID]*snapshots.Log
 	// Findings have every fingerprint once.
 	Findings []rules.Finding
 
@@ -36,7 +36,7 @@ const justStarted = 2 * time.Minute
 
 // PictureOf takes the picture of a result.
 func PictureOf(r *Result) *Picture {
-	p := &Picture{Facts: make(map[Entity]Facts), Nodesets: make(map[cluster.LogletID]*Value), Findings: r.Findings, outcomes: make(map[string]Outcome)}
+	p := &Picture{Facts: make(map[Entity]Facts), Chains: make(map[cluster.LogID]*snapshots.Log), Findings: r.Findings, outcomes: make(map[string]Outcome)}
 	for _, o := range r.Outcomes {
 		p.outcomes[o.Rule] = o
 	}
@@ -200,8 +200,8 @@ func (p *Picture) serverSettings(live *snapshots.Live) {
 const ofAll = "value"
 
 func (p *Picture) logs(s *snapshots.Snapshot, used *snapshots.Memory) {
-	placed := make(map[*snapshots.Placement]*Value) // many segments share one
 	for log := range used.Logs.All() {
+		p.Chains[log.ID] = log
 		facts, tail := p.of(numberedEntity("log", log.ID)), log.Tail()
 		if tail == nil {
 			continue
@@ -212,23 +212,29 @@ func (p *Picture) logs(s *snapshots.Snapshot, used *snapshots.Memory) {
 			facts.count("start", uint64(log.Head().BaseLSN))
 		}
 		facts.add("state", SealedSegment)
-		for i := range log.Segments {
-			if segment := &log.Segments[i]; segment.Placement != nil {
-				if placed[segment.Placement] == nil {
-					placed[segment.Placement] = new(nodeSet(segment.Placement.Nodeset))
-				}
-				p.Nodesets[cluster.NewLogletID(log.ID, segment.Index)] = placed[segment.Placement]
-			}
-		}
 		if tail.Kind != snapshots.SealMarker {
 			facts.add("state", OpenSegment)
 			facts.count("segment", uint64(tail.Index))
 		}
 		if tail.Placement != nil {
-			facts["nodes"] = *placed[tail.Placement]
+			facts["nodes"] = nodeSet(tail.Placement.Nodeset)
 			facts.add("replication", tail.Placement.Replication)
 		}
 	}
+}
+
+// placements are those of the segments of a log, by their index. The log may be nil.
+func placements(log *snapshots.Log) map[cluster.SegmentIndex]*snapshots.Placement {
+	if log == nil {
+		return nil
+	}
+	placed := make(map[cluster.SegmentIndex]*snapshots.Placement, len(log.Segments))
+	for i := range log.Segments {
+		if segment := &log.Segments[i]; segment.Placement != nil {
+			placed[segment.Index] = segment.Placement
+		}
+	}
+	return placed
 }
 
 func (p *Picture) partitions(s *snapshots.Snapshot, used *snapshots.Memory) {

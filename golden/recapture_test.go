@@ -15,6 +15,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/golden"
+	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/reading"
 )
 
@@ -25,7 +26,15 @@ func TestCapturingAgainChangesNoGolden(t *testing.T) {
 	picture := func(capture reading.Capture) []byte { // has all that goldens have, and more
 		result := check(t, capture)
 		g := &golden.Golden{Capture: string(result.Name), Picture: analyze.PictureOf(result)}
-		return fmt.Appendln(g.Encode(), g.Nodesets)
+		nodesets := make(map[cluster.LogletID][]cluster.NodeID)
+		for id, log := range g.Chains {
+			for _, segment := range log.Segments {
+				if segment.Placement != nil {
+					nodesets[cluster.NewLogletID(id, segment.Index)] = slices.Sorted(slices.Values(segment.Placement.Nodeset))
+				}
+			}
+		}
+		return fmt.Appendln(g.Encode(), nodesets)
 	}
 	want := make([][]byte, len(all))
 	for i, capture := range all {
