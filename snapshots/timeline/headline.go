@@ -100,7 +100,7 @@ func (t *Timeline) sentence(o outage) string {
 	switch {
 	case !slices.ContainsFunc(o, func(s silence) bool { return s.To != 0 }):
 		return fmt.Sprintf("%s since %s.", lasts, at)
-	case len(o) > 8 || most-least < 2*second && span.To != 0:
+	case len(o) > 8 || span.To != 0 && (most-least < 2*second || wording.Length(least) == wording.Length(most)):
 		return fmt.Sprintf("%s for %s%s, from %s on.", what, atLeast[span.AtLeast], wording.Between(least, most), at)
 	}
 	var parts []string

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"restate-lint/snapshots/cluster"
@@ -118,11 +119,11 @@ func (v *view) explains(s Interval, r, next reign, about []message) bool {
 			why = append(why, Interval{From: away.From, To: away.end() + soon})
 		}
 	}
-	for _, m := range within(about, s.From, end) {
+	for _, m := range within(about, s.From, end+1) {
 		if m.fails() {
 			why = append(why, Interval{From: m.At - briefly, To: m.Last + 2*briefly})
-		} else if m.Kind == serverlog.NotLed || m.Kind == serverlog.Extended {
-			why = append(why, Interval{From: m.At - briefly, To: m.Last + soon})
+		} else if m.Kind == serverlog.NotLed || m.Kind == serverlog.Extended || m.Kind == serverlog.CaughtUp && m.At == end {
+			why = append(why, Interval{From: m.At - max(m.Wait, briefly), To: m.Last + soon})
 		}
 	}
 	return merged(why)[0].To >= end && (v.whole || s.From >= v.complete+sameMoment)
@@ -151,7 +152,7 @@ func (v *view) shownReigns(about []message) (reigns []reign) {
 	add := func(from Time, n *node) {
 		reigns = append(reigns, reign{Interval: Interval{From: max(from, v.complete)}, node: n})
 	}
-	var replicas []cluster.NodeID // those that ran the partition before any log says that it moved
+	replicas := slices.Collect(maps.Keys(v.nodes)) // those that may have run the partition before any log says that it moved
 	if i := slices.IndexFunc(about, func(m message) bool { return m.Kind == serverlog.Moved }); i >= 0 {
 		replicas = about[i].Nodes
 		leader := v.node(preferred(about[i]))
@@ -172,14 +173,15 @@ func (v *view) shownReigns(about []message) (reigns []reign) {
 		}
 		replaces := m.Kind == serverlog.AppendFailed || m.Kind == serverlog.NotLed
 		if m.Kind == serverlog.Extended && leader == nil {
-			if away := v.lastToLeave(replicas, m.At); away != nil {
+			if away := v.lastToLeave(replicas, m.At-m.Wait); away != nil {
 				add(away.From, v.node(away.node))
 			} else {
 				replaces = m.Wait > 0
 			}
 		}
-		for _, away := range within(v.away, m.At-sameMoment, m.At+1) { // the writer replaces the one that just left
-			if n := v.node(away.node); replaces && (leader == nil || !leader.isAway(m.At, 0)) && n != by && n != leader {
+		for _, away := range within(v.away, m.At-briefly, m.At+1) { // the writer replaces the one that just left; behind a cut, that takes longer
+			n := v.node(away.node)
+			if just := m.At-away.From <= sameMoment || leader == nil && away.Cause == CutOff; replaces && just && (leader == nil || !leader.isAway(m.At, 0)) && n != by && n != leader {
 				add(away.From, n)
 			}
 		}
@@ -195,12 +197,15 @@ func (v *view) shownReigns(about []message) (reigns []reign) {
 			reigns = append(reigns, reign{Interval: Interval{From: m.At}, node: by, heard: true})
 		}
 	}
+	if away := v.lastToLeave(replicas, v.To); away != nil && reigns == nil {
+		add(away.From, v.node(away.node))
+	}
 	return reigns
 }
 
 // caughtUp is when a node serves that just gave a log a new segment: it may still have to read the log.
 func caughtUp(about []message, extended message) Time {
-	for _, m := range some(about, extended.At, extended.At+minute) {
+	for _, m := range some(about, extended.At, never) {
 		if m.Kind == serverlog.CaughtUp && m.By == extended.By && m.At-m.Wait <= extended.At {
 			return m.At
 		}

@@ -71,3 +71,12 @@ func TestReplicasTellTheLeader(t *testing.T) {
 		}
 	}
 }
+
+// It does not matter who led a partition if no node runs.
+func TestNothingAnswersWhenTheOnlyServerHasStopped(t *testing.T) {
+	got := timeline.New(readLog(t, "20 INFO restate_server::signal: Received signal, starting shutdown. signal=SIGTERM",
+		"20.1 INFO restate_worker: Partition processor stopped partition_id=0"))
+	if got.Headline != "Partition 0 has not answered since 07:00:20." {
+		t.Error(got.Headline)
+	}
+}

@@ -30,7 +30,7 @@ func TestIncidentsAreToldToThreeSeconds(t *testing.T) {
 	const off = 3 * time.Second
 	var truths map[string]testincident.Truth
 	content, err := os.ReadFile(stories + "truth.json")
-	if err != nil || json.Unmarshal(content, &truths) != nil || len(truths) != 3 {
+	if err != nil || json.Unmarshal(content, &truths) != nil || len(truths) != 4 {
 		t.Fatal(len(truths), err)
 	}
 	for name, truth := range truths {
@@ -60,6 +60,8 @@ func TestTheRightCulprit(t *testing.T) {
 	for path, words := range map[string]struct{ says, never []string }{
 		stories + "crash-while-restarting.tar.gz": {[]string{"restate-0 crashed while restate-1 restarted", "restate-1 crashed"}, []string{"by hand"}},
 		stories + "restart-in-a-hurry.tar.gz":     {[]string{"a, b and c were restarted one after the other"}, []string{"by hand", "crashed"}},
+		stories + "one-server-1.6.2.tar.gz":       {[]string{"No partition answered for 21 s", "solo stopped on purpose"}, nil},
+		stories + "slow-start-1.6.2.tar.gz":       {[]string{"No partition answered for 2 min", "n1, n2 and n3 crashed at the same moment"}, []string{"by hand"}},
 		stories + "endpoint-down.tar.gz":          {[]string{"The service at 127.0.0.1:25239 did not answer", "That is not the cluster"}, nil},
 		stories + "links-cut.tar.gz":              {[]string{"e1 and e2 did not reach each other", "e2 and e3 did not reach each other"}, []string{"by hand", "crashed"}},
 		stories + "disk-full.tar.gz":              {[]string{"Not known", "The server takes no records until somebody restarts it: the disk is full"}, nil},
