@@ -14,8 +14,14 @@ import (
 // Join puts together what each server wrote: into rotated files, standard output and standard error, or what a tool split up. All logs are of
 // one cluster. Logs that were joined before stay as they are.
 func Join(logs []*Log) (joined []*Log) {
+	turn := func(l *Log) Time { // standard error comes last: it fits anywhere
+		if l.OnlyWarns() {
+			return 1 << 62
+		}
+		return l.First
+	}
 	servers := make(map[string]*Log)
-	for _, log := range slices.SortedStableFunc(slices.Values(logs), func(a, b *Log) int { return cmp.Compare(a.turn(), b.turn()) }) {
+	for _, log := range slices.SortedStableFunc(slices.Values(logs), func(a, b *Log) int { return cmp.Compare(turn(a), turn(b)) }) {
 		if log.Processes != nil {
 			joined = append(joined, log)
 			continue
@@ -36,14 +42,6 @@ func Join(logs []*Log) (joined []*Log) {
 	identify(joined)
 	compareClocks(joined)
 	return joined
-}
-
-// turn puts the files of a server into their order. Standard error comes last: it fits anywhere.
-func (l *Log) turn() Time {
-	if l.OnlyWarns() {
-		return 1 << 62
-	}
-	return l.First
 }
 
 // rotation matches the parts of names that do not tell servers apart: error.log and out.log, dates, and files that are only counted.

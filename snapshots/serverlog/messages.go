@@ -23,7 +23,6 @@ const (
 	Up                        // the process does all its work
 	Stopping                  // somebody stops the process
 	Ending                    // it stops for whatever reason, and is wrong about others from then on
-	Ended                     // the last message of a process that stopped in order
 	Failed                    // why a process ends
 
 	Died         // the writer takes Peer for dead, and heard of it last before Wait; Number is 1 if it had just heard of it again
@@ -84,7 +83,6 @@ var forms = map[string]form{
 	"Restate node roles [":                  {kind: Up},
 	"Received signal, starting shutdown":    {kind: Stopping},
 	"** Shutdown requested":                 {kind: Ending},
-	"Restate has gracefully shutdown in ":   {kind: Ended},
 	"Shutting down: task ":                  {kind: Failed},
 	"Restate application failed":            {kind: Failed},
 

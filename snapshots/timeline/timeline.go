@@ -191,7 +191,12 @@ type Absence struct {
 }
 
 // because is a reason behind a message; empty if it is not known.
-func because(reason serverlog.Reason) string { return strings.TrimSuffix(": "+string(reason), ": ") }
+func because(reason serverlog.Reason) string {
+	if reason == "" {
+		return ""
+	}
+	return ": " + string(reason)
+}
 
 // A Cause is how an absence began.
 type Cause string
