@@ -3,12 +3,17 @@ package format_test
 import (
 	"bytes"
 	"errors"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"golang.org/x/tools/txtar"
+
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/reading"
 )
 
 // printedOf is a report in a format, as the command line prints it.
@@ -57,6 +62,40 @@ func TestASavedReportGivesTheSameBytes(t *testing.T) {
 	eachCapture(t, func(t *testing.T, s *snapshots.Snapshot) { same(t, report(t, s)) })
 	same(t, everyKind(t))
 	same(t, analyze.NewReport("1"))
+}
+
+// A problem leaves out a step that the plan has for more nodes. A saved report tells that by the action.
+func TestASavedReportRepeatsNoStepOfThePlan(t *testing.T) {
+	paths, _ := filepath.Glob("../../snapshots/condition/testdata/network/*.txtar")
+	if len(paths) == 0 {
+		t.Fatal("there are no captures")
+	}
+	for _, path := range paths {
+		archive, err := txtar.ParseFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files, err := txtar.FS(archive)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var names []string
+		for _, file := range archive.Files {
+			names = append(names, file.Name)
+		}
+		s, err := reading.Read("capture", files, names...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		result := analyze.Check(s, rules.All(), analyze.Options{})
+		if err := result.Locate(); err != nil {
+			t.Fatal(err)
+		}
+		report, text := analyze.NewReport("1", result), format.Formats()[0]
+		if want, got := printedOf(t, text, report), printedOf(t, text, saved(t, report)); !bytes.Equal(got, want) {
+			t.Errorf("%s:\n%s\nafter it was saved:\n%s", path, want, got)
+		}
+	}
 }
 
 func TestTextOfASavedReportHasPositionsAndNoExcerpts(t *testing.T) {

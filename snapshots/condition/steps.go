@@ -18,7 +18,7 @@ type Step struct {
 	Proof Text `json:"proof"`
 	Risk  Risk `json:"risk,omitempty"`
 	// Need is its row in the table of actions; empty for a remedy that only one rule has.
-	Need Need `json:"-"`
+	Need Need `json:"action,omitempty"`
 	// About is what the action is done to.
 	About About `json:"-"`
 }
