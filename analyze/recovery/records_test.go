@@ -39,7 +39,7 @@ func TestLogsAreReadUpToAMissingRecord(t *testing.T) {
 				}
 			}
 		}
-		p := l.follow(metadata.Partition{Partition: snapshots.Partition{Log: log}, Known: datadir.Partition{Applied: cluster.LSN(start)}}, &snapshots.Log{ID: log, Segments: chain})
+		p := l.follow(metadata.Partition{Partition: snapshots.Partition{Log: log}, Known: datadir.Partition{Applied: start}}, &snapshots.Log{ID: log, Segments: chain})
 		if p.Until != until || p.Gone != uint64(max(next-1, until)-until) || p.Cut != (until != next-1) {
 			t.Fatalf("up to %d with %d gone (cut: %v), and it is up to %d of %d", p.Until, p.Gone, p.Cut, until, next-1)
 		}
@@ -84,7 +84,7 @@ func TestPartitionsGoOnWithWhatTheyHave(t *testing.T) {
 				l.records[id] = append(l.records[id], datadir.Record{Offset: offset})
 			}
 		}
-		begin := metadata.Partition{Partition: *s.Partitions.Get(0), Known: datadir.Partition{Applied: cluster.LSN(test.kept)}}
+		begin := metadata.Partition{Partition: *s.Partitions.Get(0), Known: datadir.Partition{Applied: test.kept}}
 		if p := l.follow(begin, s.Logs.Get(0)); p.Until != test.until || p.Gone != uint64(max(test.until, 100)-test.until) || p.Cut != test.anew {
 			t.Errorf("%+v: got %+v", test, p)
 		}
@@ -104,7 +104,7 @@ func TestLogsThatMayGoOn(t *testing.T) {
 			t.Errorf("%s: %+v", name, p)
 		}
 	}
-	sealed := &snapshots.Log{Segments: append(log.Segments, snapshots.Segment{BaseLSN: 8, Loglet: cluster.LogletID(id + 1), Placement: log.Segments[0].Placement})}
+	sealed := &snapshots.Log{Segments: append(log.Segments, snapshots.Segment{BaseLSN: 8, Loglet: id + 1, Placement: log.Segments[0].Placement})}
 	if p := new(leftover).follow(metadata.Partition{}, sealed); p.Gone != 0 || !p.Cut {
 		t.Errorf("nobody has the open segment, and the lost records are counted: %+v", p)
 	}
