@@ -215,7 +215,7 @@ func (p *paper) read(left *PartitionLeft) {
 	stored := slices.ContainsFunc(p.left, func(c *Copy) bool {
 		return !slices.Contains(p.moved, c.node.ID) && c.partitions[left.Partition].Applied == begin
 	})
-	p.unless(begin == 0 || stored || latest != nil && latest.MinAppliedLSN <= cluster.LSN(begin), "nobody has partition %d up to %d", left.Partition, begin)
+	p.unless(begin == 0 || stored || latest != nil && latest.MinAppliedLSN <= begin, "nobody has partition %d up to %d", left.Partition, begin)
 	p.unless(latest == nil || latest.MinAppliedLSN <= left.Until, "partition %d ends before its snapshot", left.Partition)
 	p.unless(log.Segments[0].BaseLSN <= begin+1 && log.Tail().BaseLSN == left.Until+1, "log %d does not lead from %d to %d", log.ID, begin, left.Until)
 	for _, segment := range log.Segments[:len(log.Segments)-1] {
