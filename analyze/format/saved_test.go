@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/reading"
 )
 
@@ -176,4 +177,18 @@ func FuzzSavedReport(f *testing.F) {
 			checkFormat(t, f, report)
 		}
 	})
+}
+
+// Older reports do not say that a headline begins with a node. As n3, it would be the name of one.
+func TestAnOlderReportKeepsTheIDOfANode(t *testing.T) {
+	s, err := reading.Open("../../snapshots/testdata/captures/healthy-3node-1.7.12")
+	if err != nil {
+		t.Fatal(err)
+	}
+	result := analyze.Check(s, nil, analyze.Options{})
+	result.Condition.Headline, result.Condition.Topic = condition.Verbatim("N3 may have lost records."), ""
+	result.Condition.Basis = condition.Observed
+	if line := format.Line(saved(t, analyze.NewReport("1", result)).Captures[0]); !strings.HasSuffix(line, ", but N3 may have lost records.") {
+		t.Error(line)
+	}
 }
