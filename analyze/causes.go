@@ -2,12 +2,12 @@ package analyze
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/worlds"
 )
 
@@ -256,27 +256,25 @@ func (r *Result) Problems() (problems []*Problem) {
 	}
 	type group struct {
 		rule string
-		idle bool // notes that cause nothing: nobody has to read them
-		todo int  // what to do about a setting, counted from 1
+		idle bool   // notes that cause nothing: nobody has to read them
+		todo string // what to do about a setting
 	}
-	var todo []condition.Text
+	place := make(map[*rules.Finding]int)
 	counting, groups := slices.Collect(r.Counting), make(map[group][]*rules.Finding)
 	explained := effects.follow(counting)
-	for _, f := range counting {
+	for i, f := range counting {
+		place[f] = i
 		of := group{rule: f.Rule, idle: f.Severity == rules.Note && len(effects[f.Fingerprint]) == 0}
 		if f.Subject.Document == "restate.toml" && len(f.Steps) > 0 {
-			if !slices.ContainsFunc(todo, f.Steps[0].Do.Same) {
-				todo = append(todo, f.Steps[0].Do)
-			}
-			of.todo = 1 + slices.IndexFunc(todo, f.Steps[0].Do.Same)
+			of.todo = f.Steps[0].Do.Key()
 		}
 		if !explained[f] {
 			groups[of] = append(groups[of], f)
 		}
 	}
 	for _, causes := range groups {
-		explained := effects.follow(causes)
-		p := &Problem{Causes: causes, Effects: slices.DeleteFunc(slices.Clone(counting), func(f *rules.Finding) bool { return !explained[f] })}
+		explained := slices.SortedFunc(maps.Keys(effects.follow(causes)), func(a, b *rules.Finding) int { return place[a] - place[b] })
+		p := &Problem{Causes: causes, Effects: slices.DeleteFunc(explained, func(f *rules.Finding) bool { return f.Suppressed != nil })}
 		for _, f := range p.Findings() {
 			p.Severity = max(p.Severity, f.Severity)
 			p.Outage = p.Outage || f.Severity == rules.Error && slices.Contains(outages, f.Rule)

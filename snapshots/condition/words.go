@@ -111,6 +111,14 @@ func (t Text) Same(other Text) bool {
 	})
 }
 
+// Key is equal for texts that are the same, so that a map can have them.
+func (t Text) Key() (key string) {
+	for _, s := range t {
+		key += fmt.Sprintf("%q %q %v;", s.row, s.Values, s.of)
+	}
+	return key
+}
+
 // beginsWithNodes reports whether the first word will be the id of a node.
 func (t Text) beginsWithNodes() bool { return strings.HasPrefix(string(t[0].row), "{nodes") }
 

@@ -1,0 +1,40 @@
+package analyze_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"restate-lint/analyze"
+	"restate-lint/rules"
+	"restate-lint/snapshots/condition"
+)
+
+// A saved report may have any number of problems. Twenty times as many take about twenty times as long, and not 400 times.
+func BenchmarkManyProblems(b *testing.B) {
+	each := func(problems int) float64 {
+		var result analyze.Result
+		for i := range problems {
+			cause := fmt.Sprint("setting-ignored@", i)
+			result.Findings = append(result.Findings,
+				rules.Finding{Rule: "setting-ignored", Fingerprint: cause, Subject: rules.Subject{Document: "restate.toml"}, Steps: []rules.Step{{Do: condition.Say("Take {} out.", i)}}},
+				rules.Finding{Rule: "node-dead", Fingerprint: fmt.Sprint("node-dead@", i), CausedBy: []string{cause}})
+		}
+		fastest := time.Hour
+		for range 5 {
+			start := time.Now()
+			if found := len(result.Problems()); found != problems {
+				b.Fatalf("%d of %d problems", found, problems)
+			}
+			fastest = min(fastest, time.Since(start))
+		}
+		return float64(fastest) / float64(problems)
+	}
+	for b.Loop() {
+		ratio := each(10_000) / each(500)
+		b.ReportMetric(ratio, "x-few")
+		if ratio > 8 {
+			b.Errorf("each of many problems takes %.1f times as long as one of a few", ratio)
+		}
+	}
+}
