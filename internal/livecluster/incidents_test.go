@@ -223,5 +223,9 @@ func (i *incident) compare() {
 		i.Fatal(err)
 	}
 	i.T.Logf("without answers: %s", saved)
-	truth.Compare(i.T, testincident.Logs(i.T, dir), testincident.MustFind(i.server))
+	mustFind := testincident.MustFind(i.server)
+	if i.server == "1.6.2" || i.server == "1.7.2" {
+		mustFind = testincident.Roughly
+	}
+	truth.Compare(i.T, testincident.Logs(i.T, dir), mustFind)
 }

@@ -32,6 +32,9 @@ const (
 	early   = 500 * time.Millisecond
 	late    = time.Second
 	attempt = 4 * time.Second
+	// Roughly is for mustFind where no log names a leader, and replicas may take long to read their logs. A silence seems to end that much too early
+	// then: with Restate 1.6.2, a follower that gave the log its new segment was ready 2 s before the leader.
+	Roughly = 3 * time.Second
 )
 
 // MustFind is the shortest silence that the logs of a release have to show. Up to 1.7.2 requests waited up to 2.2 s in trials where a leader was
@@ -121,7 +124,13 @@ func (truth Truth) Check(t interface {
 					continue
 				}
 				known = true
-				if most := map[bool]time.Duration{true: attempt, false: late}[silent.AtLeast]; complete && !lasts && (from > early || to < -most) {
+				most := late
+				if silent.AtLeast {
+					most = attempt
+				} else if mustFind == Roughly {
+					most = Roughly
+				}
+				if complete && !lasts && (from > early || to < -most) {
 					t.Errorf("partition %d: %v begins %v and ends %v off", p.ID, silent, from, to)
 				}
 				found[real] = true
