@@ -68,8 +68,8 @@ var stories = []struct {
 		}
 		h.must("nodes", "set-storage-state", "--nodes", "N3", "--storage-state", "provisioning", "--force")
 		h.Restart(3)
-		h.Eventually("see that N3 may have lost records", func() error {
-			if c := h.check().Condition; c.Data != condition.UndecidedData || len(c.Weak)+len(c.Silent) > 0 {
+		h.Eventually("see that N3 has lost records, or may have", func() error { // it is sure if N3 happened to sequence some
+			if c := h.check().Condition; c.Data != condition.UndecidedData && c.Data != condition.AtRisk || len(c.Weak)+len(c.Silent) > 0 {
 				return errors.New(c.Headline.String())
 			}
 			return nil
