@@ -451,8 +451,8 @@ func (r *rescuer) follow() (plan *recovery.Plan) {
 			})
 		}
 		if a.Kind == recovery.FillStore {
-			r.shell("RESTATECTL_ADDRESS=%s %s | grep 'filled before'", r.node(1).address(), step.Command)
-			r.repeat(fmt.Sprintf("[ ! -e %s/nodes.sh ] || sh -e %[1]s/nodes.sh", r.plan)) // as put.sh does after a failure
+			r.repeat(fmt.Sprintf("RESTATECTL_ADDRESS=%s %s | grep 'filled before'", r.node(1).address(), step.Command)) // N1 may be the last to join
+			r.repeat(fmt.Sprintf("[ ! -e %s/nodes.sh ] || sh -e %[1]s/nodes.sh", r.plan))                               // as put.sh does after a failure
 		} else if a.Kind == recovery.AddMembers || a.Kind == recovery.Replicate {
 			r.repeat(step.Command)
 		}
