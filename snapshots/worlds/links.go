@@ -293,7 +293,8 @@ func (e *Evidence) compareClocks() {
 		for j := range e.links {
 			for _, pair := range [][2]int{{j, i}, {i, j}} {
 				way := &e.links[pair[0]][pair[1]]
-				if way.tried != Yes || i == j {
+				told := pair[1] == i && *way == link{Unknown, No} // nobody asked j: it is dead for those that were
+				if way.tried != Yes && !told || i == j {
 					continue
 				}
 				way.seen = Yes
@@ -306,14 +307,15 @@ func (e *Evidence) compareClocks() {
 }
 
 // misjudged reports whether others reach a node, and all of them take it for dead, while it takes some of them for alive, or reaches them as well.
+// A node without the role admin says neither.
 func (e *Evidence) misjudged(i int) bool {
-	dead := false
+	dead, mute := false, len(e.Nodes[i].Roles) > 0 && !e.Nodes[i].Has(cluster.RoleAdmin)
 	for j := range e.links {
 		way, back := e.links[j][i], e.links[i][j]
 		if j != i && way == (link{Yes, Yes}) {
 			return false
 		}
-		dead = dead || way == link{tried: Yes, seen: No} && (back.seen == Yes || back.tried == Yes)
+		dead = dead || way == link{tried: Yes, seen: No} && (back.seen == Yes || back.tried == Yes || mute)
 	}
 	return dead
 }
