@@ -182,7 +182,7 @@ func (l *link) learn(sight *snapshots.Sight) {
 func (e *Evidence) conclude(node *Node, a *account, local bool) {
 	unreached := slices.ContainsFunc(e.links, func(ways []link) bool { return ways[e.at(node.ID)].tried == No })
 	if unreached {
-		a.outside, a.vain = a.outside && !a.spoke, a.vain && !a.spoke // restatectl asked, or ran beside, a node that does not reach it
+		a.outside, a.vain = a.outside && !a.spoke, false // restatectl asked, or ran beside, a node that does not reach it
 	}
 	lost := node.Storage == cluster.StorageDataLoss || node.Storage == cluster.StorageGone
 	dead := a.missed || lost
