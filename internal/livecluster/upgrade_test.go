@@ -5,6 +5,7 @@ package livecluster
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,11 +15,14 @@ import (
 func says(t *testing.T, c *Cluster, when, flag, release, verdict string, want ...string) {
 	t.Helper()
 	report := ""
-	for end := time.Now().Add(20 * time.Second); !strings.HasPrefix(report, verdict) && time.Now().Before(end); time.Sleep(time.Second) {
+	lacks := func(text string) bool { return !strings.HasPrefix(report, verdict) || !strings.Contains(report, text) }
+	want = append(want, verdict)
+	// A node that has just started may lead no partition yet, and so has migrated none.
+	for end := time.Now().Add(time.Minute); slices.ContainsFunc(want, lacks) && time.Now().Before(end); time.Sleep(time.Second) {
 		report = lint(c.Capture("sh"), "upgrade", flag, release, "-")
 	}
-	for _, text := range append(want, verdict) {
-		if !strings.HasPrefix(report, verdict) || !strings.Contains(report, text) {
+	for _, text := range want {
+		if lacks(text) {
 			t.Errorf("%s, upgrade %s %s does not say %q but\n%s", when, flag, release, text, report)
 		}
 	}
