@@ -526,7 +526,7 @@ func (r *rescuer) do(a recovery.Action, step condition.Words, plan *recovery.Pla
 			}
 		}
 	case recovery.MovePartitions:
-		r.shell("mv %s/db %s", data(a.Nodes[0]), r.aside)
+		r.shell("mv %s/db* %s", data(a.Nodes[0]), r.aside)
 	case recovery.ChangeSettings:
 		if strings.Contains(step.Do, "a new place") {
 			r.settings()
