@@ -236,6 +236,15 @@ func TestMissingAndTruncatedFiles(t *testing.T) {
 	}
 }
 
+// A table that was never written, and that the manifest does not name, is no damage.
+func TestAnEmptyTableBehindTheManifestIsNothing(t *testing.T) {
+	files := load(t, "raft-crash")
+	want, before := dump(t, files)
+	if got, problems := dump(t, with(files, "999999.sst", []byte{})); got != want || len(problems) != len(before) {
+		t.Errorf("problems: %v", problems)
+	}
+}
+
 // What a newer or another database wrote is named.
 func TestUnknownFormsAreNamed(t *testing.T) {
 	version := []testrocksdb.Version{{Key: "k", Sequence: 1, Op: testrocksdb.Put}}

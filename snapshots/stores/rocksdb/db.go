@@ -158,6 +158,10 @@ func (db *DB) addUnlisted(from uint64) (added []string) {
 		if n < from || listed[n] {
 			continue
 		}
+		// Restate 1.8.1 may leave an empty one when it is stopped in order: it was about to write the table.
+		if info, err := fs.Stat(db.fsys, path.Join(db.dir, fmt.Sprintf("%06d.sst", n))); err == nil && info.Size() == 0 {
+			continue
+		}
 		if t := db.table(n, 0); t != nil {
 			_ = t.file.Close()         // nothing was written
 			f := db.find(t.familyName) // an imported table states the number that its family had elsewhere
