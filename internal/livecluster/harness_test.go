@@ -303,7 +303,7 @@ func (c *Cluster) MoveToSmallDisk(id int) bool {
 // FillDisk leaves no space on the disk of a node. Its log server notices when it writes.
 func (c *Cluster) FillDisk(id int) {
 	c.t.Helper()
-	filler, err := os.Create(c.filler(id))
+	filler, err := os.OpenFile(c.filler(id), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		c.t.Fatal(err)
 	}

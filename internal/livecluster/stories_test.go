@@ -188,9 +188,9 @@ var stories = []struct {
 			h.t.Skip("only root can make a small disk, on Linux")
 		}
 		h.WaitHealthy()
-		h.FillDisk(3)
 		h.padding = 500_000 // its log has some space of its own
 		h.Eventually("see that N3 takes no records, or ends", func() error {
+			h.FillDisk(3) // again and again: RocksDB gives space back
 			h.Load(100)
 			if c := h.check().Condition; len(c.Weak)+len(c.Silent) == 0 {
 				return errors.New(c.Headline.String())
