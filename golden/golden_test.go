@@ -171,7 +171,7 @@ func TestHostileTextIsEscapedAndSurvivesTheFile(t *testing.T) {
 		Outcomes:    []analyze.Outcome{{Rule: "r", State: analyze.Found}},
 		Findings: []rules.Finding{{
 			Rule: "r", Severity: rules.Note, Fingerprint: "r@node/" + hostile, Title: hostile,
-			Observed: hostile, Steps: []rules.Step{condition.Words{Do: hostile, Command: hostile, Danger: hostile}.Verbatim()},
+			Observed: hostile, Steps: []rules.Step{{Do: condition.Verbatim(hostile), Command: condition.Verbatim(hostile), Danger: condition.Verbatim(hostile)}},
 		}},
 	}
 	current := golden.Of(result)

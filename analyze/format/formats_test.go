@@ -149,7 +149,7 @@ func hostileReport(t testing.TB, text string) *analyze.Report {
 		f.Title, f.Nodeset, f.Observed, f.Expected, f.Why = named, text, text, text, text
 		f.At = snapshots.Position{File: snapshots.Untrusted(text), Line: 3, Column: 7, Pointer: "/" + text}
 		f.Related = []rules.Related{{Message: text, At: f.At}, {Message: text}}
-		f.Steps = []rules.Step{condition.Words{Do: text, Command: text, Danger: text}.Verbatim()}
+		f.Steps = []rules.Step{{Do: condition.Verbatim(text), Command: condition.Verbatim(text), Danger: condition.Verbatim(text)}}
 		if i == 4 {
 			f.Suppressed = &rules.Suppression{By: rules.ByConfiguration, Reason: named, Owner: text, Expires: "2027-01-31"}
 		}

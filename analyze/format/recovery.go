@@ -13,7 +13,7 @@ import (
 func Recovery(r *recovery.Plan) Answer {
 	return answer(r, func(p *page, r *recovery.Plan) {
 		p.inventory(r.ClusterName, &r.Inventory)
-		p.paragraph(r.Headline)
+		p.paragraph(r.Headline.String())
 		if len(r.Copies) > 1 {
 			p.blank()
 			table(p, []string{"FOLDER", "NODE", "RECORDS", "METADATA-TERM", "LAST-WRITE", "IS"}, r.Copies, func(c *recovery.Copy) []string {
@@ -47,8 +47,12 @@ func Recovery(r *recovery.Plan) Answer {
 func Recovered(r *recovery.Outcome) Answer {
 	return answer(r, func(p *page, r *recovery.Outcome) {
 		p.inventory(r.ClusterName, &r.Inventory)
-		p.paragraph(r.Headline)
-		p.list("What to tell", r.Tell)
+		p.paragraph(r.Headline.String())
+		var tell []string
+		for _, sentence := range r.Tell {
+			tell = append(tell, sentence.String())
+		}
+		p.list("What to tell", tell)
 		p.steps("What to do", r.Steps)
 		p.gaps(r.Gaps)
 	})

@@ -62,10 +62,10 @@ func TestUpgradeTextIsClean(t *testing.T) {
 func TestUpgradeStepsCanBeCopied(t *testing.T) {
 	command := "restatectl snapshots create 0-3 --trim-log " + strings.Repeat("--again ", 20) + "."
 	prose := strings.TrimSpace(strings.Repeat("Wait until each is back. ", 8))
-	step := []condition.Step{condition.Words{Do: prose, Command: command, Danger: prose}.Verbatim()}
+	step := []condition.Step{{Do: condition.Verbatim(prose), Command: condition.Verbatim(command), Danger: condition.Verbatim(prose)}}
 	var text bytes.Buffer
 	text.WriteString(format.Text{}.Of(format.Upgrade(&upgrade.Report{
-		Verdict: upgrade.NoGo, To: cluster.Release{Major: 1, Minor: 7}, Warnings: []upgrade.Item{{Check: "c", Message: "m", Steps: []condition.Step{condition.Words{Do: prose, Command: command}.Verbatim()}}}, Steps: step,
+		Verdict: upgrade.NoGo, To: cluster.Release{Major: 1, Minor: 7}, Warnings: []upgrade.Item{{Check: "c", Message: "m", Steps: []condition.Step{{Do: condition.Verbatim(prose), Command: condition.Verbatim(command)}}}}, Steps: step,
 	})))
 	if strings.Count(text.String(), command+"\n") != 2 {
 		t.Errorf("a command is broken:\n%s", text.String())

@@ -165,7 +165,7 @@ func TestWorstDays(t *testing.T) {
 			if services := gjson.GetBytes(r.Files["schema_registry.json"], "deployments_v2.#.services.0.name").String(); !strings.Contains(services, test.services) {
 				t.Errorf("the registry has %s, and not %s", services, test.services)
 			}
-			if !strings.Contains(r.Headline, test.says) || len(r.Gaps) > 0 {
+			if !strings.Contains(r.Headline.String(), test.says) || len(r.Gaps) > 0 {
 				t.Errorf("%s\ndoes not say %q, or misses %v", r.Headline, test.says, r.Gaps)
 			}
 			if made := strings.Contains(string(r.Files["put.sh"]), "provision"); made == test.kept {

@@ -13,6 +13,7 @@ import (
 	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/metadata"
 	"restate-lint/snapshots/reading"
 	"restate-lint/snapshots/repository"
@@ -39,30 +40,31 @@ func (r *Plan) usableSnapshots() error {
 	return nil
 }
 
-// missing are the copies that may change the plan, each as the end of a sentence.
-func (r *Plan) missing(fsys fs.FS) (missing []string) {
+// missing asks for the copies that may change the plan.
+func (r *Plan) missing(fsys fs.FS) (missing []condition.Text) {
 	s := r.captured
 	if s.Nodes == nil {
 		return nil
 	}
-	lacks := func(format string, arguments ...any) { missing = append(missing, fmt.Sprintf(format, arguments...)) }
+	ask := func(row condition.Row, values ...any) { missing = append(missing, say(row, values...)) }
 	if !exists(fsys, repositoryFolder) && !s.Captured(snapshots.SnapshotRepository) {
-		lacks("the snapshot repository into a folder %s beside the data directories, or make that folder if the cluster had no snapshots.", repositoryFolder)
+		ask("Copy the snapshot repository into a folder {} beside the data directories, or make that folder if the cluster had no snapshots.", repositoryFolder)
 	}
 	for _, id := range r.unseen() {
-		lacks("the data directory of %v. If its disk is gone for good, name it with --lost.", s.Nodes.Get(id))
+		ask("Copy the data directory of {}. If its disk is gone for good, name it with --lost.", s.Nodes.Get(id))
 	}
 	for _, c := range r.left {
 		if !exists(fsys, c.Folder, logFolder) && c.node.Has(cluster.RoleLogServer) {
-			lacks("the folder %s of %v, or make an empty one if its disk has none.", logFolder, c.node)
+			ask("Copy the folder {} of {}, or make an empty one if its disk has none.", logFolder, c.node)
 		}
 	}
-	if reason := incomplete(s); reason != "" {
-		what := "metadata again"
-		if keepers := r.survivors(func(c *Copy) bool { return c.Index > 0 }); len(keepers) > 0 {
-			what = "folder " + metadataFolder + " of " + wording.Or(keepers)
-		}
-		lacks("the whole %s: %s.", what, reason)
+	keepers := r.survivors(func(c *Copy) bool { return c.Index > 0 })
+	switch reason := incomplete(s); {
+	case reason == "":
+	case len(keepers) > 0:
+		ask("Copy the whole folder {} of {}: {}.", metadataFolder, wording.Or(keepers), reason)
+	default:
+		ask("Copy the whole metadata again: {}.", reason)
 	}
 	return missing
 }
@@ -148,7 +150,7 @@ func firstKey(id, count uint64) uint64 {
 }
 
 // keep finds out what each partition keeps. Backups stay out if the disks have as much: a node that is a week behind is worse than an empty one.
-func (r *Plan) keep(fsys fs.FS) (missing []string, err error) {
+func (r *Plan) keep(fsys fs.FS) (missing []condition.Text, err error) {
 	table, err := r.table()
 	if err != nil {
 		return nil, err
@@ -176,7 +178,7 @@ func (r *Plan) keep(fsys fs.FS) (missing []string, err error) {
 
 // follow begins each partition with its newest store, and goes on with its log. Where that breaks, or ends before a newer snapshot, the partition begins
 // with the snapshot.
-func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []string, err error) {
+func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []condition.Text, err error) {
 	s := r.captured
 	for _, d := range s.Documents {
 		if d.Kind == snapshots.RuleBook || d.Kind == snapshots.SchemaRegistry && !s.CompactSchema {
@@ -198,7 +200,7 @@ func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []string
 	}
 	logs, err := readLogs(fsys, r.left, partitions, s.Logs)
 	if err != nil {
-		return []string{err.Error() + ". If there is no better copy, leave an empty folder."}, nil //nolint:nilerr // the answer says it
+		return []condition.Text{say("Copy {}. If there is no better copy, leave an empty folder.", err)}, nil //nolint:nilerr // the answer says it
 	}
 	r.Partitions, r.trims = nil, make(map[Kind][]trim)
 	for _, p := range partitions {
@@ -225,9 +227,9 @@ func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []string
 		switch {
 		case !left.Cut || latest != nil:
 		case s.Repository != nil && slices.ContainsFunc(s.Repository.Stored, func(stored *repository.StoredSnapshot) bool { return stored.Partition == p.ID }):
-			missing = append(missing, fmt.Sprintf("latest.json of partition %d: Restate does not find its snapshots without it. If it is lost, too, leave them out.", p.ID))
+			missing = append(missing, say("Copy latest.json of partition {}: Restate does not find its snapshots without it. If it is lost, too, leave them out.", p.ID))
 		case left.Empty() && logs.trimmed(log) && !exists(fsys, repositoryFolder, fmt.Sprint(p.ID)):
-			missing = append(missing, fmt.Sprintf("the snapshots of partition %d into %s/%[1]d: its log was trimmed, so that there are some. If they are lost, too, make that folder.", p.ID, repositoryFolder))
+			missing = append(missing, say("Copy the snapshots of partition {} into {}/{}: its log was trimmed, so that there are some. If they are lost, too, make that folder.", p.ID, repositoryFolder, p.ID))
 		}
 		if e := s.Epoch(p.ID); e != nil {
 			known := &left.begin.Known
@@ -242,7 +244,7 @@ func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []string
 	if slices.ContainsFunc(r.Partitions, func(p PartitionLeft) bool { return p.Cut }) {
 		for _, c := range r.left {
 			if c.damage != nil && c.node.Has(cluster.RoleWorker) && !(c.torn() && c.backup) { // a backup is as good as it gets
-				missing = append(missing, fmt.Sprintf("the whole folder %s of %v: %v. If its disk has no better one, move that away there, and leave an empty folder here.", partitionFolder, c.node, c.damage))
+				missing = append(missing, say("Copy the whole folder {} of {}: {}. If its disk has no better one, move that away there, and leave an empty folder here.", partitionFolder, c.node, c.damage))
 			}
 		}
 	}
@@ -306,7 +308,7 @@ func (r *Plan) outdated(d *metadata.Document) bool {
 }
 
 // losses says in sentences what is lost of partitions.
-func (r *Plan) losses() (sentences []string) {
+func (r *Plan) losses() (sentences []condition.Text) {
 	var whole, shorter, open, empty []cluster.PartitionID
 	var last, oldest time.Time
 	var gone uint64
@@ -328,20 +330,20 @@ func (r *Plan) losses() (sentences []string) {
 			whole = append(whole, p.Partition)
 		}
 	}
-	say := func(ids []cluster.PartitionID, one, several, rest string) {
+	tell := func(ids []cluster.PartitionID, row condition.Row, values ...any) {
 		if len(ids) > 0 {
-			sentences = append(sentences, wording.Sentence(wording.Numbered("partition", ids))+" "+wording.Agree(len(ids), one, several)+" "+rest)
+			sentences = append(sentences, condition.Partitions(ids...).Say(nil, row, values...))
 		}
 	}
 	upTo := func(t time.Time, more, otherwise string) string {
 		if t.IsZero() {
-			return "everything up to " + otherwise
+			return otherwise
 		}
-		return "everything up to " + wording.Minute(t) + more
+		return wording.Minute(t) + more
 	}
-	say(whole, "keeps", "keep", upTo(last, ", the last record", "the last record")+". If the cluster answered after that, the rest is lost.")
-	say(shorter, "loses at least its", "lose at least their", "last "+wording.Count(int(min(gone, math.MaxInt32)), "record")+": an earlier one is missing.")
-	say(open, "keeps", "keep", upTo(oldest, "", "what is stored")+". What came later is lost, and nobody knows how much.")
-	say(empty, "begins", "begin", "empty: there is no snapshot.")
+	tell(whole, "{Partition} {keeps|keep} everything up to {}. If the cluster answered after that, the rest is lost.", upTo(last, ", the last record", "the last record"))
+	tell(shorter, "{Partition} {loses|lose} at least {its|their} last {}: an earlier one is missing.", wording.Count(int(min(gone, math.MaxInt32)), "record"))
+	tell(open, "{Partition} {keeps|keep} everything up to {}. What came later is lost, and nobody knows how much.", upTo(oldest, "", "what is stored"))
+	tell(empty, "{Partition} {begins|begin} empty: there is no snapshot.")
 	return sentences
 }

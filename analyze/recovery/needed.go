@@ -40,19 +40,19 @@ func (r *Plan) identify() error {
 	r.captured = &snapshots.Snapshot{Name: s.Name, Repository: s.Repository}
 	r.Gaps = []analyze.Gap{} // what was not captured is what is new
 	r.Fingerprint = saved.String()
-	r.Headline = r.strangers() + "Only snapshots are left."
+	r.Headline = r.strangers().And(say("Only snapshots are left."))
 	return nil
 }
 
-// strangers says in sentences which servers somebody started in the place of lost ones.
-func (r *Plan) strangers() (text string) {
+// strangers says which servers somebody started in the place of lost ones.
+func (r *Plan) strangers() (text condition.Text) {
 	if others := r.folders(OtherCluster); slices.ContainsFunc(r.Copies, func(c Copy) bool { return c.services }) {
-		text = wording.Say(others, "is", "are") + " another cluster, with services of its own. If you mean that one, ask without the other copies. "
+		text = ofFolders(others, "{} {is|are} another cluster, with services of its own. If you mean that one, ask without the other copies.")
 	} else if len(others) > 0 {
-		text = wording.Say(others, "is", "are") + " a new, empty cluster. "
+		text = ofFolders(others, "{} {is|are} a new, empty cluster.")
 	}
 	if empty := r.folders(EmptyCopy); len(empty) > 0 {
-		text += wording.Say(empty, "is a new server, and has", "are new servers, and have") + " nothing of this cluster. "
+		text = text.And(ofFolders(empty, "{} {is a new server|are new servers}, and {has|have} nothing of this cluster."))
 	}
 	return text
 }
@@ -81,9 +81,9 @@ func (r *Plan) unseen() []cluster.NodeID {
 	return r.nodes(func(n *snapshots.Node) bool { return holdsData(n) && !r.isLost(n) && r.copyOf(n.ID) == nil })
 }
 
-// stops says what does not work without the lost nodes, though all others run; empty if everything does. Restate replaces lost copies by itself as long as
+// stops says what does not work without the lost nodes, though all others run; nil if everything does. Restate replaces lost copies by itself as long as
 // it can change its metadata, and enough log servers of each log are left. It notes whether the metadata store lives.
-func (r *Plan) stops(newStore bool) string {
+func (r *Plan) stops(newStore bool) condition.Text {
 	s := r.captured
 	repair := worlds.Repair{Nodes: r.nodes(every), Majority: len(r.nodes((*snapshots.Node).IsMetadataMember)) == 0, LogReplication: true, PartitionReplication: true}
 	for log := range s.Logs.All() {
@@ -93,12 +93,11 @@ func (r *Plan) stops(newStore bool) string {
 	whole := evidence.After(&repair)
 	majority := whole.Without(r.Lost...).Agree((*worlds.World).Metadata)
 	if whole.Agree((*worlds.World).Metadata) != worlds.No && majority == worlds.No {
-		members := s.Nodes.Registered(func(n *snapshots.Node) bool { return n.IsMetadataMember() && r.isLost(n) })
-		return wording.Say(members, "is", "are") + " gone for good, and with " + wording.Agree(len(members), "it", "them") +
-			" the majority of the metadata servers. The cluster cannot work without a recovery."
+		members := r.nodes(func(n *snapshots.Node) bool { return n.IsMetadataMember() && r.isLost(n) })
+		return r.of(members, "{nodes} {is|are} gone for good, and with {it|them} the majority of the metadata servers. The cluster cannot work without a recovery.")
 	}
 	if newStore {
-		return "The metadata store is gone for good. The cluster cannot work without a recovery."
+		return say("The metadata store is gone for good. The cluster cannot work without a recovery.")
 	}
 	r.kept = majority == worlds.Yes
 	// An emptied node has lost its records, and may still vote. A node without records and partitions only has to be started again, with an empty disk.
@@ -116,27 +115,24 @@ func (r *Plan) stops(newStore bool) string {
 		}
 	}
 	if len(partitions) == 0 {
-		return ""
+		return nil
 	}
-	return wording.Sentence(wording.Numbered("partition", partitions)) + " cannot go on: too much of " + wording.Agree(len(partitions), "its log", "their logs") +
-		" was on " + wording.And(s.Nodes.Names(gone)) + "."
+	return condition.About{Nodes: gone, Partitions: partitions}.Say(s.Nodes, "{Partition} cannot go on: too much of {its log|their logs} was on {nodes}.")
 }
 
 // onlyStart is the answer for a cluster that needs no recovery.
 func (r *Plan) onlyStart() {
 	s := r.captured
 	r.Left = r.nodes(func(n *snapshots.Node) bool { return !r.isLost(n) })
-	works := "the cluster works again once " + wording.Say(s.Nodes.Names(r.Left), "runs", "run") + "."
+	works := r.of(r.Left, "the cluster works again once {nodes} {runs|run}.")
 	r.Steps = condition.Needs{condition.Start: condition.Nodes(r.Left...), condition.SeeBack: {}}.Steps(s)
 	unseen := r.unseen()
 	if len(unseen) == 0 || len(r.left) == 0 {
-		r.Headline += "No recovery is needed: " + works
-		r.Steps = append(r.Steps, condition.Step{Do: condition.Say("If more disks are gone for good, ask again, and name all their nodes with --lost.")})
+		r.Headline = r.Headline.And(say("No recovery is needed:"), works)
+		r.Steps = append(r.Steps, condition.Step{Do: say("If more disks are gone for good, ask again, and name all their nodes with --lost.")})
 		return
 	}
-	r.Headline += "There is no copy of " + wording.And(s.Nodes.Names(unseen)) + " here. No recovery is needed if the " + wording.Agree(len(unseen), "disk is", "disks are") +
-		" intact: " + works
-	r.Steps = slices.Insert(r.Steps, 0, condition.Step{
-		Do: condition.Say("{} gone for good? Then ask again with --lost {}, and leave out the other steps.", wording.Agree(len(unseen), "Is that disk", "Are these disks"), wording.Joined(slices.Concat(r.Lost, unseen), ",")),
-	})
+	r.Headline = r.Headline.And(r.of(unseen, "There is no copy of {nodes} here. No recovery is needed if the {disk is|disks are} intact:"), works)
+	ask := r.of(slices.Concat(r.Lost, unseen), "Then ask again with --lost {ids}, and leave out the other steps.")
+	r.Steps = slices.Insert(r.Steps, 0, condition.Step{Do: r.of(unseen, "{Is that disk|Are these disks} gone for good?").And(ask)})
 }

@@ -3,7 +3,6 @@ package recovery
 import (
 	"fmt"
 	"io/fs"
-	"strings"
 
 	"restate-lint/analyze"
 	"restate-lint/snapshots"
@@ -35,13 +34,13 @@ func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request)
 		}
 		r.muster(gone)
 		reason := r.stops(request.NewStore)
-		if reason == "" && len(r.Lost) > 0 && incomplete(s) != "" {
-			reason = "Nobody can tell yet whether a recovery is needed."
-		} else if reason == "" {
+		if reason == nil && len(r.Lost) > 0 && incomplete(s) != "" {
+			reason = say("Nobody can tell yet whether a recovery is needed.")
+		} else if reason == nil {
 			r.onlyStart()
 			return r, nil
 		}
-		r.Headline += reason
+		r.Headline = r.Headline.And(reason)
 	}
 	err := r.usableSnapshots()
 	missing := r.missing(fsys)
@@ -53,21 +52,20 @@ func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request)
 	}
 	if len(missing) > 0 {
 		r.Partitions = []PartitionLeft{}
-		r.Headline += " The plan depends on what is left: more copies are needed."
-		for _, what := range missing {
-			r.Steps = append(r.Steps, condition.Step{Do: condition.Say("Copy {}", what)})
+		r.Headline = r.Headline.And(say("The plan depends on what is left: more copies are needed."))
+		for _, what := range append(missing, say("Ask again.")) {
+			r.Steps = append(r.Steps, condition.Step{Do: what})
 		}
-		r.Steps = append(r.Steps, condition.Step{Do: condition.Say("Ask again.")})
 		return r, nil
 	}
 	r.kept = r.kept && !r.outdated(r.services) && !r.outdated(r.rules)
-	r.Headline += " " + strings.Join(r.losses(), " ")
+	r.Headline = r.Headline.And(r.losses()...)
 	if err := r.place(); err != nil {
 		return nil, err
 	}
 	r.Actions = r.actions(request)
 	for _, a := range r.Actions {
-		r.Steps = append(r.Steps, r.step(a, request).Verbatim())
+		r.Steps = append(r.Steps, r.step(a, request))
 	}
 	r.Files, err = r.files()
 	return r, err

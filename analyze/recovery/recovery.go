@@ -20,7 +20,7 @@ type Plan struct {
 	// Fingerprint is that of the cluster, which it keeps.
 	Fingerprint string `json:"cluster_fingerprint"`
 	// Headline says whether there is nothing for it but a recovery.
-	Headline string `json:"headline"`
+	Headline condition.Text `json:"headline"`
 	// Lost are the nodes whose disks are gone, and Left those that have something: the newest first.
 	Lost []cluster.NodeID `json:"lost"`
 	Left []cluster.NodeID `json:"left"`

@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"fmt"
 	"slices"
 
 	"restate-lint/internal/wording"
@@ -88,38 +87,47 @@ func (r *Plan) replication() (logs, partitions cluster.Replication) {
 	return logs, s.Partitions.Replication
 }
 
-// step says an action in words.
-func (r *Plan) step(a Action, request Request) (step condition.Words) {
+// say is a row with its values.
+var say = condition.Say
+
+// of is a row about some nodes.
+func (r *Plan) of(nodes []cluster.NodeID, row condition.Row, values ...any) condition.Text {
+	return condition.Nodes(nodes...).Say(r.captured.Nodes, row, values...)
+}
+
+// ofFolders is a row about some copies. Their folders are its value.
+func ofFolders(folders []string, row condition.Row) condition.Text {
+	return condition.About{Count: len(folders)}.Say(nil, row, wording.And(folders))
+}
+
+// step is what people have to do for an action.
+func (r *Plan) step(a Action, request Request) (step condition.Step) {
 	s := r.captured
-	nodes := s.Nodes.Names(a.Nodes)
-	script := "sh " + request.Dir + "/" + a.Kind.script()
+	script := say("sh {}/{}", request.Dir, a.Kind.script())
 	switch a.Kind {
 	case WriteFiles:
-		step = condition.Words{Do: "Write the files that the steps need.", Command: request.Write}
+		step = condition.Step{Do: say("Write the files that the steps need."), Command: say("{}", request.Write)}
 	case LookForDisks:
-		if len(nodes) == 0 {
-			nodes = []string{"any node"}
+		step.Do = r.of(a.Nodes, "If the disk of {any} can come back after all, stop here.")
+		if len(a.Nodes) == 0 {
+			step.Do = say("If the disk of any node can come back after all, stop here.")
 		}
-		step.Do = "If the disk of " + wording.Or(nodes) + " can come back after all, stop here. Copy it as well, and ask again."
+		step.Do = step.Do.And(say("Copy it as well, and ask again."))
 	case StopStrangers:
-		others := r.folders(OtherCluster, EmptyCopy)
-		step.Do = "Stop the " + wording.Agree(len(others), "server", "servers") + " of " + wording.And(others) + ", and move " +
-			wording.Agree(len(others), "its data directory", "their data directories") + " away."
+		step.Do = ofFolders(r.folders(OtherCluster, EmptyCopy), "Stop the {server|servers} of {}, and move {its data directory|their data directories} away.")
 	case StopSurvivors:
 		step = r.stop(a)
 	case KeepCopies:
-		step = condition.Words{Do: "Put all copies into a safe place, and keep them.", Danger: "Do not go on without them."}
+		step = condition.Step{Do: say("Put all copies into a safe place, and keep them."), Danger: say("Do not go on without them.")}
 	case RestoreBackups:
-		var places []string
 		for _, id := range a.Nodes {
-			places = append(places, "the folder "+r.copyOf(id).Folder+" to "+s.Nodes.Get(id).String())
+			step.Do = step.Do.And(say("Copy the folder {} to {}, as its data directory.", r.copyOf(id).Folder, s.Nodes.Get(id)))
 		}
-		step.Do = "Copy " + wording.And(places) + ", as its data directory."
 		if slices.ContainsFunc(r.lostMembers(), func(id cluster.NodeID) bool { return slices.Contains(a.Nodes, id) }) {
-			step.Do += " Leave out " + metadataFolder + ": it has forgotten what the node voted for."
+			step.Do = step.Do.And(say("Leave out {}: it has forgotten what the node voted for.", metadataFolder))
 		}
 	case MovePartitions:
-		step.Do = "Move the folder db out of the data directory of " + wording.And(nodes) + ", and any such as db-0: it is damaged. The partitions read their logs again."
+		step.Do = r.of(a.Nodes, "Move the folder db out of the data directory of {nodes}, and any such as db-0: it is damaged. The partitions read their logs again.")
 	case ChangeSettings, StartFirst, FillStore, StartSurvivors:
 		if r.kept {
 			step = r.keptStore(a, request.Dir)
@@ -127,140 +135,144 @@ func (r *Plan) step(a Action, request Request) (step condition.Words) {
 			step = r.newStore(a, request.Dir)
 		}
 		if a.Kind == ChangeSettings && s.Repository == nil {
-			step.Do += " Also set worker.snapshots.destination: new nodes begin with snapshots."
+			step.Do = step.Do.And(say("Also set worker.snapshots.destination: new nodes begin with snapshots."))
 		}
 	case SavePartitions:
-		step = condition.Words{Do: "Save all partitions: new nodes begin with that.", Command: "restatectl snapshots create", Proof: `It prints "Snapshot created" for each partition, and no ERROR.`}
+		step = condition.Step{
+			Do: say("Save all partitions: new nodes begin with that."), Command: say("restatectl snapshots create"),
+			Proof: say(`It prints "Snapshot created" for each partition, and no ERROR.`),
+		}
 	case SkipGaps:
-		step = condition.Words{Do: "Some partitions wait for records that only their snapshots have. Let them go on with these, and repeat that while one is Catching Up.", Command: script}
+		step = condition.Step{Do: say("Some partitions wait for records that only their snapshots have. Let them go on with these, and repeat that while one is Catching Up."), Command: script}
 	case TrimLogs:
-		step = condition.Words{
-			Do: "Let the nodes that are behind go on with the new snapshots.", Command: script,
-			Danger: "Not before all partitions are saved: it trims the logs.", Risk: condition.OfCommand,
+		step = condition.Step{
+			Do: say("Let the nodes that are behind go on with the new snapshots."), Command: script,
+			Danger: say("Not before all partitions are saved: it trims the logs."), Risk: condition.OfCommand,
 		}
 	case StartEmpty:
-		step = condition.Words{Do: "Start the other servers, with empty data directories and the same settings.", Proof: "restatectl nodes list --extra shows all of them as Alive and read-write."}
+		step.Do = say("Start the other servers, with empty data directories and the same settings.")
+		step.Proof = say("restatectl nodes list --extra shows all of them as Alive and read-write.")
 		var names []string
 		for _, id := range a.Nodes {
 			names = append(names, s.Nodes.Get(id).Name.Literal())
 		}
 		if len(names) > 0 {
-			step.Do = "Start an empty server in the place of each lost node, with the same node-name: " + wording.And(names) + "."
+			step.Do = say("Start an empty server in the place of each lost node, with the same node-name: {}.", wording.And(names))
 		}
 	case AddMembers:
-		step = condition.Words{
-			Do: "Let " + wording.And(nodes) + " keep the metadata again.", Command: "restatectl metadata-server add-node " + wording.Joined(a.Nodes, ","),
-			Proof: "restatectl status shows all of them as Member.",
+		step = condition.Step{
+			Do: r.of(a.Nodes, "Let {nodes} keep the metadata again."), Command: condition.JoinMetadata.Command(condition.Nodes(a.Nodes...)),
+			Proof: say("restatectl status shows all of them as Member."),
 		}
 	case Register:
-		step = condition.Words{Do: "Register all services again. Nothing here has them, and invocations that were running do not go on.", Command: "restate deployments register URL"}
+		step = condition.Step{Do: say("Register all services again. Nothing here has them, and invocations that were running do not go on."), Command: say("restate deployments register URL")}
 	case MakeRules:
-		step = condition.Words{Do: "Make the rules again.", Command: "sh " + request.Dir + "/rules.sh", Proof: `It prints "done".`}
+		step = condition.Step{Do: say("Make the rules again."), Command: say("sh {}/rules.sh", request.Dir), Proof: say(`It prints "done".`)}
 	case Replicate:
 		step = r.replicate()
 	case Compare:
-		step = condition.Words{Do: "See whether all that was promised is there, and what to tell whom.", Command: "restate-lint capture | sh | restate-lint recover --verify " + request.Dir + " -"}
+		step = condition.Step{
+			Do:      say("See whether all that was promised is there, and what to tell whom."),
+			Command: say("restate-lint capture | sh | restate-lint recover --verify {} -", request.Dir),
+		}
 	}
 	if a.Answers {
-		step.Do += " The cluster answers again then."
-		step.Proof = "restatectl partitions list shows a leader for each partition."
+		step.Do = step.Do.And(say("The cluster answers again then."))
+		step.Proof = say("restatectl partitions list shows a leader for each partition.")
 	}
 	return step
 }
 
-// newStore says the four actions that make a metadata store.
-func (r *Plan) newStore(a Action, dir string) (step condition.Words) {
-	s, first := r.captured, "the first server"
+// newStore has the steps of the four actions that make a metadata store.
+func (r *Plan) newStore(a Action, dir string) (step condition.Step) {
+	var first any = "the first server"
 	if !r.anew() {
-		first = r.left[0].node.String()
+		first = r.left[0].node
 	}
 	switch {
 	case a.Kind == ChangeSettings:
-		step.Do = "Change the restate.toml of all servers as " + dir + "/restate.toml says: the metadata gets a new place."
+		step.Do = say("Change the restate.toml of all servers as {}/restate.toml says: the metadata gets a new place.", dir)
 		if r.anew() {
-			step.Do += " Keep cluster-name = " + s.ClusterName().Literal() + " and worker.snapshots.destination."
+			step.Do = step.Do.And(say("Keep cluster-name = {} and worker.snapshots.destination.", r.captured.ClusterName().Literal()))
 		}
 	case a.Kind == FillStore:
 		step = fill(dir, first, "Then make the new metadata store, and fill it.")
-		step.Danger, step.Risk = "Type this only on "+first+". Anywhere else it makes a second, empty cluster.", condition.OfCommand
+		step.Danger, step.Risk = say("Type this only on {}. Anywhere else it makes a second, empty cluster.", first), condition.OfCommand
 		if r.anew() {
-			step.Do += " If the old cluster was made with a release before 1.7, add --disable-feature controlled-idempotent-sharding."
+			step.Do = step.Do.And(say("If the old cluster was made with a release before 1.7, add --disable-feature controlled-idempotent-sharding."))
 		}
 	case a.Kind == StartFirst && r.anew():
-		step.Do = "Start the first server alone, with an empty data directory and --metadata-migration-mode. It must be N1, a worker and a log server."
+		step.Do = say("Start the first server alone, with an empty data directory and --metadata-migration-mode. It must be N1, a worker and a log server.")
 	case a.Kind == StartFirst:
 		if keepers := r.survivors(func(c *Copy) bool { return c.Index > 0 }); len(keepers) > 0 { // the next recovery would take it for the metadata
-			step.Do = "Move " + metadataFolder + " out of the data directory of " + wording.And(s.Nodes.Names(keepers)) + ". "
+			step.Do = r.of(keepers, "Move {} out of the data directory of {nodes}.", metadataFolder)
 		}
-		step.Do += "Move .cluster-marker out of the data directory of " + first + ", and start it with --metadata-migration-mode."
+		step.Do = step.Do.And(say("Move .cluster-marker out of the data directory of {}, and start it with --metadata-migration-mode.", first))
 	case r.anew():
-		step.Do = "Stop the first server, and start it as always."
+		step.Do = say("Stop the first server, and start it as always.")
 	default:
-		step.Do = "Stop " + first + ", unless it has ended by itself. Move the old .cluster-marker back, over the new one. Start " + wording.And(s.Nodes.Names(a.Nodes)) + " as always."
+		step.Do = r.of(a.Nodes, "Stop {}, unless it has ended by itself. Move the old .cluster-marker back, over the new one. Start {nodes} as always.", first)
 	}
 	return step
 }
 
-// keptStore says the same actions for a store that lives.
-func (r *Plan) keptStore(a Action, dir string) (step condition.Words) {
-	s := r.captured
-	first := s.Nodes.Names(r.first())
+// keptStore has those of the same actions for a store that lives.
+func (r *Plan) keptStore(a Action, dir string) (step condition.Step) {
+	nodes, first := r.captured.Nodes, r.first()
 	switch {
 	case a.Kind == ChangeSettings:
-		step.Do = "Set auto-provision = false in the restate.toml of all servers, also of new ones. The metadata stays where it is."
+		step.Do = say("Set auto-provision = false in the restate.toml of all servers, also of new ones. The metadata stays where it is.")
 	case a.Kind == FillStore:
-		step = fill(dir, first[0], "Then tell the metadata store what is left. If that store is gone, too, ask again with --new-store.")
+		step = fill(dir, nodes.Get(first[0]), "Then tell the metadata store what is left. If that store is gone, too, ask again with --new-store.")
 	case a.Kind == StartFirst && len(r.left) == 0:
-		step.Do = "Start an empty server with the node-name " + s.Nodes.Get(a.Nodes[0]).Name.Literal() + " and --metadata-migration-mode."
+		step.Do = say("Start an empty server with the node-name {} and --metadata-migration-mode.", nodes.Get(a.Nodes[0]).Name.Literal())
 	case a.Kind == StartFirst:
-		step.Do = "Start " + wording.And(first) + " with --metadata-migration-mode."
+		step.Do = r.of(first, "Start {nodes} with --metadata-migration-mode.")
 	case len(r.left) == 0:
-		step.Do = "Stop that server."
+		step.Do = say("Stop that server.")
 	default:
-		step.Do = "Stop " + wording.And(first) + ". Then start " + wording.And(s.Nodes.Names(a.Nodes)) + " as always, without that flag."
+		step.Do = r.of(first, "Stop {nodes}.").And(r.of(a.Nodes, "Then start {nodes} as always, without that flag."))
 	}
 	return step
 }
 
 // fill is the step that runs put.sh on a server.
-func fill(dir, server, then string) condition.Words {
-	return condition.Words{
-		Do:      "Copy the folder " + dir + " to " + server + ", and type all commands there. If it does not listen at port 5122, set RESTATECTL_ADDRESS. " + then,
-		Command: "sh " + dir + "/put.sh", Proof: `It prints "done".`,
+func fill(dir string, server any, then condition.Row) condition.Step {
+	return condition.Step{
+		Do:      say("Copy the folder {} to {}, and type all commands there. If it does not listen at port 5122, set RESTATECTL_ADDRESS.", dir, server).And(say(then)),
+		Command: say("sh {}/put.sh", dir), Proof: say(`It prints "done".`),
 	}
 }
 
 // replicate is the step to more copies. A setting changes a log only when the leader of its partition gets round to it, which once took more than four
 // minutes. "logs reconfigure" does it at once, but keeps the old replication unless it gets a provider and a new one.
-func (r *Plan) replicate() condition.Words {
+func (r *Plan) replicate() condition.Step {
 	logs, partitions := r.replication()
-	var ids []cluster.LogID
+	var all condition.About
 	for i := range r.Partitions {
-		ids = append(ids, r.Partitions[i].begin.Log)
+		all.Logs = append(all.Logs, r.Partitions[i].begin.Log)
 	}
-	slices.Sort(ids)
-	step := condition.Words{
-		Do: "Keep as many copies as before. Repeat that if it prints an ERROR.",
-		Command: fmt.Sprintf("restatectl --yes config set --log-replication '%v' --partition-replication '%v' && restatectl logs reconfigure%s --provider replicated --replication '%[1]v'",
-			logs, partitions, condition.Arguments(" --log-id ", ids)),
-		Proof: "restatectl logs list shows " + logs.String() + " for each log.",
+	slices.Sort(all.Logs)
+	step := condition.Step{
+		Do: say("Keep as many copies as before. Repeat that if it prints an ERROR."),
+		Command: all.Say(nil, "restatectl --yes config set --log-replication '{}' --partition-replication '{}' && restatectl logs reconfigure{logs} --provider replicated --replication '{}'",
+			logs, partitions, logs),
+		Proof: say("restatectl logs list shows {} for each log.", logs),
 	}
 	if r.captured.Nodes == nil { // nothing tells what it had
-		step.Do = "Keep two copies of everything. Repeat that if it prints an ERROR."
-		step.Danger, step.Risk = "Leave this out if the cluster has only one node: all logs would stop.", condition.OfCommand
+		step.Do = say("Keep two copies of everything. Repeat that if it prints an ERROR.")
+		step.Danger, step.Risk = say("Leave this out if the cluster has only one node: all logs would stop."), condition.OfCommand
 	}
 	return step
 }
 
 // stop is the step for the nodes that still have their disks. The plan is for these disks as they were copied.
-func (r *Plan) stop(a Action) condition.Words {
-	nodes := r.captured.Nodes.Names(a.Nodes)
-	them := wording.Agree(len(nodes), "it", "them")
-	step := condition.Words{Do: "If " + wording.Say(nodes, "still runs", "still run") + ", stop " + them + "."}
+func (r *Plan) stop(a Action) condition.Step {
+	step := condition.Step{Do: r.of(a.Nodes, "If {nodes} still {runs|run}, stop {it|them}.")}
 	if slices.ContainsFunc(r.left, func(c *Copy) bool { return !c.backup && c.node.Has(cluster.RoleWorker) }) {
-		step.Do = "If " + wording.Say(nodes, "still runs", "still run") + ", make snapshots, and go on if some fail. Stop " + them + " as always, not with kill -9: all data is on disk then."
-		step.Command = "restatectl snapshots create"
+		step.Do = r.of(a.Nodes, "If {nodes} still {runs|run}, make snapshots, and go on if some fail. Stop {it|them} as always, not with kill -9: all data is on disk then.")
+		step.Command = say("restatectl snapshots create")
 	}
-	step.Do += " If a node ran after its copy was made, copy everything again, and ask again. If its disk is gone, too, add it to --lost."
+	step.Do = step.Do.And(say("If a node ran after its copy was made, copy everything again, and ask again. If its disk is gone, too, add it to --lost."))
 	return step
 }

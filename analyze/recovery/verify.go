@@ -18,15 +18,15 @@ import (
 type Outcome struct {
 	analyze.Heading
 	// Complete is false if something is missing that the plan promised, steps are left, or the capture does not tell.
-	Complete bool   `json:"complete"`
-	Headline string `json:"headline"`
+	Complete bool           `json:"complete"`
+	Headline condition.Text `json:"headline"`
 	// Stopped are the partitions that do not answer, Short those that have less than the plan promised, and Unknown those of which the capture does not
 	// tell. All are in ascending order.
 	Stopped []cluster.PartitionID `json:"stopped"`
 	Short   []cluster.PartitionID `json:"short"`
 	Unknown []cluster.PartitionID `json:"unknown"`
 	// Tell is what the users of partitions have to know, in sentences.
-	Tell  []string         `json:"tell"`
+	Tell  []condition.Text `json:"tell"`
 	Steps []condition.Step `json:"steps"`
 	Gaps  []analyze.Gap    `json:"gaps"`
 }
@@ -79,21 +79,10 @@ func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error
 			return nil, ErrOtherPlan
 		}
 	}
-	switch {
-	case len(r.Stopped) > 0:
-		r.Headline = "Not yet: " + wording.Numbered("partition", r.Stopped) + " " + wording.Agree(len(r.Stopped), "does", "do") + " not answer."
-	case len(r.Short) > 0:
-		r.Headline = wording.Sentence(wording.Numbered("partition", r.Short)) + " " + wording.Agree(len(r.Short), "has", "have") + " less than the plan promised. Keep all copies, and ask Restate's developers."
-	case len(r.Unknown) > 0:
-		r.Headline = "The capture does not show whether " + wording.Numbered("partition", r.Unknown) + " " + wording.Agree(len(r.Unknown), "answers", "answer") + "."
-	case len(r.Steps) > 0:
-		r.Headline = "All partitions answer, but the recovery is not complete: " + wording.Counted(len(r.Steps), "step", "is", "are") + " left."
-	default:
-		r.Headline = "The recovery is complete: " + wording.Counted(len(plan.Partitions), "partition", "answers", "answer") + ", with everything that the plan promised."
-	}
+	r.Headline = r.headline(len(plan.Partitions))
 	r.Tell, r.Complete = plan.losses(), len(r.Stopped)+len(r.Short)+len(r.Unknown)+len(r.Steps) == 0
 	if len(cut) > 0 {
-		r.Tell = append(r.Tell, "Ask the users of "+wording.Numbered("partition", cut)+" to look at what they did last, and to do it again.")
+		r.Tell = append(r.Tell, condition.Partitions(cut...).Say(nil, "Ask the users of {partition} to look at what they did last, and to do it again."))
 	}
 	if len(r.Steps) == 0 {
 		r.Steps = now.Steps
@@ -101,6 +90,21 @@ func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error
 		r.Steps = append(r.Steps, plan.Steps[len(plan.Steps)-1])
 	}
 	return r, nil
+}
+
+// headline says how far the recovery of so many partitions is.
+func (r *Outcome) headline(partitions int) condition.Text {
+	switch {
+	case len(r.Stopped) > 0:
+		return condition.Partitions(r.Stopped...).Say(nil, "Not yet: {partition} {does|do} not answer.")
+	case len(r.Short) > 0:
+		return condition.Partitions(r.Short...).Say(nil, "{Partition} {has|have} less than the plan promised. Keep all copies, and ask Restate's developers.")
+	case len(r.Unknown) > 0:
+		return condition.Partitions(r.Unknown...).Say(nil, "The capture does not show whether {partition} {answers|answer}.")
+	case len(r.Steps) > 0:
+		return say("All partitions answer, but the recovery is not complete: {} left.", wording.Counted(len(r.Steps), "step", "is", "are"))
+	}
+	return say("The recovery is complete: {}, with everything that the plan promised.", wording.Counted(partitions, "partition", "answers", "answer"))
 }
 
 // unfinished are the steps of a plan that a cluster still needs, or of which its capture does not show that they are done.

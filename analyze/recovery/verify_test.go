@@ -72,7 +72,7 @@ func TestVerify(t *testing.T) {
 			d.must(err)
 			outcome, err := Verify("", s, text)
 			d.must(err)
-			if !strings.Contains(outcome.Headline, test.says) || outcome.Complete != (test.says == complete) {
+			if !strings.Contains(outcome.Headline.String(), test.says) || outcome.Complete != (test.says == complete) {
 				t.Errorf("complete is %v, and it does not say %q: %s", outcome.Complete, test.says, outcome.Headline)
 			}
 		})

@@ -36,7 +36,7 @@ var searchers = map[string]string{
 	"it is escaped, or laid out, whatever it says": `
 		format.Clean format.EscapeJSON format.MarshalJSON format.isCommand format.markdown format.markdownCode format.fenced format.sarifMessage
 		format.Wrap format.soft format.withStep format.explain format.ticks commands.complain`,
-	"it is a constant row, before any fact is put into it": `condition.agree condition.say condition.beginsWithNodes`,
+	"it is a constant row, before any fact is put into it": `condition.agree condition.Say condition.say condition.beginsWithNodes`,
 }
 
 // What the program knows, it keeps as data: it never reads its own sentences, nor the names and numbers that it has put into a text.

@@ -21,9 +21,7 @@ var callers = map[string][]string{
 	"(" + conditions + "Text).String": {"analyze/format", "analyze", "analyze/upgrade", "analyze/redact"},
 	"(" + conditions + "Step).Words":  {"analyze/format"},
 	conditions + "Lines":              {"analyze/format"},
-	// A recovery has actions of its own as data, and its plan is a file.
-	"(" + conditions + "Words).Verbatim": {"analyze/recovery"},
-	conditions + "Verbatim":              {"analyze/format"},
+	conditions + "Verbatim":           {"analyze/format"},
 }
 
 // Steps and headlines are constant rows with their values until they are printed, and their words decide nothing.
@@ -66,15 +64,19 @@ func TestStepsAreData(t *testing.T) {
 func checkValues(t *testing.T, p *packages.Package, file *ast.File) (rows int) {
 	for node := range ast.Preorder(file) {
 		call, ok := node.(*ast.CallExpr)
-		if !ok || len(call.Args) == 0 || !is(p, call.Args[0], "Row") {
+		if !ok {
 			continue
 		}
-		row := p.TypesInfo.Types[call.Args[0]].Value
+		at := slices.IndexFunc(call.Args, func(argument ast.Expr) bool { return is(p, argument, "Row") })
+		if at < 0 {
+			continue
+		}
+		row := p.TypesInfo.Types[call.Args[at]].Value
 		if function, ok := p.TypesInfo.TypeOf(call.Fun).(*types.Signature); !ok || !function.Variadic() || row == nil {
 			continue
 		}
 		rows++
-		values := call.Args[1:]
+		values := call.Args[at+1:]
 		if strings.Count(constant.StringVal(row), "{}") != len(values) || slices.ContainsFunc(values, func(value ast.Expr) bool { return is(p, value, "Text") }) {
 			t.Errorf("%v: the values do not fit %v", p.Fset.Position(call.Pos()), row)
 		}

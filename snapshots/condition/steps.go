@@ -48,11 +48,6 @@ func (s Step) Words() Words {
 	return Words{s.Do.String(), s.Command.String(), s.Danger.String(), s.Proof.String(), s.Risk}
 }
 
-// Verbatim is a step of which nothing is known but its words.
-func (w Words) Verbatim() Step {
-	return Step{Do: Verbatim(w.Do), Command: Verbatim(w.Command), Danger: Verbatim(w.Danger), Proof: Verbatim(w.Proof), Risk: w.Risk}
-}
-
 // Lines are steps as lines. The mark stands before what is not to be typed. A danger stands before the command, and what proves it behind.
 func Lines(steps []Step, mark string) (lines []string) {
 	for i := range steps {

@@ -84,25 +84,34 @@ func Verbatim(words string) Text {
 	return Say("{}", words)
 }
 
-// say is a row of a table with what it is about. The nodes tell the names, and may be nil.
-func (a About) say(row Row, nodes *snapshots.Nodes) Text {
-	if row == "" {
-		return nil
+// Say is a row with what it is about, and the values for its {}. The nodes tell the names, and may be nil.
+func (a About) Say(nodes *snapshots.Nodes, row Row, values ...any) Text {
+	said := Say(row, values...)
+	if strings.Count(string(row), "{") == len(values) {
+		return said
 	}
-	said, values := statement{row: row}, strings.Count(string(row), "{}")
-	if values > 0 {
-		said.Values = []string{a.Text}
-	}
-	if strings.Count(string(row), "{") > values {
-		said.of = &subject{a, make(map[cluster.NodeID]string)}
-		for _, id := range slices.Concat(a.Nodes, a.Then, slices.Concat(a.Groups...)) {
-			if node := nodes.Get(id); node != nil {
-				said.of.names[id] = node.String()
-			}
+	said[0].of = &subject{a, make(map[cluster.NodeID]string)}
+	for _, id := range slices.Concat(a.Nodes, a.Then, slices.Concat(a.Groups...)) {
+		if node := nodes.Get(id); node != nil {
+			said[0].of.names[id] = node.String()
 		}
 	}
-	return Text{said}
+	return said
 }
+
+// say is a row of a table, which may be empty, and has at most one value.
+func (a About) say(row Row, nodes *snapshots.Nodes) Text {
+	switch {
+	case row == "":
+		return nil
+	case strings.Contains(string(row), "{}"):
+		return a.Say(nodes, row, a.Text)
+	}
+	return a.Say(nodes, row)
+}
+
+// And is a text with others behind it.
+func (t Text) And(others ...Text) Text { return slices.Concat(t, slices.Concat(others...)) }
 
 // Same reports whether two texts have the same rows, about the same things.
 func (t Text) Same(other Text) bool {
@@ -147,7 +156,7 @@ func (t *Text) UnmarshalText(words []byte) error {
 	return nil
 }
 
-// word is what stands for a placeholder. {is|are} agrees with the partitions, or else with the nodes.
+// word is what stands for a placeholder. {is|are} agrees with the partitions, or else with the nodes, or else with the count.
 func (a *subject) word(placeholder string) string {
 	switch placeholder {
 	case "{nodes}":
@@ -193,7 +202,7 @@ func (a *subject) word(placeholder string) string {
 	case "{table}":
 		return remembered[a.Document].table
 	}
-	return agree(cmp.Or(len(a.Partitions), len(a.Nodes)), placeholder)
+	return agree(cmp.Or(len(a.Partitions), len(a.Nodes), a.Count), placeholder)
 }
 
 func (a *subject) named(ids []cluster.NodeID) (names []string) {
