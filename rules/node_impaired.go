@@ -33,6 +33,9 @@ var _ = register(Rule{
 			if weak.Fault == condition.Unreached {
 				f.Observed = "address " + node.Address.String()
 				f.see(node.AddressAt, "its address")
+				if pass.Condition.OneLinkCut() {
+					f.Says, f.Together = "runs, but not every node reaches it", "run, but not every node reaches them"
+				}
 			}
 			pass.logged(&f, node.ID, nil)
 			pass.Report(f)

@@ -39,6 +39,7 @@ type Condition struct {
 	spare    bool             // any one node can be lost
 	needed   []cluster.NodeID // the critical nodes that nothing is wrong with
 	parted   About            // the groups of nodes that a cut of the network parts
+	link     []cluster.NodeID // the ends of the only link that is cut
 	endless  []cluster.LogID  // logs with an old segment that cannot be trimmed
 	blocked  bool             // a log can be neither written nor trimmed without nodes that lost their data
 	next     map[cluster.NodeID]*Loss
@@ -116,6 +117,9 @@ func (c *Condition) Down(ids ...cluster.NodeID) (one, several string) {
 func (c *Condition) IsWeak(id cluster.NodeID) bool {
 	return slices.ContainsFunc(c.Weak, func(w WeakNode) bool { return w.Node == id })
 }
+
+// OneLinkCut reports whether the nodes that are unreached are so between two nodes only.
+func (c *Condition) OneLinkCut() bool { return len(c.link) > 0 }
 
 // HasReserve reports whether any one node can be lost, as the headline says then.
 func (c *Condition) HasReserve() bool { return c.spare }

@@ -246,7 +246,7 @@ var (
 	ReachServers = need("reach-servers", Words{
 		Do: "Mend the network between {nodes} and the log servers. All of them run, and too few take the records.", Proof: allLed,
 	})
-	// For nodes that others cannot connect to.
+	// For nodes that others cannot connect to, and then the ends of the link, if only one is cut.
 	Reach = need("reach", Words{
 		Do:    "See why other nodes cannot connect to {nodes}: the advertised-address may be wrong, or the network between them cut.",
 		Proof: backAgain,
@@ -513,6 +513,10 @@ func (a action) step(about About, s *snapshots.Snapshot) Step {
 	case SeeBack, RepositoryFirst, SetRepository:
 		if len(about.Nodes) == 0 { // the danger is one for these nodes
 			a.Danger = ""
+		}
+	case Reach:
+		if len(about.Then) > 0 {
+			a.Do = "See why the connection between {then} fails: the network may be cut there, or an advertised-address wrong."
 		}
 	case AskThem:
 		if node := nodes.Get(about.Nodes[0]); node != nil && askable().MatchString(string(node.Address)) {
