@@ -16,7 +16,6 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/text"
 )
 
@@ -180,10 +179,7 @@ func unpack(text []byte) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(unpacker, mostSaved+1))
 }
 
-var (
-	ruleID = text.Pattern(`^[a-z0-9]+(-[a-z0-9]+)*$`)
-	aNode  = text.Pattern(`^N\d`)
-)
+var ruleID = text.Pattern(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 
 // restore puts a result that was read from JSON into the form of one that was just made.
 func (r *Result) restore() error {
@@ -197,9 +193,6 @@ func (r *Result) restore() error {
 	}
 	if r.Condition == nil || !r.Condition.Valid() {
 		return errors.New("a condition that no cluster can have")
-	}
-	if c := r.Condition; c.Topic == "" && c.Service == condition.Working && c.Basis == condition.Observed && aNode().MatchString(c.Headline.String()) {
-		c.Topic = condition.SomeNodes // older reports do not have it
 	}
 	seen := make(map[string]bool)
 	for i := range r.Outcomes {

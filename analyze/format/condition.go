@@ -48,10 +48,10 @@ func after(c *condition.Condition) string {
 		return ". " + c.Headline.String()
 	case c.Topic == condition.SingleNode:
 		return " on its only node."
-	case c.Topic == condition.SomeNodes:
-		return ", but " + c.Headline.String()
+	case c.Topic == condition.Limit:
+		return ", but " + wording.Clause(c.Headline.String())
 	}
-	return ", but " + wording.Clause(c.Headline.String())
+	return ", but " + c.Headline.String() // ids keep their capital, and so does all that an older report begins with
 }
 
 // badness is 0 for a cluster that works and has its data, and at most 3.

@@ -69,9 +69,6 @@ func TestNoSentenceIsSearchedForAFact(t *testing.T) {
 					} else if slices.Contains(answering, path(p)) {
 						t.Errorf("%v: %s calls %s: keep the fact as data, or say in searchers whose text it is", at, within, callee.FullName())
 					}
-					if within == "analyze.restore" { // an older release saved the sentence without the fact
-						continue
-					}
 					for part := range ast.Preorder(call.Args[0]) {
 						if text, ok := part.(*ast.SelectorExpr); ok && slices.Contains(sentences, text.Sel.Name) && callee.Name() != "TrimSuffix" { // a full stop is no fact
 							t.Errorf("%v: %s reads a sentence of the program", at, callee.FullName())

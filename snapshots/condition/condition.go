@@ -98,6 +98,7 @@ type Topic string
 const (
 	AnyNode    Topic = "any-node"         // any one node can be lost
 	SomeNodes  Topic = "nodes"            // their ids, in a cluster that was seen working
+	Limit      Topic = "limit"            // anything else that such a cluster lacks
 	SingleNode Topic = "single-node"      // there is one
 	OnlyDisks  Topic = "data-directories" // nobody asked a running cluster
 )

@@ -53,8 +53,12 @@ func (j *judge) headline() {
 	case len(j.now.Headline) == 0:
 		j.now.say("Every log and partition works.", About{})
 	}
-	if j.now.Service == Working && j.now.Basis == Observed && j.now.Headline.beginsWithNodes() {
+	switch {
+	case j.now.Service != Working || j.now.Basis != Observed || j.now.Topic != "":
+	case j.now.Headline.beginsWithNodes():
 		j.now.Topic = SomeNodes
+	default:
+		j.now.Topic = Limit
 	}
 }
 
