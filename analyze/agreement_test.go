@@ -192,3 +192,13 @@ func TestWhatIfPromisesNoMoreThanCheck(t *testing.T) {
 		t.Errorf("N1 may stop: %s", w.After.Headline)
 	}
 }
+
+// Only N1 and N2 do not reach each other. N3 answered for all partitions, and N1 did not.
+func TestOneCutLinkIsToldAsOne(t *testing.T) {
+	r := analyze.Check(readArchive(t, "../snapshots/condition/testdata/network/one-link-cut-only-admin.txtar"), rules.All(), analyze.Options{})
+	cause := r.Problems()[0].Causes[0]
+	said := strings.Join(append(condition.Lines(slices.Concat(r.Condition.Steps, cause.Steps), ""), cause.Title), "\n")
+	if strings.Contains(said, "other nodes") || strings.Count(said, "between N1 and N2") != 2 || !strings.Contains(said, "send requests to N3") {
+		t.Error(said)
+	}
+}
