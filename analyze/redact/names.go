@@ -61,18 +61,25 @@ func (n *names) like(word, text string) string {
 	case n.given[text] == "" && len(n.given) > mostNames:
 		return "name"
 	}
-	if n.given[text] == "" {
-		word = cmp.Or(word, n.kinds[text], "name")
-		given := ""
-		for given == "" || n.original[given] != "" {
-			given = word + strconv.Itoa(100_000+rand.IntN(900_000)) //nolint:gosec // it is ChaCha8, with a seed from the system
-			if n.kinds[text] != "" && container.MatchString(text) {
-				given = fmt.Sprintf("%012x", rand.Int64N(1<<48)) //nolint:gosec // the same
-			}
+	for n.given[text] == "" {
+		if given := n.draw(word, text); n.original[given] == "" {
+			n.given[text], n.original[given] = given, text
 		}
-		n.given[text], n.original[given] = given, text
 	}
 	return n.given[text]
+}
+
+// draw makes up a replacement. The IP address of a host stays one, since some settings take nothing else. It is in a range that nobody routes.
+//
+//nolint:gosec // it is ChaCha8, with a seed from the system
+func (n *names) draw(word, text string) string {
+	if _, err := netip.ParseAddr(strings.Trim(text, "[]")); err == nil && n.kinds[text] == "host" {
+		return fmt.Sprintf("240.%d.%d.%d", 100+rand.IntN(156), 100+rand.IntN(156), 100+rand.IntN(156)) // of one length: none begins with another
+	}
+	if n.kinds[text] != "" && container.MatchString(text) {
+		return fmt.Sprintf("%012x", rand.Int64N(1<<48))
+	}
+	return cmp.Or(word, n.kinds[text], "name") + strconv.Itoa(100_000+rand.IntN(900_000))
 }
 
 // host replaces the name or the address of a machine, unless it is that of every machine.
@@ -87,6 +94,9 @@ func (n *names) host(host string) string {
 	}
 	if !n.kept[host] && settings.Placeholder.FindString(host) == "" {
 		host = lower
+	}
+	if err == nil {
+		n.kinds[host] = "host"
 	}
 	return n.name(host)
 }
@@ -115,6 +125,9 @@ func (n *names) addresses(text string) string {
 func (n *names) address(text string) string {
 	if path, ok := strings.CutPrefix(text, "unix:"); ok {
 		return "unix:/" + n.name(path)
+	}
+	if _, err := netip.ParseAddr(text); err == nil { // one of IPv6 would be taken apart
+		return n.host(text)
 	}
 	parts := addressParts.FindStringSubmatch(text)
 	if _, err := url.Parse(text); strings.Contains(text, "://") && err != nil {

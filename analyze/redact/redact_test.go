@@ -206,3 +206,13 @@ func TestADocumentThatIsTooLargeStaysSo(t *testing.T) {
 		t.Errorf("%d bytes became %d", len(large), size)
 	}
 }
+
+// A server binds to no name: with one in the place of its address, the shared capture would have a fault that the cluster has not.
+func TestAnIPAddressStaysOne(t *testing.T) {
+	for _, line := range []string{`bind-address = "10.1.2.3:5122"`, `bind-address = "[fd00::7]:5122"`, `bind-ip = "10.1.2.3"`, `bind-ip = "fd00::7"`} {
+		out := textOf(redactedFiles(t, map[string]string{"restate.toml": "cluster-name = \"c\"\n" + line + "\n"}))
+		if !regexp.MustCompile(`'240(\.\d+){3}(:5122)?'`).MatchString(out) {
+			t.Errorf("%s became %s", line, out)
+		}
+	}
+}
