@@ -3,6 +3,7 @@ package commands
 import (
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 
@@ -99,6 +100,11 @@ func writePrivate(c *call, name string, text []byte) error {
 		return nil
 	} else if err := besideNone(c.inputs[0], name); err != nil {
 		return err
+	}
+	if before, err := os.Stat(name); err == nil && before.Mode().IsRegular() { // it would keep its permissions
+		if err := os.Chmod(name, before.Mode().Perm()&0o700); err != nil {
+			return fileError(name, err)
+		}
 	}
 	return fileError(name, committed.WriteTo(name, text, 0o600))
 }

@@ -1,12 +1,29 @@
 package commands_test
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 )
+
+// The names that redact takes out are secret, also in a file that was there before.
+func TestOnlyTheUserReadsTheNames(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("files have no such permissions here")
+	}
+	names := filepath.Join(t.TempDir(), "names")
+	if err := errors.Join(os.WriteFile(names, nil, 0o600), os.Chmod(names, 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	_, _, complaints := run(t, nil, "redact", "--names", names, "../../snapshots/testdata/captures/healthy-3node-1.7.12")
+	if info, err := os.Stat(names); err != nil || info.Size() == 0 || info.Mode().Perm() != 0o600 {
+		t.Errorf("%v, %v: %s", info, err, complaints)
+	}
+}
 
 // Every flag that names a file to write to takes a link, too, and what it leads to: a file, or a device such as /dev/null. None of them is replaced.
 // Where the program chooses the name, nothing is written to where a link leads.
