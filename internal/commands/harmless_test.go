@@ -228,7 +228,7 @@ func TestSuggestedPathsWork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"-x", "--help", "it's", "$(touch run)", "`touch run`;touch run"} {
+	for _, name := range []string{"-x", "+x", "--help", "it's", "$(touch run)", "`touch run`;touch run"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorkplace(t)

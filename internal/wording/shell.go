@@ -15,7 +15,7 @@ func ShellWord(word string) string {
 
 // ShellPath is a path as one word of a shell. No command takes it for an option.
 func ShellPath(path string) string {
-	if strings.HasPrefix(path, "-") {
+	if strings.HasPrefix(path, "-") || strings.HasPrefix(path, "+") { // a shell has options with both
 		path = "./" + path
 	}
 	return ShellWord(path)
