@@ -38,8 +38,8 @@ func Compare(accepted, current *Golden) *Difference {
 	}
 	d := &Difference{Accepted: accepted, Current: current, Difference: analyze.Compare(before, current.Picture)}
 	for name, facts := range current.Facts {
-		for fact := range facts {
-			if _, known := before.Facts[name][fact]; !known && accepted != nil && !before.Lacks(name) { // an entity that came since is an event
+		for fact, value := range facts { // no golden has empty ones
+			if _, known := before.Facts[name][fact]; !known && value.Text != "" && accepted != nil && !before.Lacks(name) { // an entity that came since is an event
 				d.Added = append(d.Added, name.String()+": "+fact)
 			}
 		}

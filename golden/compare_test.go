@@ -199,6 +199,7 @@ func unified(a, b *golden.Golden) string {
 func TestFactsThatAreNewInTheProgramShowUp(t *testing.T) {
 	current := example()
 	current.Facts[entity("node N2")]["colour"] = analyze.Value{Text: "red"}
+	current.Facts[entity("node N2")]["shade"] = analyze.Value{} // no golden would ever have it
 	current.Facts[entity("queue 1")] = facts(texts{"length": "3"})
 	current.Facts[entity("node N3")] = facts(texts{"name": "n3"}) // the accepted report counts the nodes: this one came since
 	if got := fmt.Sprint(golden.Compare(example(), current).Added); got != "[node N2: colour queue 1: length]" {
