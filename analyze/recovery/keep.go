@@ -200,7 +200,7 @@ func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []condit
 	}
 	logs, err := readLogs(fsys, r.left, partitions, s.Logs)
 	if err != nil {
-		return []condition.Text{say("Copy {}. If there is no better copy, leave an empty folder.", err)}, nil //nolint:nilerr // the answer says it
+		return []condition.Text{say("Copy {}. If there is no better copy, leave an empty folder.", err)}, nil //nolint:nilerr // the error begins with what to copy
 	}
 	r.Partitions, r.trims = nil, make(map[Kind][]trim)
 	for _, p := range partitions {

@@ -185,9 +185,9 @@ func (r *Plan) step(a Action, request Request) (step condition.Step) {
 
 // newStore has the steps of the four actions that make a metadata store.
 func (r *Plan) newStore(a Action, dir string) (step condition.Step) {
-	var first any = "the first server"
+	first := "the first server"
 	if !r.anew() {
-		first = r.left[0].node
+		first = r.left[0].node.String()
 	}
 	switch {
 	case a.Kind == ChangeSettings:
@@ -216,14 +216,14 @@ func (r *Plan) newStore(a Action, dir string) (step condition.Step) {
 	return step
 }
 
-// keptStore has those of the same actions for a store that lives.
+// keptStore is like newStore, for a store that lives.
 func (r *Plan) keptStore(a Action, dir string) (step condition.Step) {
 	nodes, first := r.captured.Nodes, r.first()
 	switch {
 	case a.Kind == ChangeSettings:
 		step.Do = say("Set auto-provision = false in the restate.toml of all servers, also of new ones. The metadata stays where it is.")
 	case a.Kind == FillStore:
-		step = fill(dir, nodes.Get(first[0]), "Then tell the metadata store what is left. If that store is gone, too, ask again with --new-store.")
+		step = fill(dir, nodes.Get(first[0]).String(), "Then tell the metadata store what is left. If that store is gone, too, ask again with --new-store.")
 	case a.Kind == StartFirst && len(r.left) == 0:
 		step.Do = say("Start an empty server with the node-name {} and --metadata-migration-mode.", nodes.Get(a.Nodes[0]).Name.Literal())
 	case a.Kind == StartFirst:
@@ -237,7 +237,7 @@ func (r *Plan) keptStore(a Action, dir string) (step condition.Step) {
 }
 
 // fill is the step that runs put.sh on a server.
-func fill(dir string, server any, then condition.Row) condition.Step {
+func fill(dir, server string, then condition.Row) condition.Step {
 	return condition.Step{
 		Do:      say("Copy the folder {} to {}, and type all commands there. If it does not listen at port 5122, set RESTATECTL_ADDRESS.", dir, server).And(say(then)),
 		Command: say("sh {}/put.sh", dir), Proof: say(`It prints "done".`),
