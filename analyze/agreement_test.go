@@ -10,6 +10,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/format"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -200,5 +201,16 @@ func TestOneCutLinkIsToldAsOne(t *testing.T) {
 	said := strings.Join(append(condition.Lines(slices.Concat(r.Condition.Steps, cause.Steps), ""), cause.Title), "\n")
 	if strings.Contains(said, "other nodes") || strings.Count(said, "between N1 and N2") != 2 || !strings.Contains(said, "send requests to N3") {
 		t.Error(said)
+	}
+}
+
+// Nobody can tell what goes on without N1. A survey must not read as if one node could be lost.
+func TestASurveyPromisesNoMoreThanCheck(t *testing.T) {
+	v, err := analyze.NewSurvey("", readArchive(t, "../snapshots/condition/testdata/network/one-way-1-asked-n1.txtar"), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if gist := format.Survey(v).Gist(); !strings.HasPrefix(gist, "Losing 1 node") {
+		t.Error(gist)
 	}
 }

@@ -93,11 +93,14 @@ func Survey(v *analyze.Survey) Answer {
 		p.steps("What to do first", v.Before.Steps)
 		p.freshStarts(v.FreshStarts, v.Before)
 		var shown []analyze.Loss
-		least := 0
+		least, open := 0, 0 // the fewest nodes whose loss causes an outage, and may cause one
 		for _, loss := range v.Losses {
 			outage := loss.Condition.Service == condition.Outage
 			if outage && loss.Domain == "" && least == 0 {
 				least = len(loss.Nodes)
+			}
+			if loss.Condition.Service == condition.UndecidedService && loss.Domain == "" && least+open == 0 {
+				open = len(loss.Nodes)
 			}
 			if outage || len(loss.Nodes) == 1 || loss.Domain != "" {
 				shown = append(shown, loss)
@@ -106,6 +109,8 @@ func Survey(v *analyze.Survey) Answer {
 		p.blank()
 		switch {
 		case v.Before.Service == condition.Outage:
+		case open > 0 && open != least && v.Before.Service != condition.UndecidedService:
+			p.say("Losing ", wording.Count(open, "node"), " may cause an outage: the capture does not tell.", when(least > 0, fmt.Sprint(" Losing ", least, " can cause one."))).Main = true
 		case least > 0:
 			p.say("Losing ", wording.Count(least, "node"), " can cause an outage.").Main = true
 		case v.Tried == 0:
