@@ -10,6 +10,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/mattn/go-runewidth"
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/snapshots/cluster"
@@ -82,6 +83,22 @@ func TestAMetadataServerSaysItselfThatItIsOnStandby(t *testing.T) {
 	}))
 	if !slices.Equal(c.Weak, []condition.WeakNode{{Node: 3, Fault: condition.NoVote}}) || c.HasReserve() {
 		t.Errorf("weak are %v: %s", c.Weak, c.Headline)
+	}
+}
+
+// Whoever cannot read that a server is on standby must not count its vote. The locale of the reader makes no column wider.
+func TestAStandbyIsNotOverlooked(t *testing.T) {
+	defer func(was bool) { runewidth.DefaultCondition.EastAsianWidth = was }(runewidth.DefaultCondition.EastAsianWidth)
+	runewidth.DefaultCondition.EastAsianWidth = true
+	const head = " NODE-ID  NAME  UPTIME  METADATA  ROLES\n N1:1     n1    24s     Member    admin\n N2:1     n2    24s     Member    admin\n"
+	for row, known := range map[string]bool{" N3:1     узел  12s     Standby   admin\n": true, " N3:1     a long name  12s     Standby   admin\n": false} {
+		c := condition.Of(networkSample(t, "cut-one-node-1-whole", func(files fstest.MapFS) {
+			files["restatectl/status.txt"] = &fstest.MapFile{Data: []byte(head + row)}
+			delete(files, "restatectl/metadata-servers.txt")
+		}))
+		if c.HasReserve() || c.IsWeak(3) != known {
+			t.Errorf("%s%s", row, c.Headline)
+		}
 	}
 }
 
