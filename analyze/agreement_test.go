@@ -214,3 +214,11 @@ func TestASurveyPromisesNoMoreThanCheck(t *testing.T) {
 		t.Error(gist)
 	}
 }
+
+// The steps that take N3 out restart N1 and N2. Without its vote, that stops partitions.
+func TestALostVoteIsMendedBeforeItsNodeLeaves(t *testing.T) {
+	steps := removalOf(t, readArchive(t, "../snapshots/condition/testdata/gray/standby-metadata-server.txtar"), 3).Steps
+	if steps[0].Need != condition.Rejoin {
+		t.Errorf("the first step is %s", steps[0].Do)
+	}
+}

@@ -77,6 +77,8 @@ func withoutDead(pass *Pass) string {
 	switch critical := pass.critical(); {
 	case pass.Condition.Service == condition.Outage:
 		return "A part of the cluster does not work."
+	case slices.ContainsFunc(critical, func(n *snapshots.Node) bool { return !pass.Condition.Next(n.ID).Sure() }):
+		return "The cluster works without it. If " + wording.Or(critical) + " stops too, a part of the cluster may stop."
 	case len(critical) > 0:
 		return "The cluster works without it. If " + wording.Or(critical) + " stops too, a part of the cluster stops."
 	}

@@ -48,10 +48,12 @@ func after(c *condition.Condition) string {
 		return ". " + c.Headline.String()
 	case c.Topic == condition.SingleNode:
 		return " on its only node."
-	case c.Topic == condition.Limit:
+	case c.Topic == condition.SomeNodes:
+		return ", but " + c.Headline.String()
+	case c.Topic == condition.Other:
 		return ", but " + wording.Clause(c.Headline.String())
 	}
-	return ", but " + c.Headline.String() // ids keep their capital, and so does all that an older report begins with
+	return ". " + c.Headline.String() // an older report does not say how it begins
 }
 
 // badness is 0 for a cluster that works and has its data, and at most 3.

@@ -188,7 +188,7 @@ func TestAnOlderReportKeepsTheIDOfANode(t *testing.T) {
 	result := analyze.Check(s, nil, analyze.Options{})
 	result.Condition.Headline, result.Condition.Topic = condition.Verbatim("N3 may have lost records."), ""
 	result.Condition.Basis = condition.Observed
-	if line := format.Line(saved(t, analyze.NewReport("1", result)).Captures[0]); !strings.HasSuffix(line, ", but N3 may have lost records.") {
+	if line := format.Line(saved(t, analyze.NewReport("1", result)).Captures[0]); !strings.HasSuffix(line, "WORKING. N3 may have lost records.") {
 		t.Error(line)
 	}
 }

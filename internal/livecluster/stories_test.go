@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -96,6 +97,21 @@ var stories = []struct {
 	}},
 	{"a node is taken out of an idle cluster", "", 4, func(h *hands) {
 		h.takeOut("restate-lint capture | sh | restate-lint removable N4 -")
+	}},
+	{"a node that lost its vote is taken out", "", 4, func(h *hands) {
+		h.Kill(3)
+		folders, _ := filepath.Glob(filepath.Join(h.Dir(3), "*", "replicated-metadata-server"))
+		if len(folders) != 1 || os.RemoveAll(folders[0]) != nil {
+			h.t.Fatalf("cannot remove the metadata of N3: %v", folders)
+		}
+		h.Restart(3)
+		h.Eventually("see that N3 does not vote", func() error {
+			if c := h.check().Condition; !slices.Equal(c.Weak, []condition.WeakNode{{Node: 3, Fault: condition.NoVote}}) || len(c.Partitions.Stopped) > 0 {
+				return errors.New(c.Headline.String())
+			}
+			return nil
+		})
+		h.takeOut("restate-lint capture | sh | restate-lint removable N3 -")
 	}},
 	{"a node is taken out under load", "", 4, func(h *hands) {
 		end, ended := make(chan bool), make(chan bool)
@@ -391,10 +407,10 @@ func (h *hands) adminURL() string {
 	return ""
 }
 
-// ask types a command that ends in a question to restate-lint, and decodes the answer. KEEP names a file for the last capture.
+// ask types a command that ends in a question to restate-lint, and decodes the answer. LAST_CAPTURE names a file that keeps the capture.
 func (h *hands) ask(command string, answer any) {
 	h.t.Helper()
-	printed, said, _ := h.run(regexp.MustCompile(`restate-lint (check|removable) `).ReplaceAllString(command, "tee $${KEEP:-/dev/null} | $0--format json "))
+	printed, said, _ := h.run(regexp.MustCompile(`restate-lint (check|removable) `).ReplaceAllString(command, "tee $${LAST_CAPTURE:-/dev/null} | $0--format json "))
 	if err := json.Unmarshal(printed, answer); err != nil {
 		h.t.Fatalf("%s: %v: %s", command, err, said)
 	}

@@ -74,6 +74,9 @@ type Loss struct {
 	sure bool // something stops in all worlds
 }
 
+// Sure reports whether something stops in all worlds. Otherwise it may.
+func (l Loss) Sure() bool { return l.sure }
+
 // Next is what stops when one more node fails.
 func (c *Condition) Next(id cluster.NodeID) (loss Loss) {
 	if c.next[id] != nil {
@@ -98,7 +101,7 @@ type Topic string
 const (
 	AnyNode    Topic = "any-node"         // any one node can be lost
 	SomeNodes  Topic = "nodes"            // their ids, in a cluster that was seen working
-	Limit      Topic = "limit"            // anything else that such a cluster lacks
+	Other      Topic = "other"            // anything else in such a cluster
 	SingleNode Topic = "single-node"      // there is one
 	OnlyDisks  Topic = "data-directories" // nobody asked a running cluster
 )
@@ -119,7 +122,7 @@ func (c *Condition) IsWeak(id cluster.NodeID) bool {
 	return slices.ContainsFunc(c.Weak, func(w WeakNode) bool { return w.Node == id })
 }
 
-// OneLinkCut reports whether the nodes that are unreached are so between two nodes only.
+// OneLinkCut reports whether two nodes cannot connect, and no other node is unreached.
 func (c *Condition) OneLinkCut() bool { return len(c.link) > 0 }
 
 // HasReserve reports whether any one node can be lost, as the headline says then.

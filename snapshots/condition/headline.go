@@ -58,7 +58,7 @@ func (j *judge) headline() {
 	case j.now.Headline.beginsWithNodes():
 		j.now.Topic = SomeNodes
 	default:
-		j.now.Topic = Limit
+		j.now.Topic = Other
 	}
 }
 
@@ -110,10 +110,7 @@ func (j *judge) aboutWeak() {
 		if len(nodes) == 0 {
 			continue
 		}
-		first, ends := j.Node(nodes[0]), j.misses(nodes[0])
-		if len(ends) == 0 && first.Shaky && j.Manifest != nil && j.Manifest.Node != 0 { // only restatectl missed it, beside that node
-			ends = []cluster.NodeID{j.Manifest.Node}
-		}
+		first, ends := j.Node(nodes[0]), j.otherEnds(nodes[0])
 		link := known.fault == Unreached && len(ends) == 1
 		switch {
 		case known.fault == CutOff:

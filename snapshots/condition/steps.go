@@ -271,7 +271,7 @@ var (
 	ReadComplaint = need("read-complaint", Words{Do: "Read what restatectl said of {nodes}: it stands in capture.json. Then capture again."}, Needed)
 	// For nodes that the others do not reach.
 	SendNone = need("send-none", Words{Do: "Until then send no requests to {nodes}: they hang."})
-	// For a node that takes requests, and then the two ends of a cut link.
+	// For a third node that takes requests, if there is one, and then the two ends of a cut link.
 	SendElsewhere = need("send-elsewhere", Words{Do: "Until then send requests to {nodes alone}. At {one end}, those for partitions that {other end} leads hang, and the other way round."})
 	// For partitions whose leader election is frozen.
 	UnfreezeLeadership = need("unfreeze-leadership", Words{Do: "Let other nodes lead {partition}.", Command: "restatectl partitions {} unfreeze{exactly}"})
@@ -517,6 +517,10 @@ func (a action) step(about About, s *snapshots.Snapshot) Step {
 	case Reach:
 		if len(about.Then) > 0 {
 			a.Do = "See why the connection between {then} fails: the network may be cut there, or an advertised-address wrong."
+		}
+	case SendElsewhere:
+		if len(about.Nodes) == 0 {
+			a.Do = "Until then some requests hang: at {one end} those for partitions that {other end} leads, and the other way round."
 		}
 	case AskThem:
 		if node := nodes.Get(about.Nodes[0]); node != nil && askable().MatchString(string(node.Address)) {

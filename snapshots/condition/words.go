@@ -14,10 +14,10 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// About is what an action is done to, or what a statement is made of. The lists are in ascending order.
+// About is what an action is done to, or what a statement is made of. Logs and partitions are in ascending order.
 type About struct {
 	Nodes []cluster.NodeID
-	// Then are nodes that come after the others.
+	// Then are more nodes: those that come after the others, or the ends of a cut link.
 	Then []cluster.NodeID
 	// Groups are nodes that a cut of the network parts, the largest group first.
 	Groups     [][]cluster.NodeID
