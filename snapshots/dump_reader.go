@@ -233,6 +233,7 @@ func (r *resultReader) clusterState(encoded []byte, at int64) {
 				LeaderEpoch:  cluster.LeaderEpoch(said.Message(4).Number(1)),
 				Applied:      cluster.LSN(said.Message(6).Number(1)),
 				Archived:     cluster.LSN(said.Message(12).Number(1)),
+				Reported:     timestamp(said.Message(1)),
 				Idle:         r.live.idle(timestamp(said.Message(1)), timestamp(said.Message(7))),
 			})
 		}

@@ -96,6 +96,7 @@ func (l *Live) addProcessor(c *cells) bool {
 	if !isNode || !isPartition {
 		return false
 	}
+	reported := c.time("updated_at")
 	l.Processors = append(l.Processors, Processor{
 		row:          c.row,
 		Partition:    partition,
@@ -108,7 +109,8 @@ func (l *Live) addProcessor(c *cells) bool {
 		Applied:      text.Uint[cluster.LSN](c.Cell("applied_log_lsn")),
 		Durable:      text.Uint[cluster.LSN](c.Cell("durable_log_lsn")),
 		Archived:     text.Uint[cluster.LSN](c.Cell("archived_log_lsn")),
-		Idle:         l.idle(c.time("updated_at"), c.time("last_record_applied_at")),
+		Reported:     reported,
+		Idle:         l.idle(reported, c.time("last_record_applied_at")),
 		Rules:        text.Uint[cluster.Version](c.Cell("applied_rule_book_version")),
 		Services:     text.Uint[cluster.Version](c.Cell("applied_schema_version")),
 	})

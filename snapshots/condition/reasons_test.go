@@ -102,6 +102,19 @@ func TestAStandbyIsNotOverlooked(t *testing.T) {
 	}
 }
 
+// N1 takes all others for dead, though it reaches them and they take it for alive. It may have stood still for a moment, and no partition is known to stop.
+func TestANodeThatSeesNobodyAliveProvesNoOutage(t *testing.T) {
+	c := condition.Of(networkSample(t, "one-way-and-dead", func(files fstest.MapFS) {
+		seen := files["restatectl/seen-by-N1.json"]
+		seen.Data = regexp.MustCompile(`("N[2-4]:\d+","state":)"alive"`).ReplaceAll(seen.Data, []byte(`$1"dead"`))
+		state := files["restatectl/sql-partition_state.json"] // the last records do not show that all go on
+		state.Data = bytes.ReplaceAll(state.Data, []byte("last_record_applied_at"), []byte("left_out"))
+	}))
+	if c.Service == condition.Outage || c.HasReserve() {
+		t.Errorf("%s: %s", c.Service, c.Headline)
+	}
+}
+
 // The metadata store answered, though no two nodes reach each other for sure. Nodes that stop take their votes with them all the same.
 func TestNodesThatStopDoNotVote(t *testing.T) {
 	s := networkSample(t, "loss-everywhere", func(fstest.MapFS) {})

@@ -76,6 +76,7 @@ func (e *Evidence) look() {
 	e.complete(accounts, recent)
 	e.spread()
 	e.compareClocks()
+	e.doubtLoners()
 	e.connect()
 }
 
@@ -269,9 +270,12 @@ func (e *Evidence) spread() {
 	}
 }
 
-// mostAhead is how far the clock of a node may be ahead: others call it dead then, and its log server serves them all the same. Measured with Restate 1.8.1:
-// 5 s ahead and 10 minutes behind did no harm, 40 s ahead did.
-const mostAhead = 10 * time.Second
+// Others call a node dead whose clock is ahead, and its log server serves them all the same: up to safelyAhead for sure, and beyond mostAhead not. Measured with
+// Restate 1.8.1: 5 s ahead and 10 minutes behind did no harm, 8 s ahead stopped some partitions once another node was gone, and 40 s all.
+const (
+	safelyAhead = 6 * time.Second
+	mostAhead   = 10 * time.Second
+)
 
 // compareClocks finds nodes that others reach and take for dead. It forgives those whose clocks are not far ahead, and doubts those of which nothing
 // tells how far.
@@ -298,9 +302,33 @@ func (e *Evidence) compareClocks() {
 					continue
 				}
 				way.seen = Yes
-				if !known {
+				if !known || ahead > safelyAhead {
 					way.tried, e.doubted[pair] = Unknown, true
 				}
+			}
+		}
+	}
+}
+
+// doubtLoners finds the nodes that take others for dead or are taken for it, so that nobody is left, while connections work both ways and no clock explains it.
+// Such a node may have stood still for a moment: that proves no cut.
+func (e *Evidence) doubtLoners() {
+	for i := range e.links {
+		var connected []int
+		alone := !e.Nodes[i].Clock
+		for j := range e.links {
+			way, back := e.links[i][j], e.links[j][i]
+			alone = alone && (i == j || e.Nodes[j].Runs != Yes || way.seen == No || back.seen == No)
+			if i != j && way.tried == Yes && back.tried == Yes && !e.Nodes[j].Clock {
+				connected = append(connected, j)
+			}
+		}
+		if !alone {
+			continue
+		}
+		for _, j := range connected {
+			for _, pair := range [][2]int{{i, j}, {j, i}} {
+				e.links[pair[0]][pair[1]], e.doubted[pair] = link{Unknown, Yes}, true
 			}
 		}
 	}
@@ -320,20 +348,27 @@ func (e *Evidence) misjudged(i int) bool {
 	return dead
 }
 
-// ahead is how far the clock of a log server is ahead of the others, by the times of the last requests.
+// ahead is how far the clock of a node is ahead of the others: by the times at which they told of their partitions, or else by its last request.
 func (e *Evidence) ahead(id cluster.NodeID) (by time.Duration, known bool) {
 	if e.Live == nil {
 		return 0, false
 	}
-	own, others := time.Time{}, e.Live.At
-	for i := range e.Live.Loglets {
-		worker := &e.Live.Loglets[i]
+	var own, others time.Time
+	see := func(node cluster.NodeID, at time.Time) {
 		latest := &others
-		if worker.Node.ID == id {
+		if node == id {
 			latest = &own
 		}
-		if worker.LastRequest.After(*latest) {
-			*latest = worker.LastRequest
+		if at.After(*latest) {
+			*latest = at
+		}
+	}
+	for i := range e.Live.Processors {
+		see(e.Live.Processors[i].Node.ID, e.Live.Processors[i].Reported)
+	}
+	if own.IsZero() || others.IsZero() {
+		for i := range e.Live.Loglets {
+			see(e.Live.Loglets[i].Node.ID, e.Live.Loglets[i].LastRequest)
 		}
 	}
 	if own.IsZero() || others.IsZero() {
