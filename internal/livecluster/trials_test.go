@@ -76,6 +76,7 @@ type trial struct {
 	bucket     *bucket
 	weakens    bool // something half breaks before nodes are killed
 	gaps       bool // logs have lost what no snapshot has: new copies never get ready
+	oneCopy    bool // of each record
 	killed     int  // how many nodes, at once
 	story      []string
 }
@@ -103,6 +104,7 @@ func newTrial(test *testing.T, seed uint64, network *network) *trial {
 	if zones > 0 {
 		logs, replicas = "{zone: 2}", "{zone: 2}"
 	}
+	t.oneCopy = logs == "1"
 	provision := []string{"--num-partitions", fmt.Sprint(t.partitions), "--log-replication", logs, "--partition-replication", replicas}
 	if t.oneIn(2) { // more nodes to choose from: some logs can then be written and not sealed
 		provision = append(provision, "--log-default-nodeset-size", fmt.Sprint(nodes))
@@ -206,10 +208,11 @@ func (t *trial) run() {
 }
 
 // foresaw reports whether a condition named the partitions that stopped. What a capture of a half-broken cluster cannot tell is no mistake, nor is what
-// depends on the order in which the cluster controller notices several deaths. A node that nobody reaches can still lead, if it reaches the others: nobody
+// depends on the order in which the cluster controller notices several deaths, or on whether a new replica gets records that have one copy.
+// A node that nobody reaches can still lead, if it reaches the others: nobody
 // should count on that.
 func (t *trial) foresaw(said *condition.Condition, stopped []cluster.PartitionID, weak []int) bool {
-	if !t.weakens && (t.killed < 2 || said.Metadata.State == condition.Stopped) && len(said.Partitions.Undecided) > 0 {
+	if !t.weakens && (t.killed < 2 && !t.oneCopy || said.Metadata.State == condition.Stopped) && len(said.Partitions.Undecided) > 0 {
 		return false
 	}
 	if said.Basis == condition.OneWitness { // one that was cut off knows nothing of the others
