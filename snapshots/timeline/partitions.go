@@ -155,12 +155,16 @@ func (v *view) shownReigns(about []message) (reigns []reign) {
 	replicas := slices.Collect(maps.Keys(v.nodes)) // those that may have run the partition before any log says that it moved
 	if i := slices.IndexFunc(about, func(m message) bool { return m.Kind == serverlog.Moved }); i >= 0 {
 		replicas = about[i].Nodes
-		leader := v.node(preferred(about[i]))
-		if away := leader.lastAway(about[i].At); leader.isAway(about[i].At, briefly) && away.From >= v.complete { // it moved because its leader left
-			add(v.From, leader)
-		}
 	}
+	since := v.From // it runs on these replicas
 	for _, m := range about {
+		if m.Kind == serverlog.Moved {
+			leader := v.node(preferred(m))
+			if away := leader.lastAway(m.At); reigns == nil && leader.isAway(m.At, briefly) && away.From >= max(v.complete, since) { // it moved because its leader left
+				add(since, leader)
+			}
+			since = m.At
+		}
 		by := v.node(m.By.Node.ID)
 		if by.isAway(m.At, 0) {
 			continue // it is cut off, and knows nothing of the others
