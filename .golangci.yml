@@ -31,9 +31,9 @@ linters:
     rules:
       - path: _test\.go
         linters: [gosec, errcheck, unparam, revive, wastedassign]
-      - path: internal/testcluster/
+      - path: internal/testing/testcluster/
         linters: [gosec, unparam]
-      - path: internal/livecluster/
+      - path: internal/testing/livecluster/
         linters: [gosec, errcheck]
 formatters:
   enable: [gofmt]

@@ -11,24 +11,25 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/sim"
+	"restate-lint/analyze/whatif"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/reading"
-	"restate-lint/snapshots/worlds"
+	"restate-lint/snapshots/load"
 )
 
 // Every command asks the same function what a cluster can do. None of them may say something else than the condition.
 func TestCommandsAgreeWithTheCondition(t *testing.T) {
-	paths, err := filepath.Glob("../snapshots/condition/testdata/*/*.txtar")
+	paths, err := filepath.Glob("health/testdata/*/*.txtar")
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no captures", err)
 	}
 	for _, path := range paths {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".txtar"), func(t *testing.T) {
 			s := readArchive(t, path)
-			now := condition.Of(s)
+			now := health.Assess(s)
 			nodesAgree(t, s, now)
 			logsAgree(t, s, now)
 			mapAgrees(t, s, now)
@@ -51,7 +52,7 @@ func readArchive(t *testing.T, path string) *snapshots.Snapshot {
 	for _, file := range archive.Files {
 		names = append(names, file.Name)
 	}
-	s, err := reading.Read("capture", fsys, names...)
+	s, err := load.Read("capture", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,16 +60,16 @@ func readArchive(t *testing.T, path string) *snapshots.Snapshot {
 }
 
 // nodesAgree fails if a node may be removed, and something stops without it.
-func nodesAgree(t *testing.T, s *snapshots.Snapshot, now *condition.Condition) {
+func nodesAgree(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
 	t.Helper()
-	answer, err := analyze.NewRemovable("", s, nil)
+	answer, err := whatif.NewRemovable("", s, nil)
 	if err != nil {
 		return // it needs the nodes as stored
 	}
 	for _, node := range answer.Nodes {
-		without := condition.Of(s, node.Node)
-		stops := len(without.Logs.Stopped) > len(now.Logs.Stopped) || len(without.Partitions.Stopped) > len(now.Partitions.Stopped) || without.Metadata.State == condition.Stopped
-		if node.Verdict == analyze.Safe && stops {
+		without := health.Assess(s, node.Node)
+		stops := len(without.Logs.Stopped) > len(now.Logs.Stopped) || len(without.Partitions.Stopped) > len(now.Partitions.Stopped) || without.Metadata.State == health.Stopped
+		if node.Verdict == whatif.Safe && stops {
 			t.Errorf("%s may be removed, and without it: %s", node.Node, without.Headline)
 		}
 	}
@@ -76,13 +77,13 @@ func nodesAgree(t *testing.T, s *snapshots.Snapshot, now *condition.Condition) {
 
 // N4 does not answer. Whoever takes two others out of the metadata store leaves it without a majority.
 func TestSeveralRemovalsKeepTheMajority(t *testing.T) {
-	answer, err := analyze.NewRemovable("", readArchive(t, "../snapshots/condition/testdata/network/restarted-behind-cut.txtar"), []string{"N1", "N2"})
+	answer, err := whatif.NewRemovable("", readArchive(t, "health/testdata/network/restarted-behind-cut.txtar"), []string{"N1", "N2"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	leave := 0
 	for _, step := range slices.Concat(answer.Nodes[0].Steps, answer.Nodes[1].Steps) {
-		if step.Need == condition.LeaveMetadata {
+		if step.Need == health.LeaveMetadata {
 			leave++
 		}
 	}
@@ -93,8 +94,8 @@ func TestSeveralRemovalsKeepTheMajority(t *testing.T) {
 
 // Packets get lost everywhere: nobody knows whether two of the three metadata servers would go on.
 func TestNoMemberLeavesAStoreThatMayStop(t *testing.T) {
-	steps := removalOf(t, readArchive(t, "../snapshots/condition/testdata/network/loss-everywhere.txtar"), 3).Steps
-	if steps[0].Need != condition.Steady || slices.ContainsFunc(steps, func(step condition.Step) bool { return step.Need == condition.LeaveMetadata }) {
+	steps := removalOf(t, readArchive(t, "health/testdata/network/loss-everywhere.txtar"), 3).Steps
+	if steps[0].Need != health.Steady || slices.ContainsFunc(steps, func(step health.Step) bool { return step.Need == health.LeaveMetadata }) {
 		t.Errorf("the steps are %+v", steps)
 	}
 }
@@ -102,27 +103,27 @@ func TestNoMemberLeavesAStoreThatMayStop(t *testing.T) {
 var calledDead = regexp.MustCompile(`((?:N\d+(?:, | and )?)+) (?:is|are) dead`)
 
 // stepsAgree fails if a finding or a removal calls a node dead that may run, starts or ends one, or restarts nodes while the network may be cut.
-func stepsAgree(t *testing.T, s *snapshots.Snapshot, now *condition.Condition) {
+func stepsAgree(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
 	t.Helper()
-	var plans [][]condition.Step
+	var plans [][]health.Step
 	for _, f := range analyze.Check(s, rules.All(), analyze.Options{}).Findings {
 		plans = append(plans, f.Steps)
-		if f.Rule == "metadata-quorum" && len(now.Silent) == 0 && len(now.Weak) > 0 && strings.Contains(f.Steps[0].Do.String(), "restart") {
+		if f.Rule == "metadata-quorum" && len(now.Unresponsive) == 0 && len(now.Impaired) > 0 && strings.Contains(f.Steps[0].Do.String(), "restart") {
 			t.Errorf("the network may be cut, and somebody is told: %s", f.Steps[0].Do)
 		}
 		for _, called := range calledDead.FindAllStringSubmatch(f.Title, -1) {
-			if slices.ContainsFunc(now.Unanswered, func(id cluster.NodeID) bool { return strings.Contains(called[1], id.String()) }) {
+			if slices.ContainsFunc(now.PossiblyRunning, func(id cluster.NodeID) bool { return strings.Contains(called[1], id.String()) }) {
 				t.Errorf("%s says %q, and the condition %q", f.Rule, f.Title, now.Headline)
 			}
 		}
 	}
-	looks := func(step condition.Step) bool {
-		return step.Need == condition.AskThem || step.Need == condition.MendNetwork
+	looks := func(step health.Step) bool {
+		return step.Need == health.AskThem || step.Need == health.MendNetwork
 	}
-	if answer, err := analyze.NewRemovable("", s, nil); err == nil {
+	if answer, err := whatif.NewRemovable("", s, nil); err == nil {
 		for _, node := range answer.Nodes {
 			plans = append(plans, node.Steps)
-			if node.Verdict != analyze.Safe && slices.ContainsFunc(node.Steps, func(step condition.Step) bool { return step.Need == condition.Remove }) {
+			if node.Verdict != whatif.Safe && slices.ContainsFunc(node.Steps, func(step health.Step) bool { return step.Need == health.Remove }) {
 				t.Errorf("%v is %s, and is to be removed", node.Node, node.Verdict)
 			}
 			if node.Class == cluster.Active && slices.ContainsFunc(now.Steps, looks) && !looks(node.Steps[0]) {
@@ -132,8 +133,8 @@ func stepsAgree(t *testing.T, s *snapshots.Snapshot, now *condition.Condition) {
 	}
 	for _, step := range slices.Concat(append(plans, now.Steps)...) {
 		for _, id := range step.About.Nodes {
-			touches := step.Need == condition.Start || step.Need == condition.StartOne || step.Need == condition.EndHanging
-			if touches && now.Evidence().Node(id).Runs != worlds.No {
+			touches := step.Need == health.Start || step.Need == health.StartOne || step.Need == health.EndHanging
+			if touches && now.Evidence().Node(id).Runs != sim.No {
 				t.Errorf("%v may run, and somebody is told: %s", id, step.Do)
 			}
 		}
@@ -141,11 +142,11 @@ func stepsAgree(t *testing.T, s *snapshots.Snapshot, now *condition.Condition) {
 }
 
 // logsAgree fails if the open segment of a log takes records and the log does not, or the other way round.
-func logsAgree(t *testing.T, s *snapshots.Snapshot, now *condition.Condition) {
+func logsAgree(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
 	t.Helper()
 	for log := range s.Logs.All() {
 		tail := log.Tail()
-		if used := s.InUse().Logs.Get(log.ID); tail == nil || tail.Placement == nil || used == nil || used.Tail().Loglet != tail.Loglet || used.Tail().Kind != tail.Kind {
+		if used := s.EffectiveMetadata().Logs.Get(log.ID); tail == nil || tail.Placement == nil || used == nil || used.Tail().Loglet != tail.Loglet || used.Tail().Kind != tail.Kind {
 			continue // the nodes know of a newer chain
 		}
 		described, err := analyze.Describe("", s, analyze.View{Loglet: &tail.Loglet})
@@ -158,26 +159,26 @@ func logsAgree(t *testing.T, s *snapshots.Snapshot, now *condition.Condition) {
 		}
 		moves := slices.ContainsFunc(tail.Placement.Nodeset, func(id cluster.NodeID) bool { // the next write opens a new segment
 			node := s.Nodes.Get(id)
-			return node == nil || node.Removed || !node.MayTakeSegments()
+			return node == nil || node.Removed || !node.IsNodesetCandidate()
 		})
-		if writes := now.Logs.State(log.ID) != condition.Stopped; quorums.Now.WriteQuorum != writes && !(writes && moves) {
+		if writes := now.Logs.State(log.ID) != health.Stopped; quorums.Now.WriteQuorum != writes && !(writes && moves) {
 			t.Errorf("log %d: the open segment takes records: %t, the log: %t", log.ID, quorums.Now.WriteQuorum, writes)
 		}
 	}
 }
 
 // mapAgrees fails if the map of the cluster has other states, or if something stops without a node that the condition can spare.
-func mapAgrees(t *testing.T, s *snapshots.Snapshot, now *condition.Condition) {
+func mapAgrees(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
 	t.Helper()
 	result := &analyze.Result{Snapshot: s, Condition: now}
-	result.Arrange()
+	result.FillLayout()
 	for _, p := range result.Layout.Partitions {
 		if state := now.Partitions.State(p.Partition); now.Partitions.Total > 0 && p.State != state {
 			t.Errorf("partition %d is %s on the map, and %s", p.Partition, p.State, state)
 		}
 	}
 	for _, failure := range result.Layout.Failures {
-		if failure.Domain == "" && len(failure.Nodes) == 1 && now.HasReserve() && (failure.Metadata || len(failure.Partitions) > 0) {
+		if failure.Domain == "" && len(failure.Nodes) == 1 && now.ToleratesNodeFailure() && (failure.Metadata || len(failure.Partitions) > 0) {
 			t.Errorf("without %s partitions %v stop, and the condition says: %s", failure.Nodes[0], failure.Partitions, now.Headline)
 		}
 	}
@@ -185,7 +186,7 @@ func mapAgrees(t *testing.T, s *snapshots.Snapshot, now *condition.Condition) {
 
 // N1 cannot open connections to N3. Nobody can tell what goes on without N1, and check says that it must keep running.
 func TestWhatIfPromisesNoMoreThanCheck(t *testing.T) {
-	w, err := analyze.NewWhatIf("", readArchive(t, "../snapshots/condition/testdata/network/one-way-1-asked-n1.txtar"), []string{"N1"})
+	w, err := whatif.NewWhatIf("", readArchive(t, "health/testdata/network/one-way-1-asked-n1.txtar"), rules.All(), []string{"N1"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -196,9 +197,9 @@ func TestWhatIfPromisesNoMoreThanCheck(t *testing.T) {
 
 // Only N1 and N2 do not reach each other. N3 answered for all partitions, and N1 did not.
 func TestOneCutLinkIsToldAsOne(t *testing.T) {
-	r := analyze.Check(readArchive(t, "../snapshots/condition/testdata/network/one-link-cut-only-admin.txtar"), rules.All(), analyze.Options{})
+	r := analyze.Check(readArchive(t, "health/testdata/network/one-link-cut-only-admin.txtar"), rules.All(), analyze.Options{})
 	cause := r.Problems()[0].Causes[0]
-	said := strings.Join(append(condition.Lines(slices.Concat(r.Condition.Steps, cause.Steps), ""), cause.Title), "\n")
+	said := strings.Join(append(health.Lines(slices.Concat(r.Condition.Steps, cause.Steps), ""), cause.Title), "\n")
 	if strings.Contains(said, "other nodes") || strings.Count(said, "between N1 and N2") != 2 || !strings.Contains(said, "send requests to N3") {
 		t.Error(said)
 	}
@@ -206,7 +207,7 @@ func TestOneCutLinkIsToldAsOne(t *testing.T) {
 
 // Nobody can tell what goes on without N1. A survey must not read as if one node could be lost.
 func TestASurveyPromisesNoMoreThanCheck(t *testing.T) {
-	v, err := analyze.NewSurvey("", readArchive(t, "../snapshots/condition/testdata/network/one-way-1-asked-n1.txtar"), nil)
+	v, err := whatif.NewSurvey("", readArchive(t, "health/testdata/network/one-way-1-asked-n1.txtar"), rules.All(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -217,8 +218,8 @@ func TestASurveyPromisesNoMoreThanCheck(t *testing.T) {
 
 // The steps that take N3 out restart N1 and N2. Without its vote, that stops partitions.
 func TestALostVoteIsMendedBeforeItsNodeLeaves(t *testing.T) {
-	steps := removalOf(t, readArchive(t, "../snapshots/condition/testdata/gray/standby-metadata-server.txtar"), 3).Steps
-	if steps[0].Need != condition.Rejoin {
+	steps := removalOf(t, readArchive(t, "health/testdata/gray/standby-metadata-server.txtar"), 3).Steps
+	if steps[0].Need != health.Rejoin {
 		t.Errorf("the first step is %s", steps[0].Do)
 	}
 }

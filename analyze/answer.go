@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/timeline"
 )
 
 const toolName = "restate-lint"
@@ -42,10 +42,10 @@ type UndecidedPart struct {
 	Reason  string           `json:"reason"`
 }
 
-type undecidedParts []UndecidedPart
+type UndecidedParts []UndecidedPart
 
-func (parts *undecidedParts) add(part, reason string, missing ...snapshots.Kind) {
-	*parts = append(*parts, UndecidedPart{Part: part, Missing: orEmpty(missing), Reason: reason})
+func (parts *UndecidedParts) Add(part, reason string, missing ...snapshots.Kind) {
+	*parts = append(*parts, UndecidedPart{Part: part, Missing: OrEmpty(missing), Reason: reason})
 }
 
 // GapsOf lists what a capture lacks.
@@ -100,21 +100,21 @@ func truth(b bool) int {
 	return 0
 }
 
-func orEmpty[T any](list []T) []T {
+func OrEmpty[T any](list []T) []T {
 	if list == nil {
 		return []T{}
 	}
 	return list
 }
 
-// Happened is a timeline as programs get it.
-type Happened struct {
+// TimelineReport is a timeline as programs get it.
+type TimelineReport struct {
 	SchemaVersion int  `json:"schema_version"`
 	Tool          Tool `json:"tool"`
 	*timeline.Timeline
 }
 
 // NewHappened says who made a timeline.
-func NewHappened(version string, t *timeline.Timeline) *Happened {
-	return &Happened{SchemaVersion, Tool{Name: toolName, Version: version}, t}
+func NewHappened(version string, t *timeline.Timeline) *TimelineReport {
+	return &TimelineReport{SchemaVersion, Tool{Name: toolName, Version: version}, t}
 }

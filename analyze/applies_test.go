@@ -5,8 +5,9 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
 	"restate-lint/rules"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // A store that was asked for the schema registry and has none is not the same as a registry that nobody captured.
@@ -25,11 +26,11 @@ func TestRulesAboutServicesDoNotApplyWhereNothingIsDeployed(t *testing.T) {
 			for name := range test.files {
 				files = append(files, name)
 			}
-			snapshot, err := reading.Read("c", test.files, files...)
+			snapshot, err := load.Read("c", test.files, files...)
 			if err != nil {
 				t.Fatal(err)
 			}
-			outcome := analyze.Check(snapshot, []*rules.Rule{rules.Find("deployment-address-local")}, analyze.Options{}).Outcomes[0]
+			outcome := analyze.Check(snapshot, []*lint.Rule{rules.Find("deployment-address-local")}, analyze.Options{}).Outcomes[0]
 			if outcome.State != test.want {
 				t.Errorf("got %s, want %s", outcome.State, test.want)
 			}

@@ -5,17 +5,17 @@ import (
 	"maps"
 	"slices"
 
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/worlds"
 )
 
 // causes says which findings explain which: those of the rules on the left cause those on the right if both are about the same thing. No rule
 // explains itself, not even through others, but for a log and its partition: see theStoppedLog.
 var causes = []struct {
 	rules   []string
-	same    thing
+	same    causeLink
 	effects []string
 }{
 	{lostNodes, whatIsRepaired, []string{"metadata-quorum", "replication-unsatisfiable", "log-not-writable", "partition-not-working", "policy-frozen"}},
@@ -44,14 +44,14 @@ var causes = []struct {
 // lostNodes are the rules about nodes that do not do their part.
 var lostNodes = []string{"node-dead", "log-server-data-loss", "removed-too-early", "unknown-node", "drain-incomplete", "node-impaired"}
 
-// A thing is what a cause and its effect are both about.
-type thing int
+// A causeLink is what a cause and its effect are both about.
+type causeLink int
 
 const (
-	theCluster thing = iota
-	theNode          // or a segment that lists it
-	theAddress       // of the node
-	theLog           // or its partition
+	theCluster causeLink = iota
+	theNode              // or a segment that lists it
+	theAddress           // of the node
+	theLog               // or its partition
 	theDocument
 	thePlace // in a document; the effect may name it as related
 	// A partition stops without its log. The leader of the partition opens a log that is merely closed.
@@ -64,16 +64,16 @@ const (
 // mostCauses bounds the causes that are named for one finding.
 const mostCauses = 16
 
-func explain(e *worlds.Evidence, findings []rules.Finding) {
+func explain(e *sim.Evidence, findings []lint.Finding) {
 	if e.Snapshot.Nodes == nil || len(findings) < 2 {
 		return
 	}
-	now := e.Worlds()
-	byRule := make(map[string][]*rules.Finding)
+	now := e.Scenarios()
+	byRule := make(map[string][]*lint.Finding)
 	for i := range findings {
 		byRule[findings[i].Rule] = append(byRule[findings[i].Rule], &findings[i])
 	}
-	of := func(ids []string) (found []*rules.Finding) {
+	of := func(ids []string) (found []*lint.Finding) {
 		for _, id := range ids {
 			found = append(found, byRule[id]...)
 		}
@@ -109,7 +109,7 @@ func explain(e *worlds.Evidence, findings []rules.Finding) {
 }
 
 // things are those of one kind that a finding is about.
-func things(now worlds.Worlds, f *rules.Finding, what thing) (list []any) {
+func things(now sim.Scenarios, f *lint.Finding, what causeLink) (list []any) {
 	s, subject := now[0].Snapshot, &f.Subject
 	log := subject.Log
 	if subject.Partition != nil && s.Partitions.Get(*subject.Partition) != nil {
@@ -119,7 +119,7 @@ func things(now worlds.Worlds, f *rules.Finding, what thing) (list []any) {
 	case what == theCluster:
 		return []any{theCluster}
 	case what == thePlace:
-		for _, related := range slices.Concat(f.Related, []rules.Related{{At: f.At}}) {
+		for _, related := range slices.Concat(f.Related, []lint.Related{{At: f.At}}) {
 			list = append(list, snapshots.Position{File: related.At.File, Pointer: related.At.Pointer})
 		}
 	case what == theNode && subject.Node != nil:
@@ -158,9 +158,9 @@ func nodeset(log *snapshots.Log, index cluster.SegmentIndex) []cluster.NodeID {
 
 // repair finds the causes without which the effects are gone. A cause counts if its repair is enough, or if the others are not enough without it.
 // Where neither holds for any of them, all count: of four dead servers, two have to return.
-func repair(now worlds.Worlds, found, effects []*rules.Finding) {
+func repair(now sim.Scenarios, found, effects []*lint.Finding) {
 	all := now.After(repairOf(found...))
-	var alone, without []worlds.Worlds
+	var alone, without []sim.Scenarios
 	for i := range found {
 		alone = append(alone, now.After(repairOf(found[i])))
 		without = append(without, now.After(repairOf(slices.Concat(found[:i], found[i+1:])...)))
@@ -183,8 +183,8 @@ func repair(now worlds.Worlds, found, effects []*rules.Finding) {
 	}
 }
 
-func repairOf(findings ...*rules.Finding) *worlds.Repair {
-	repair := new(worlds.Repair)
+func repairOf(findings ...*lint.Finding) *sim.Repair {
+	repair := new(sim.Repair)
 	for _, f := range findings {
 		if f.Subject.Node != nil {
 			repair.Nodes = append(repair.Nodes, *f.Subject.Node)
@@ -205,34 +205,34 @@ func repairOf(findings ...*rules.Finding) *worlds.Repair {
 }
 
 // works reports whether what a finding is about works in some world.
-func works(in worlds.Worlds, f *rules.Finding) bool {
-	return in.Agree(func(w *worlds.World) worlds.Answer {
+func works(in sim.Scenarios, f *lint.Finding) bool {
+	return in.Unanimous(func(w *sim.Scenario) sim.Tristate {
 		switch s := &f.Subject; {
 		case s.Log != nil:
-			return w.Log(*s.Log)
+			return w.LogWritable(*s.Log)
 		case s.Partition != nil:
-			return w.Partition(*s.Partition)
+			return w.PartitionAvailable(*s.Partition)
 		case s.Document == string(snapshots.BifrostConfig):
-			return w.Places()
+			return w.CanPlaceSegment()
 		case s.Document == string(snapshots.PartitionTable):
-			return w.Replaces()
+			return w.CanPlaceReplicas()
 		}
-		return w.Metadata()
-	}) != worlds.No
+		return w.HasMetadataQuorum()
+	}) != sim.No
 }
 
-func writes(now worlds.Worlds, id cluster.LogID) bool {
-	return now.Agree(func(w *worlds.World) worlds.Answer { return w.Log(id) }) != worlds.No
+func writes(now sim.Scenarios, id cluster.LogID) bool {
+	return now.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.LogWritable(id) }) != sim.No
 }
 
 // A Problem is a cause with everything that it explains.
 type Problem struct {
 	// Causes are the findings of one rule that no other finding explains. There is at least one. Notes that cause nothing are a problem of their own,
 	// and so are settings that need different changes.
-	Causes []*rules.Finding
+	Causes []*lint.Finding
 	// Effects are the findings that they explain. Other problems may explain them as well.
-	Effects  []*rules.Finding
-	Severity rules.Severity
+	Effects  []*lint.Finding
+	Severity lint.Severity
 	// Outage is true when one of them says that something stopped.
 	Outage bool
 }
@@ -241,7 +241,7 @@ type Problem struct {
 func (p *Problem) Rule() string { return p.Causes[0].Rule }
 
 // Findings are the causes, then the effects.
-func (p *Problem) Findings() []*rules.Finding { return slices.Concat(p.Causes, p.Effects) }
+func (p *Problem) Findings() []*lint.Finding { return slices.Concat(p.Causes, p.Effects) }
 
 // outages are the rules about what does not work.
 var outages = []string{"metadata-quorum", "log-not-writable", "partition-not-working"}
@@ -259,12 +259,12 @@ func (r *Result) Problems() (problems []*Problem) {
 		idle bool   // notes that cause nothing: nobody has to read them
 		todo string // what to do about a setting
 	}
-	place := make(map[*rules.Finding]int)
-	counting, groups := slices.Collect(r.Counting), make(map[group][]*rules.Finding)
+	place := make(map[*lint.Finding]int)
+	counting, groups := slices.Collect(r.Unsuppressed), make(map[group][]*lint.Finding)
 	explained := effects.follow(counting)
 	for i, f := range counting {
 		place[f] = i
-		of := group{rule: f.Rule, idle: f.Severity == rules.Note && len(effects[f.Fingerprint]) == 0}
+		of := group{rule: f.Rule, idle: f.Severity == lint.Note && len(effects[f.Fingerprint]) == 0}
 		if f.Subject.Document == "restate.toml" && len(f.Steps) > 0 {
 			of.todo = f.Steps[0].Do.Key()
 		}
@@ -273,11 +273,11 @@ func (r *Result) Problems() (problems []*Problem) {
 		}
 	}
 	for _, causes := range groups {
-		explained := slices.SortedFunc(maps.Keys(effects.follow(causes)), func(a, b *rules.Finding) int { return place[a] - place[b] })
-		p := &Problem{Causes: causes, Effects: slices.DeleteFunc(explained, func(f *rules.Finding) bool { return f.Suppressed != nil })}
+		explained := slices.SortedFunc(maps.Keys(effects.follow(causes)), func(a, b *lint.Finding) int { return place[a] - place[b] })
+		p := &Problem{Causes: causes, Effects: slices.DeleteFunc(explained, func(f *lint.Finding) bool { return f.Suppressed != nil })}
 		for _, f := range p.Findings() {
 			p.Severity = max(p.Severity, f.Severity)
-			p.Outage = p.Outage || f.Severity == rules.Error && slices.Contains(outages, f.Rule)
+			p.Outage = p.Outage || f.Severity == lint.Error && slices.Contains(outages, f.Rule)
 		}
 		problems = append(problems, p)
 	}
@@ -289,11 +289,11 @@ func (r *Result) Problems() (problems []*Problem) {
 }
 
 // effectsOf has the findings that each fingerprint explains.
-type effectsOf map[string][]*rules.Finding
+type effectsOf map[string][]*lint.Finding
 
 // follow marks what some findings explain, and what that explains in turn.
-func (effects effectsOf) follow(from []*rules.Finding) map[*rules.Finding]bool {
-	marks := make(map[*rules.Finding]bool)
+func (effects effectsOf) follow(from []*lint.Finding) map[*lint.Finding]bool {
+	marks := make(map[*lint.Finding]bool)
 	for next := slices.Clone(from); len(next) > 0; next = next[1:] {
 		for _, f := range effects[next[0].Fingerprint] {
 			if !marks[f] {

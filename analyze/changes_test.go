@@ -16,10 +16,11 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/statediff"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // A moment is one capture of a series, with what was done before it.
@@ -32,7 +33,7 @@ type moment struct {
 func serieses(t *testing.T) map[string][]moment {
 	t.Helper()
 	all := make(map[string][]moment)
-	add := func(series string, capture reading.Capture) {
+	add := func(series string, capture load.Capture) {
 		snapshot, err := capture.Read()
 		if err != nil {
 			t.Fatal(err)
@@ -48,7 +49,7 @@ func serieses(t *testing.T) map[string][]moment {
 		all[series] = append(all[series], moment{path.Base(capture.Name), strings.TrimSpace(string(how)), analyze.Check(snapshot, rules.All(), analyze.Options{})})
 	}
 	for _, series := range []string{"removed-node-1.7.12", "zone-aware-1.7.12", "upgrade-3node-1.5.3-to-1.7.12"} {
-		found, err := reading.Find("../snapshots/testdata/captures/" + series + "/...")
+		found, err := load.Find("../snapshots/testdata/captures/" + series + "/...")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -74,7 +75,7 @@ func serieses(t *testing.T) map[string][]moment {
 			if err != nil {
 				t.Fatal(err)
 			}
-			capture := reading.Capture{Name: path.Clean(step), FS: below}
+			capture := load.Capture{Name: path.Clean(step), FS: below}
 			for _, other := range archive.Files {
 				if name, ok := strings.CutPrefix(other.Name, step); ok && name != last {
 					capture.Files = append(capture.Files, name)
@@ -93,7 +94,7 @@ func TestEventsAreWhatWasDone(t *testing.T) {
 		for i := range moments[1:] {
 			before, after := moments[i], moments[i+1]
 			fmt.Fprintf(&told, "== %s: %s ==\n", after.name, after.how)
-			d := analyze.Compare(analyze.PictureOf(before.result), analyze.PictureOf(after.result))
+			d := statediff.Compare(statediff.StateOf(before.result), statediff.StateOf(after.result))
 			for _, event := range d.Events {
 				var entities []string
 				for _, changed := range event.Entities {
@@ -109,7 +110,7 @@ func TestEventsAreWhatWasDone(t *testing.T) {
 // A change is one of one entity.
 type change struct{ kind, fact, entity, before, after string }
 
-func changesOf(d *analyze.Difference) (changes []change) {
+func changesOf(d *statediff.Difference) (changes []change) {
 	for _, event := range d.Events {
 		for _, changed := range event.Entities {
 			changes = append(changes, change{event.Kind, event.Fact, changed.Entity, changed.Before.String(), changed.After.String()})
@@ -127,8 +128,8 @@ func TestDifferencesMirrorEachOther(t *testing.T) {
 	for series, moments := range serieses(t) {
 		for _, a := range moments {
 			for _, b := range moments {
-				one, other := analyze.PictureOf(a.result), analyze.PictureOf(b.result)
-				there, back := analyze.Compare(one, other), analyze.Compare(other, one)
+				one, other := statediff.StateOf(a.result), statediff.StateOf(b.result)
+				there, back := statediff.Compare(one, other), statediff.Compare(other, one)
 				exactly := func(c change) bool { return slices.Contains(remembered, c.fact) }
 				want := slices.DeleteFunc(changesOf(there), exactly)
 				got := slices.DeleteFunc(changesOf(back), exactly)
@@ -139,7 +140,7 @@ func TestDifferencesMirrorEachOther(t *testing.T) {
 				if !slices.Equal(got, want) {
 					t.Errorf("%s, %s to %s:\n%v\nand back:\n%v", series, a.name, b.name, want, got)
 				}
-				for kind, opposite := range map[analyze.ChangeKind]analyze.ChangeKind{analyze.New: analyze.Gone, analyze.Graver: analyze.Milder, analyze.Seen: analyze.Unseen} {
+				for kind, opposite := range map[statediff.ChangeKind]statediff.ChangeKind{statediff.New: statediff.Gone, statediff.Graver: statediff.Milder, statediff.Seen: statediff.Unseen} {
 					if len(there.Of(kind)) != len(back.Of(opposite)) || len(there.Of(opposite)) != len(back.Of(kind)) {
 						t.Errorf("%s, %s to %s: findings are %s, and not %s on the way back", series, a.name, b.name, kind, opposite)
 					}
@@ -153,7 +154,7 @@ func TestDifferencesMirrorEachOther(t *testing.T) {
 }
 
 // pictures draws one of a small cluster, of which everything was captured.
-func pictures(t *rapid.T, label string) *analyze.Picture {
+func pictures(t *rapid.T, label string) *statediff.State {
 	all := map[string]texts{"cluster": {"log replication": rapid.SampledFrom([]string{"{node: 1}", "{node: 2}"}).Draw(t, label)}}
 	for kind, values := range map[string]map[string][]string{
 		"node":      {"storage": {"read-write", "gone"}, "run": {"1", "2", "10"}, "liveness": {"alive", "dead"}},
@@ -182,7 +183,7 @@ func TestDifferencesAddUp(t *testing.T) {
 		a, b, c := pictures(t, "a"), pictures(t, "b"), pictures(t, "c")
 		type key struct{ kind, fact, entity string }
 		sum, away := make(map[key]change), make(map[string]bool)
-		for _, step := range []*analyze.Difference{analyze.Compare(a, b), analyze.Compare(b, c)} {
+		for _, step := range []*statediff.Difference{statediff.Compare(a, b), statediff.Compare(b, c)} {
 			for _, c := range changesOf(step) {
 				if c.fact == "" {
 					away[c.kind+c.entity] = true // what else changed meanwhile, only its return would tell
@@ -196,7 +197,7 @@ func TestDifferencesAddUp(t *testing.T) {
 				}
 			}
 		}
-		want := changesOf(analyze.Compare(a, c))
+		want := changesOf(statediff.Compare(a, c))
 		if len(want) < len(sum) {
 			t.Logf("%d changes, summed up %d", len(want), len(sum))
 		}
@@ -231,7 +232,7 @@ func TestManyChangesAreSummedUp(t *testing.T) {
 				after[name] = texts{"replicas": strings.ReplaceAll(test.after, "%d", another)}
 			}
 		}
-		events := analyze.Compare(written(before), written(after)).Events
+		events := statediff.Compare(written(before), written(after)).Events
 		if len(events) != 1 || events[0].What != test.want || len(events[0].Entities) != 312 || events[0].Of != 512 {
 			t.Errorf("want that 312 of 512 %s, got %d events: %+v", test.want, len(events), events[0].What)
 		}
@@ -247,10 +248,10 @@ func TestEditedSegmentsAreToldInTheirOrder(t *testing.T) {
 		after.Segments = append(after.Segments, snapshots.Segment{Index: segment, Placement: &snapshots.Placement{Nodeset: []cluster.NodeID{1}}})
 		want = append(want, "segment edited: no longer on "+other.String())
 	}
-	picture := func(log *snapshots.Log) *analyze.Picture {
-		return &analyze.Picture{Chains: map[cluster.LogID]*snapshots.Log{log.ID: log}}
+	picture := func(log *snapshots.Log) *statediff.State {
+		return &statediff.State{Chains: map[cluster.LogID]*snapshots.Log{log.ID: log}}
 	}
-	for _, e := range analyze.Compare(picture(before), picture(after)).Events {
+	for _, e := range statediff.Compare(picture(before), picture(after)).Events {
 		got = append(got, e.What)
 	}
 	if !slices.Equal(got, want) {
@@ -260,19 +261,19 @@ func TestEditedSegmentsAreToldInTheirOrder(t *testing.T) {
 
 // A server that finds an empty volume makes a new cluster under the old name. Nothing may be deleted then.
 func TestANewEmptyClusterIsNotTheOldOne(t *testing.T) {
-	picture := func(fingerprint, services string) *analyze.Picture {
+	picture := func(fingerprint, services string) *statediff.State {
 		return written(map[string]texts{"cluster": {"fingerprint": fingerprint, "services": services}})
 	}
 	for _, test := range []struct {
-		before, after *analyze.Picture
+		before, after *statediff.State
 		want          string
 	}{
 		{picture("a", "2"), picture("b", "0"), "This is a new, empty cluster. The old data is on the old volume: do not delete it."},
 		{picture("a", "2"), picture("b", "2"), "This is another cluster: its fingerprint differs."},
 		{picture("a", "2"), picture("a", "0"), ""},
-		{&analyze.Picture{}, picture("a", "0"), ""},
+		{&statediff.State{}, picture("a", "0"), ""},
 	} {
-		if got := analyze.Compare(test.before, test.after).Headline; got != test.want {
+		if got := statediff.Compare(test.before, test.after).Headline; got != test.want {
 			t.Errorf("got %q, want %q", got, test.want)
 		}
 	}
@@ -282,7 +283,7 @@ func TestANewEmptyClusterIsNotTheOldOne(t *testing.T) {
 func TestPartitionsOfWhichLittleWasCapturedAreNotGone(t *testing.T) {
 	before := written(map[string]texts{"cluster": {"partitions": "1"}, "partition 0": {"keys": "0 to 9", "policies": "none"}})
 	after := written(map[string]texts{"cluster": {"partitions": "1"}, "partition 0": {"keys": "0 to 9"}})
-	d := analyze.Compare(before.Lasting(), after.Lasting())
+	d := statediff.Compare(before.Lasting(), after.Lasting())
 	if len(d.Events) > 0 || !slices.Equal(d.Unseen, []string{"partition policies"}) {
 		t.Errorf("got %v, and not captured any more: %v", d.Events, d.Unseen)
 	}
@@ -290,7 +291,7 @@ func TestPartitionsOfWhichLittleWasCapturedAreNotGone(t *testing.T) {
 
 // A node that did not say its settings has not changed them, and another release has other defaults.
 func TestSettingsAreComparedNodeByNode(t *testing.T) {
-	picture := func(nodes, release string, id, interval texts) *analyze.Picture {
+	picture := func(nodes, release string, id, interval texts) *statediff.State {
 		return written(map[string]texts{
 			"cluster": {"settings": nodes}, "node N2": {"release": release}, "setting force-node-id": id, "setting interval": interval,
 		})
@@ -298,7 +299,7 @@ func TestSettingsAreComparedNodeByNode(t *testing.T) {
 	own := texts{"N1": "1", "N2": "2"}
 	before := picture("N1 N2", "1.8.1", own, texts{"value": "200"})
 	for _, test := range []struct {
-		after *analyze.Picture
+		after *statediff.State
 		want  string
 	}{
 		{before, ""},
@@ -310,7 +311,7 @@ func TestSettingsAreComparedNodeByNode(t *testing.T) {
 		{picture("N3", "1.8.1", texts{"value": "3"}, texts{"value": "50"}), ""},
 	} {
 		var told []string
-		for _, event := range analyze.Compare(before, test.after).Events {
+		for _, event := range statediff.Compare(before, test.after).Events {
 			if event.Kind == "setting" {
 				told = append(told, event.What)
 			}
@@ -324,8 +325,8 @@ func TestSettingsAreComparedNodeByNode(t *testing.T) {
 type texts = map[string]string
 
 // written is a picture with facts as a golden has them.
-func written(facts map[string]texts) *analyze.Picture {
-	p := &analyze.Picture{}
+func written(facts map[string]texts) *statediff.State {
+	p := &statediff.State{}
 	text, _ := json.Marshal(facts)
 	if err := json.Unmarshal(text, &p.Facts); err != nil {
 		panic(err)

@@ -1,17 +1,19 @@
 package analyze
 
 import (
+	"fmt"
 	"slices"
 
+	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/worlds"
+	"restate-lint/snapshots/wording"
 )
 
 // A describer describes what refers to nodes.
 type describer struct {
 	snapshot *snapshots.Snapshot
-	evidence *worlds.Evidence
+	evidence *sim.Evidence
 	// nodesets are remembered: segments with the same placement share the answer.
 	nodesets map[*snapshots.Placement][]MemberDescription
 }
@@ -175,7 +177,7 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 	}
 	if known && placement.Invalid == nil {
 		described.Quorums = &QuorumDescription{
-			Effective: effective, Missing: shortfallWords(checker.Missing()), WriteQuorum: checker.WriteQuorum(writes), FMajority: checker.FMajority(cluster.Member.MayAnswer),
+			Effective: effective, Missing: ShortfallWords(checker.Missing()), WriteQuorum: checker.WriteQuorum(writes), FMajority: checker.FMajority(cluster.Member.MayAnswer),
 		}
 		described.Quorums.Now = w.quorumsNow(log, i)
 	}
@@ -185,12 +187,21 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 // quorumsNow says which members of a nodeset store records now; nil where the capture does not show it. A log that waits, or that
 // nobody can finish to seal, takes no records.
 func (w *describer) quorumsNow(log *snapshots.Log, i int) *QuorumsNow {
-	now, placement := w.evidence.Worlds(), log.Segments[i].Placement
-	stopped := log.Open(i) && now.Agree(func(w *worlds.World) worlds.Answer { return w.Log(log.ID) }) == worlds.No
-	writes := now.Agree(func(w *worlds.World) worlds.Answer { return w.Writes(placement) })
-	seals := now.Agree(func(w *worlds.World) worlds.Answer { return w.Seals(placement) })
-	if !w.evidence.Observed || w.snapshot.TwoClusters() != nil || writes == worlds.Unknown || seals == worlds.Unknown {
+	now, placement := w.evidence.Scenarios(), log.Segments[i].Placement
+	stopped := log.Open(i) && now.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.LogWritable(log.ID) }) == sim.No
+	writes := now.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.HasWriteQuorum(placement) })
+	seals := now.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.CanSeal(placement) })
+	if !w.evidence.Observed || w.snapshot.ClusterMismatch() != nil || writes == sim.Unknown || seals == sim.Unknown {
 		return nil
 	}
-	return &QuorumsNow{orEmpty(now[0].Storing(placement)), writes == worlds.Yes && !stopped, seals == worlds.Yes}
+	return &QuorumsNow{OrEmpty(now[0].Storing(placement)), writes == sim.Yes && !stopped, seals == sim.Yes}
+}
+
+// ShortfallWords are "1 of 2 zones" for each shortfall.
+func ShortfallWords(shortfalls []cluster.Shortfall) []string {
+	words := make([]string, len(shortfalls))
+	for i, shortfall := range shortfalls {
+		words[i] = fmt.Sprintf("%d of %s", shortfall.Have, wording.Count(shortfall.Want, shortfall.Scope.String()))
+	}
+	return words
 }

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
 )
 
 // An Entity is a part of a cluster, of which facts are known.
@@ -20,11 +20,11 @@ type Entity struct {
 // WholeCluster has the facts that are about no single part.
 var WholeCluster = Entity{Kind: "cluster"}
 
-func namedEntity(kind string, name any) Entity {
+func NamedEntity(kind string, name any) Entity {
 	return Entity{Kind: kind, Name: strings.ToValidUTF8(strings.TrimSpace(fmt.Sprint(name)), "\uFFFD")}
 }
 
-func numberedEntity[ID ~uint32](kind string, id ID) Entity {
+func NumberedEntity[ID ~uint32](kind string, id ID) Entity {
 	return Entity{kind, fmt.Sprint(id), uint32(id)}
 }
 
@@ -46,13 +46,13 @@ type Value struct {
 	Number uint64
 	// On are the nodes on which a setting changed, unless it did on all.
 	On []cluster.NodeID
-	// secret tells values apart of which the text shows a part, or nothing.
-	secret uint64
+	// Secret tells values apart of which the text shows a part, or nothing.
+	Secret uint64
 }
 
-const none = "none"
+const None = "none"
 
-func (v Value) same(other Value) bool { return v.Text == other.Text && v.secret == other.secret }
+func (v Value) Same(other Value) bool { return v.Text == other.Text && v.Secret == other.Secret }
 
 // String is "200", or "200 on N1".
 func (v Value) String() string {
@@ -65,7 +65,7 @@ func (v Value) String() string {
 // MarshalText prints the value in answers.
 func (v Value) MarshalText() ([]byte, error) { return []byte(v.String()), nil }
 
-func nodeSet(ids []cluster.NodeID) Value {
+func NodeSet(ids []cluster.NodeID) Value {
 	ids = slices.Clone(ids)
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
@@ -73,19 +73,19 @@ func nodeSet(ids []cluster.NodeID) Value {
 	for i, id := range ids {
 		names[i] = id.String()
 	}
-	return Value{Text: cmp.Or(strings.Join(names, " "), none), Nodes: ids}
+	return Value{Text: cmp.Or(strings.Join(names, " "), None), Nodes: ids}
 }
 
-// add adds a fact as it prints itself.
-func (f Facts) add(name string, value any) {
+// Add adds a fact as it prints itself.
+func (f Facts) Add(name string, value any) {
 	f[name] = Value{Text: strings.ToValidUTF8(fmt.Sprint(value), "\uFFFD")}
 }
 
-// known adds a fact unless its value is empty: that says nothing of the cluster.
-func (f Facts) known(name, value string) {
+// Known adds a fact unless its value is empty: that says nothing of the cluster.
+func (f Facts) Known(name, value string) {
 	if value != "" {
-		f.add(name, value)
+		f.Add(name, value)
 	}
 }
 
-func (f Facts) count(name string, n uint64) { f[name] = Value{Text: fmt.Sprint(n), Number: n} }
+func (f Facts) Count(name string, n uint64) { f[name] = Value{Text: fmt.Sprint(n), Number: n} }

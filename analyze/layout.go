@@ -1,9 +1,9 @@
 package analyze
 
 import (
+	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
 )
 
 // A Layout says where everything runs, and what stops if nodes fail.
@@ -24,7 +24,7 @@ type PlacedPartition struct {
 	Partition cluster.PartitionID `json:"partition"`
 	Log       cluster.LogID       `json:"log"`
 	// State is that of the log if there is no partition table.
-	State    condition.State  `json:"state"`
+	State    health.State     `json:"state"`
 	Leader   cluster.NodeID   `json:"leader,omitzero"`
 	Replicas []cluster.NodeID `json:"replicas,omitempty"`
 	// Nodeset has the copies of the open segment.
@@ -37,7 +37,7 @@ type Forecast struct {
 	// Domain is "zone:eu.a" or "region:eu" where all of it fails.
 	Domain string           `json:"domain,omitempty"`
 	Nodes  []cluster.NodeID `json:"nodes"`
-	condition.Loss
+	health.Impact
 	// Undecided counts the partitions of which the capture does not show whether they go on.
 	Undecided int `json:"undecided,omitempty"`
 }
@@ -46,7 +46,7 @@ type Forecast struct {
 type NodeDescription struct {
 	Node          cluster.NodeID              `json:"node"`
 	Class         cluster.Class               `json:"class"`
-	Liveness      snapshots.Liveness          `json:"liveness,omitempty"` // "alive" or "dead", where the capture says it
+	Liveness      snapshots.NodeState         `json:"liveness,omitempty"` // "alive" or "dead", where the capture says it
 	Name          snapshots.Untrusted         `json:"name,omitempty"`
 	Generation    uint32                      `json:"generation,omitempty"`
 	Address       snapshots.Untrusted         `json:"address,omitempty"`

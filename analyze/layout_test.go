@@ -7,15 +7,15 @@ import (
 	"time"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/testcluster"
+	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // What a layout says of one and of two nodes that fail is what the condition says without them.
 func TestForecastsAreWhatTheConditionSays(t *testing.T) {
-	paths, err := filepath.Glob("../snapshots/condition/testdata/captures/*.txtar")
+	paths, err := filepath.Glob("health/testdata/captures/*.txtar")
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no captures", err)
 	}
@@ -23,7 +23,7 @@ func TestForecastsAreWhatTheConditionSays(t *testing.T) {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			snapshot := captured(t, path)
 			result := analyze.Check(snapshot, nil, analyze.Options{})
-			if result.Arrange(); result.Layout == nil {
+			if result.FillLayout(); result.Layout == nil {
 				t.Fatal("no layout")
 			}
 			var alone []analyze.Forecast
@@ -37,7 +37,7 @@ func TestForecastsAreWhatTheConditionSays(t *testing.T) {
 				for _, b := range alone[i:] {
 					// The page takes all that stops without one of them, and what only both of them stop.
 					stops := slices.Concat(now.Partitions.Stopped, a.Partitions, b.Partitions)
-					majority := now.Metadata.State != condition.Stopped && !a.Metadata && !b.Metadata
+					majority := now.Metadata.State != health.Stopped && !a.Metadata && !b.Metadata
 					for _, f := range result.Layout.Failures {
 						if f.Domain == "" && slices.Equal(f.Nodes, []cluster.NodeID{a.Nodes[0], b.Nodes[0]}) {
 							stops, majority = append(stops, f.Partitions...), majority && !f.Metadata
@@ -45,9 +45,9 @@ func TestForecastsAreWhatTheConditionSays(t *testing.T) {
 					}
 					slices.Sort(stops)
 					stops = slices.Compact(stops)
-					after := condition.Of(snapshot, a.Nodes[0], b.Nodes[0])
+					after := health.Assess(snapshot, a.Nodes[0], b.Nodes[0])
 					want := after.Partitions.Stopped
-					if majority != (after.Metadata.State != condition.Stopped) {
+					if majority != (after.Metadata.State != health.Stopped) {
 						t.Errorf("without %v and %v: majority %v, and the condition says %+v", a.Nodes, b.Nodes, majority, after.Metadata)
 					}
 					if after.Partitions.Total > 0 && !slices.Equal(stops, want) {
@@ -62,13 +62,13 @@ func TestForecastsAreWhatTheConditionSays(t *testing.T) {
 // Eight times as many partitions take about eight times as long, and not 64 times. No cluster takes minutes.
 func TestTheTimeForForecastsIsBounded(t *testing.T) {
 	took := func(c testcluster.Cluster, want bool) time.Duration {
-		s, err := reading.Read("made up", c.FS(), filesOf(c)...)
+		s, err := load.Read("made up", c.FS(), filesOf(c)...)
 		if err != nil {
 			t.Fatal(err)
 		}
 		result := analyze.Check(s, nil, analyze.Options{})
 		start := time.Now()
-		if result.Arrange(); len(result.Layout.Failures) > 0 != want || len(result.Layout.Partitions) != c.Logs {
+		if result.FillLayout(); len(result.Layout.Failures) > 0 != want || len(result.Layout.Partitions) != c.Logs {
 			t.Errorf("%d nodes and %d partitions: %d forecasts", c.Nodes, c.Logs, len(result.Layout.Failures))
 		}
 		return time.Since(start)

@@ -12,7 +12,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // A madeUp is a small cluster that a test makes up.
@@ -101,7 +101,7 @@ func (m *madeUp) snapshot(t interface{ Fatal(...any) }) *snapshots.Snapshot {
 	for name := range files {
 		names = append(names, name)
 	}
-	s, err := reading.Read("made up", files, names...)
+	s, err := load.Read("made up", files, names...)
 	if err != nil && !slices.ContainsFunc(m.nodes, func(n madeUpNode) bool { return n.unreadable }) {
 		t.Fatal(err)
 	}
@@ -122,7 +122,7 @@ func (m *madeUp) observed(t *rapid.T) *snapshots.Snapshot {
 		}
 	}
 	files["sql-nodes.json"] = &fstest.MapFile{Data: []byte("[" + strings.Join(rows, ",") + "]")}
-	s, err := reading.Read("made up", files, slices.Collect(maps.Keys(files))...)
+	s, err := load.Read("made up", files, slices.Collect(maps.Keys(files))...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,46 +8,46 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/references"
+	"restate-lint/snapshots/wording"
 )
 
 // ErrNoNodes says that the nodes configuration was not captured as a whole, which every question about quorums needs.
 var ErrNoNodes = errors.New("no answer without the whole nodes_config")
 
-// readNodes refuses a nodes configuration with an entry that cannot be read.
-func readNodes(s *snapshots.Snapshot) error {
+// ReadNodes refuses a nodes configuration with an entry that cannot be read.
+func ReadNodes(s *snapshots.Snapshot) error {
 	if ids, _ := s.Nodes.Unreadable(); len(ids) > 0 {
-		return fmt.Errorf("%w: %s", ErrNoNodes, cannotBeRead(ids))
+		return fmt.Errorf("%w: %s", ErrNoNodes, CannotBeRead(ids))
 	}
 	return nil
 }
 
-// cannotBeRead is "what nodes_config says of N3 cannot be read".
-func cannotBeRead(ids []cluster.NodeID) string {
+// CannotBeRead is "what nodes_config says of N3 cannot be read".
+func CannotBeRead(ids []cluster.NodeID) string {
 	return "what nodes_config says of " + wording.And(ids) + " cannot be read"
 }
 
-// A nodeList is some nodes, ascending.
-type nodeList []cluster.NodeID
+// A NodeList is some nodes, ascending.
+type NodeList []cluster.NodeID
 
-func (list nodeList) has(id cluster.NodeID) bool {
+func (list NodeList) Has(id cluster.NodeID) bool {
 	_, ok := slices.BinarySearch(list, id)
 	return ok
 }
 
-func idsOf(nodes []*snapshots.Node) (ids nodeList) {
+func IdsOf(nodes []*snapshots.Node) (ids NodeList) {
 	for _, node := range nodes {
 		ids = append(ids, node.ID)
 	}
 	return ids
 }
 
-// listedNodes are all that the nodes configuration has, also the removed ones.
-func listedNodes(s *snapshots.Snapshot) nodeList { return idsOf(slices.Collect(s.Nodes.All())) }
+// ListedNodes are all that the nodes configuration has, also the removed ones.
+func ListedNodes(s *snapshots.Snapshot) NodeList { return IdsOf(slices.Collect(s.Nodes.All())) }
 
 // scopes are those by which people name many nodes.
 var scopes = []cluster.Scope{cluster.ZoneScope, cluster.RegionScope}
@@ -61,7 +61,7 @@ func NodesOf(s *snapshots.Snapshot, words []string) ([]cluster.NodeID, error) {
 	if !listed {
 		return nil, fmt.Errorf("%w, which was not captured", ErrNoNodes)
 	}
-	var ids nodeList
+	var ids NodeList
 	var problems []string
 	there := ""
 	for _, word := range words {
@@ -69,12 +69,12 @@ func NodesOf(s *snapshots.Snapshot, words []string) ([]cluster.NodeID, error) {
 		if !many {
 			id, err := nodeOf(s.Nodes, word)
 			if err != nil {
-				problems, there = append(problems, err.Error()), "; there are "+wording.And(listedNodes(s))
+				problems, there = append(problems, err.Error()), "; there are "+wording.And(ListedNodes(s))
 			}
 			ids = append(ids, id)
 			continue
 		}
-		if err := readNodes(s); err != nil {
+		if err := ReadNodes(s); err != nil {
 			return nil, err
 		}
 		domains := domainsOf(s.Nodes, scope)
@@ -91,13 +91,13 @@ func NodesOf(s *snapshots.Snapshot, words []string) ([]cluster.NodeID, error) {
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
 	if strangers := strangers(s, ids); len(strangers) > 0 {
-		return nil, fmt.Errorf("%s: neither the nodes configuration nor a nodeset names it; there are %s", wording.And(strangers), wording.And(listedNodes(s)))
+		return nil, fmt.Errorf("%s: neither the nodes configuration nor a nodeset names it; there are %s", wording.And(strangers), wording.And(ListedNodes(s)))
 	}
 	return ids, nil
 }
 
 // domainOf is the zone or region that a word means: "zone:eu.a", or its name alone unless a node is called so.
-func domainOf(nodes *snapshots.Nodes, word string) (scope cluster.Scope, name string, ok bool) {
+func domainOf(nodes *snapshots.NodesConfiguration, word string) (scope cluster.Scope, name string, ok bool) {
 	_, noNode := nodeOf(nodes, word)
 	for _, scope := range scopes {
 		if name, said := strings.CutPrefix(word, scope.String()+":"); said || noNode != nil && len(domainsOf(nodes, scope)[name]) > 0 {
@@ -108,7 +108,7 @@ func domainOf(nodes *snapshots.Nodes, word string) (scope cluster.Scope, name st
 }
 
 // nodeOf is the node that a word means: its id, "N3", "3" or "N3:2", or the name that no other registered node has.
-func nodeOf(nodes *snapshots.Nodes, word string) (cluster.NodeID, error) {
+func nodeOf(nodes *snapshots.NodesConfiguration, word string) (cluster.NodeID, error) {
 	if id, err := cluster.ParseNodeID(word); err == nil {
 		return id, nil
 	}
@@ -118,7 +118,7 @@ func nodeOf(nodes *snapshots.Nodes, word string) (cluster.NodeID, error) {
 		}
 		return process.ID, nil
 	}
-	named := idsOf(nodes.Registered(func(node *snapshots.Node) bool { return string(node.Name) == word && word != "" }))
+	named := IdsOf(nodes.Registered(func(node *snapshots.Node) bool { return string(node.Name) == word && word != "" }))
 	switch len(named) {
 	case 0:
 		return 0, fmt.Errorf("%q is not a node such as N3, zone:eu.a, region:eu or @FILE, nor the name of one", word)
@@ -129,8 +129,8 @@ func nodeOf(nodes *snapshots.Nodes, word string) (cluster.NodeID, error) {
 }
 
 // domainsOf has the registered nodes of each zone or region by its name.
-func domainsOf(nodes *snapshots.Nodes, scope cluster.Scope) map[string]nodeList {
-	domains := make(map[string]nodeList)
+func domainsOf(nodes *snapshots.NodesConfiguration, scope cluster.Scope) map[string]NodeList {
+	domains := make(map[string]NodeList)
 	for node := range nodes.All() {
 		if domain, ok := node.Location.Domain(scope); ok {
 			domains[domain.String()] = append(domains[domain.String()], node.ID)
@@ -139,18 +139,18 @@ func domainsOf(nodes *snapshots.Nodes, scope cluster.Scope) map[string]nodeList 
 	return domains
 }
 
-// livingNodes are the registered nodes that are not silent.
-func livingNodes(s *snapshots.Snapshot, now *condition.Condition) nodeList {
-	return idsOf(s.InUse().Nodes.Registered(func(node *snapshots.Node) bool { return !now.IsSilent(node.ID) }))
+// LivingNodes are the registered nodes that are not silent.
+func LivingNodes(s *snapshots.Snapshot, now *health.Status) NodeList {
+	return IdsOf(s.EffectiveMetadata().Nodes.Registered(func(node *snapshots.Node) bool { return !now.IsSilent(node.ID) }))
 }
 
-// domains yields the listed nodes of each zone, then of each region: "zone:eu.a".
-func (list nodeList) domains(nodes *snapshots.Nodes) iter.Seq2[string, nodeList] {
-	return func(yield func(string, nodeList) bool) {
+// Domains yields the listed nodes of each zone, then of each region: "zone:eu.a".
+func (list NodeList) Domains(nodes *snapshots.NodesConfiguration) iter.Seq2[string, NodeList] {
+	return func(yield func(string, NodeList) bool) {
 		for _, scope := range scopes {
 			domains := domainsOf(nodes, scope)
 			for _, name := range slices.Sorted(maps.Keys(domains)) {
-				in := slices.DeleteFunc(domains[name], func(id cluster.NodeID) bool { return !list.has(id) })
+				in := slices.DeleteFunc(domains[name], func(id cluster.NodeID) bool { return !list.Has(id) })
 				if len(in) > 0 && !yield(scope.String()+":"+name, in) {
 					return
 				}
@@ -159,11 +159,11 @@ func (list nodeList) domains(nodes *snapshots.Nodes) iter.Seq2[string, nodeList]
 	}
 }
 
-func strangers(s *snapshots.Snapshot, ids nodeList) nodeList {
+func strangers(s *snapshots.Snapshot, ids NodeList) NodeList {
 	unregistered := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return s.Nodes.Get(id) != nil })
 	if len(unregistered) == 0 {
 		return nil
 	}
-	index := references.To(s, unregistered...)
+	index := noderefs.To(s, unregistered...)
 	return slices.DeleteFunc(unregistered, func(id cluster.NodeID) bool { return index.Of(id).Used() })
 }

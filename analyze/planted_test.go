@@ -6,9 +6,10 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/testcluster"
+	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // The nodeset rules find every fault that was planted in a made-up cluster, and nothing else.
@@ -19,12 +20,12 @@ func TestPlantedReferencesAreFoundAndNothingElse(t *testing.T) {
 		{Seed: 3, Nodes: 9, Removed: 2, Logs: 50, Segments: 20, Members: 4, SealedEvery: 3, Unknown: 40},
 	} {
 		t.Run(fmt.Sprintf("seed %d", c.Seed), func(t *testing.T) {
-			snapshot, err := reading.Read("made up", c.FS(), filesOf(c)...)
+			snapshot, err := load.Read("made up", c.FS(), filesOf(c)...)
 			if err != nil {
 				t.Fatal(err)
 			}
-			snapshot.Size = rules.FindingsOfRule * rules.BytesOfFinding // so that all findings are kept
-			result := analyze.Check(snapshot, []*rules.Rule{rules.Find("nodeset-unknown-node"), rules.Find("nodeset-removed-node")}, analyze.Options{})
+			snapshot.Size = lint.FindingsOfRule * lint.BytesOfFinding // so that all findings are kept
+			result := analyze.Check(snapshot, []*lint.Rule{rules.Find("nodeset-unknown-node"), rules.Find("nodeset-removed-node")}, analyze.Options{})
 			planted := make(map[string][]string)
 			for log := range snapshot.Logs.All() {
 				for i, segment := range log.Segments {

@@ -10,10 +10,11 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // captured reads a capture from an archive, after some edits.
@@ -40,7 +41,7 @@ func captured(t *testing.T, path string, edits ...edit) *snapshots.Snapshot {
 	for _, file := range archive.Files {
 		files = append(files, file.Name)
 	}
-	snapshot, err := reading.Read(filepath.Base(path), fsys, files...)
+	snapshot, err := load.Read(filepath.Base(path), fsys, files...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +51,7 @@ func captured(t *testing.T, path string, edits ...edit) *snapshots.Snapshot {
 // worth are the rules that found the causes of all problems but notes.
 func worth(r *analyze.Result) (ids []string) {
 	for _, problem := range r.Problems() {
-		if problem.Severity > rules.Note {
+		if problem.Severity > lint.Note {
 			ids = append(ids, problem.Rule())
 		}
 	}
@@ -80,7 +81,7 @@ var planted = []struct {
 }
 
 func TestTwoFaultsAreTwoProblems(t *testing.T) {
-	healthy := "../snapshots/condition/testdata/captures/faults-1.8.1-0-healthy.txtar"
+	healthy := "health/testdata/captures/faults-1.8.1-0-healthy.txtar"
 	for i, one := range planted {
 		for _, other := range planted[:i+1] {
 			want := []string{one.rule}
@@ -125,32 +126,32 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 	dead := []edit{{`("N3:1","state":)"alive"`, `$1"dead"`}, {`(?m)^\{"partition_id":\d+,"plain_node_id":"N3".*\n`, ""}}
 	for _, test := range []struct {
 		name, want string
-		service    condition.Service
+		service    health.Service
 		edits      []edit
 	}{
-		{"no node leads a partition", "partition-not-working", condition.Outage, []edit{follower}},
-		{"no node may lead a partition", "policy-frozen", condition.Outage,
+		{"no node leads a partition", "partition-not-working", health.Outage, []edit{follower}},
+		{"no node may lead a partition", "policy-frozen", health.Outage,
 			[]edit{follower, {`("partition_id":2\},"next":null)`, `$1,"leadership_policy":{"freeze":{"reason":"x"}}`}}},
-		{"two nodes lead a partition", "partition-not-working", condition.Working,
+		{"two nodes lead a partition", "partition-not-working", health.Working,
 			[]edit{{`("partition_id":2,"plain_node_id":"N4".*"effective_mode":)"follower"`, `$1"leader"`}}},
-		{"a leader stopped", "partition-not-working", condition.Outage, []edit{{`("partition_id":2,"plain_node_id":"N4".*"applied_log_lsn":)319`, `${1}900319`}}},
-		{"a copy does not start", "replica-not-ready", condition.Working, []edit{{`("partition_id":2,"plain_node_id":"N4".*"replay_status":)"active"`, `$1"starting"`}}},
-		{"a partition without copies", "replica-not-ready", condition.Working, []edit{{`"replica_set":\[4,3\]`, `"replica_set":[]`}}},
-		{"an unknown node in a nodeset", "unknown-node", condition.Working, []edit{{`\[3,4,2\]`, `[3,4,2,9]`}}},
-		{"an unknown node in a replica set", "unknown-node", condition.Working, []edit{{`"replica_set":\[4,3\]`, `"replica_set":[4,9]`}}},
-		{"a node leads the others to themselves", "advertised-address-unreachable", condition.Degraded,
+		{"a leader stopped", "partition-not-working", health.Outage, []edit{{`("partition_id":2,"plain_node_id":"N4".*"applied_log_lsn":)319`, `${1}900319`}}},
+		{"a copy does not start", "replica-not-ready", health.Working, []edit{{`("partition_id":2,"plain_node_id":"N4".*"replay_status":)"active"`, `$1"starting"`}}},
+		{"a partition without copies", "replica-not-ready", health.Working, []edit{{`"replica_set":\[4,3\]`, `"replica_set":[]`}}},
+		{"an unknown node in a nodeset", "unknown-node", health.Working, []edit{{`\[3,4,2\]`, `[3,4,2,9]`}}},
+		{"an unknown node in a replica set", "unknown-node", health.Working, []edit{{`"replica_set":\[4,3\]`, `"replica_set":[4,9]`}}},
+		{"a node leads the others to themselves", "advertised-address-unreachable", health.Degraded,
 			append(dead, edit{`http://127.0.0.1:302([124])0/`, `http://10.0.0.$1:5122/`})},
-		{"a container left an entry", "ghost-node", condition.Degraded, newNode("3f2a9c01b7de", "http://127.0.0.1:30250/")},
-		{"a container registered again", "duplicate-address", condition.Degraded, newNode("3f2a9c01b7de", "http://127.0.0.1:30210/")},
-		{"a log server leaves", "drain-incomplete", condition.Working, storage("read-only")},
-		{"a log server is gone", "log-server-data-loss", condition.Working, storage("gone")},
-		{"a log server was disabled", "removed-too-early", condition.Working, storage("disabled")},
-		{"a log was deleted", "partition-without-log", condition.UndecidedService, []edit{{`,\[2,\{"chain":\[\[1,[^]]*nodeset\\":\[3,4,2\]\}"\}\]\]\}\]`, ``}}},
-		{"no node is an admin", "role-missing", condition.Working, []edit{{`"admin",`, ``}}},
-		{"two nodes have one name", "node-name-conflict", condition.Working, []edit{{`"name":"n3"`, `"name":"n2"`}}},
+		{"a container left an entry", "ghost-node", health.Degraded, newNode("3f2a9c01b7de", "http://127.0.0.1:30250/")},
+		{"a container registered again", "duplicate-address", health.Degraded, newNode("3f2a9c01b7de", "http://127.0.0.1:30210/")},
+		{"a log server leaves", "drain-incomplete", health.Working, storage("read-only")},
+		{"a log server is gone", "log-server-data-loss", health.Working, storage("gone")},
+		{"a log server was disabled", "removed-too-early", health.Working, storage("disabled")},
+		{"a log was deleted", "partition-without-log", health.UndecidedService, []edit{{`,\[2,\{"chain":\[\[1,[^]]*nodeset\\":\[3,4,2\]\}"\}\]\]\}\]`, ``}}},
+		{"no node is an admin", "role-missing", health.Working, []edit{{`"admin",`, ``}}},
+		{"two nodes have one name", "node-name-conflict", health.Working, []edit{{`"name":"n3"`, `"name":"n2"`}}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			result := analyze.Check(captured(t, "../snapshots/condition/testdata/captures/faults-1.8.1-0-healthy.txtar", test.edits...), rules.All(), analyze.Options{})
+			result := analyze.Check(captured(t, "health/testdata/captures/faults-1.8.1-0-healthy.txtar", test.edits...), rules.All(), analyze.Options{})
 			if got := strings.Join(worth(result), ", "); got != test.want || result.Condition.Service != test.service {
 				t.Errorf("got %s, %s: %s", got, result.Condition.Service, result.Condition.Headline)
 			}
@@ -160,10 +161,10 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 
 // Partitions 0 and 1 are frozen on N1 alone: they stop with it, and so two things could be done about it. It is one problem.
 func TestAFrozenPartitionStopsWithItsNode(t *testing.T) {
-	snapshot := captured(t, "../snapshots/condition/testdata/trials/frozen.txtar", edit{`("N1:\d","state":)"alive"`, `$1"dead"`},
+	snapshot := captured(t, "health/testdata/trials/frozen.txtar", edit{`("N1:\d","state":)"alive"`, `$1"dead"`},
 		edit{`\{"partition_id":\d+,"plain_node_id":"N1"[^}]*\},?`, ""}, edit{`\{"plain_node_id":"N1"[^}]*"loglet_id"[^}]*\},?`, ""})
 	problems := analyze.Check(snapshot, rules.All(), analyze.Options{}).Problems()
-	if problems[0].Rule() != "node-dead" || problems[0].Severity != rules.Error || len(problems[0].Causes) != 1 {
+	if problems[0].Rule() != "node-dead" || problems[0].Severity != lint.Error || len(problems[0].Causes) != 1 {
 		t.Errorf("got %+v", problems[0])
 	}
 	var effects []string
@@ -186,12 +187,12 @@ func madeUpFindings(t *testing.T, lines ...string) *analyze.Result {
 		line, by, _ := strings.Cut(line, " < ")
 		severity, fingerprint, _ := strings.Cut(line, " ")
 		rule, _, _ := strings.Cut(fingerprint, "@")
-		f := rules.Finding{Rule: rule, Fingerprint: fingerprint, CausedBy: strings.Fields(by)}
+		f := lint.Finding{Rule: rule, Fingerprint: fingerprint, CausedBy: strings.Fields(by)}
 		if err := f.Severity.UnmarshalText([]byte(severity)); err != nil {
 			t.Fatal(err)
 		}
 		if suppressed {
-			f.Suppressed = &rules.Suppression{}
+			f.Suppressed = &lint.Suppression{}
 		}
 		r.Findings = append(r.Findings, f)
 	}
@@ -275,11 +276,11 @@ var onCaptures = map[string]string{
 func everyCapture(t *testing.T) map[string]*snapshots.Snapshot {
 	t.Helper()
 	all := make(map[string]*snapshots.Snapshot)
-	archives, _ := filepath.Glob("../snapshots/condition/testdata/captures/*.txtar")
+	archives, _ := filepath.Glob("health/testdata/captures/*.txtar")
 	for _, path := range archives {
 		all[strings.TrimSuffix(filepath.Base(path), ".txtar")] = captured(t, path)
 	}
-	folders, err := reading.Find("../snapshots/testdata/captures/...")
+	folders, err := load.Find("../snapshots/testdata/captures/...")
 	if err != nil || len(archives) == 0 {
 		t.Fatal("no captures", err)
 	}

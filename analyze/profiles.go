@@ -4,7 +4,7 @@ import (
 	"path"
 	"slices"
 
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 )
 
@@ -60,10 +60,10 @@ func FindProfile(name string) *Profile {
 }
 
 // Selects reports whether a rule belongs to the profile.
-func (p *Profile) Selects(rule *rules.Rule) bool {
+func (p *Profile) Selects(rule *lint.Rule) bool {
 	matches := func(pattern string) bool { ok, _ := path.Match(pattern, rule.ID); return ok }
 	if len(p.Rules) > 0 && !slices.ContainsFunc(p.Rules, matches) || slices.ContainsFunc(p.Skip, matches) {
 		return false
 	}
-	return len(p.Documents) == 0 || !slices.ContainsFunc(rule.Needs, func(kind snapshots.Kind) bool { return !slices.Contains(p.Documents, kind) })
+	return len(p.Documents) == 0 || !slices.ContainsFunc(rule.Requires, func(kind snapshots.Kind) bool { return !slices.Contains(p.Documents, kind) })
 }

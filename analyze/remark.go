@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
 )
 
 // A Remark is about a configuration that came with a capture, or an entry that does nothing. It does not change the exit code.
 type Remark struct {
-	Kind RemarkKind       `json:"kind"`
-	By   rules.Suppressor `json:"by"`
+	Kind RemarkKind      `json:"kind"`
+	By   lint.Suppressor `json:"by"`
 	// File is the name of the file, without the directories above it, and Line where the entry begins; 0 where that is not known.
 	File string `json:"file"`
 	Line int    `json:"line,omitempty"`
@@ -37,7 +37,7 @@ var remarkKinds = []RemarkKind{UnusedEntry, ExpiredEntry, Brought}
 
 // NewRemark is a remark about a file at a path.
 func NewRemark(kind RemarkKind, file string) Remark {
-	return Remark{Kind: kind, By: rules.ByConfiguration, File: path.Base(strings.ReplaceAll(file, `\`, "/"))}
+	return Remark{Kind: kind, By: lint.ByConfiguration, File: path.Base(strings.ReplaceAll(file, `\`, "/"))}
 }
 
 // String is the remark in one line, which may hold text from a capture.

@@ -17,16 +17,17 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/testcluster"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
-func removalOf(t *testing.T, s *snapshots.Snapshot, id cluster.NodeID) analyze.NodeRemoval {
+func removalOf(t *testing.T, s *snapshots.Snapshot, id cluster.NodeID) whatif.NodeRemoval {
 	t.Helper()
-	answer, err := analyze.NewRemovable("", s, []string{id.String()})
+	answer, err := whatif.NewRemovable("", s, []string{id.String()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,7 +38,7 @@ func removalOf(t *testing.T, s *snapshots.Snapshot, id cluster.NodeID) analyze.N
 }
 
 // blockers are "kind" or "kind 0_0 1_0" or "kind 2 3".
-func blockers(removal analyze.NodeRemoval) (list []string) {
+func blockers(removal whatif.NodeRemoval) (list []string) {
 	for _, b := range removal.Blockers {
 		text := string(b.Kind)
 		for _, loglet := range b.Loglets {
@@ -66,22 +67,22 @@ func TestStepsOfARemovedNode(t *testing.T) {
 	for _, example := range []struct {
 		step     string
 		node     cluster.NodeID
-		verdict  analyze.Verdict
+		verdict  whatif.Verdict
 		blockers []string
 		accepts  bool
-		ground   analyze.Ground
+		ground   whatif.RestatectlReason
 		printed  []string // by restatectl
 	}{
-		{"0-before", 4, analyze.Blocked, []string{"storage-state", "worker-state", "nodeset-open 0_8 3_5", "nodeset-sealed 0_0 1_0 2_0 3_0", "sequencer 0_8 3_5", "replica-set 0 2 3"}, false, analyze.GroundReadWrite, []string{readWrite}},
-		{"1-read-only", 4, analyze.Blocked, []string{sealed}, false, analyze.GroundLoglet, []string{nodeset2, nodeset1}},
-		{"2-gone", 4, analyze.Blocked, []string{sealed}, false, analyze.GroundLoglet, []string{nodeset2}},
-		{"3-disabled", 4, analyze.Blocked, []string{sealed}, true, analyze.GroundDisabled, nil},
-		{"4-tombstone", 4, analyze.RemovedTooEarly, []string{sealed}, true, analyze.GroundUnregistered, nil},
-		{"0-before", 5, analyze.Blocked, []string{"worker-state", "replica-set 1"}, true, analyze.GroundNothing, nil},
-		{"1-read-only", 5, analyze.Blocked, []string{"worker-state", "replica-set 1"}, true, analyze.GroundNothing, nil},
-		{"2-gone", 5, analyze.Blocked, []string{"worker-state", "replica-set 1"}, true, analyze.GroundNothing, nil},
-		{"3-disabled", 5, analyze.Blocked, []string{"worker-state", "replica-set 1"}, true, analyze.GroundNothing, nil},
-		{"4-tombstone", 5, analyze.Blocked, []string{"worker-state", "replica-set 1"}, true, analyze.GroundNothing, nil},
+		{"0-before", 4, whatif.Blocked, []string{"storage-state", "worker-state", "nodeset-open 0_8 3_5", "nodeset-sealed 0_0 1_0 2_0 3_0", "sequencer 0_8 3_5", "replica-set 0 2 3"}, false, whatif.GroundReadWrite, []string{readWrite}},
+		{"1-read-only", 4, whatif.Blocked, []string{sealed}, false, whatif.GroundLoglet, []string{nodeset2, nodeset1}},
+		{"2-gone", 4, whatif.Blocked, []string{sealed}, false, whatif.GroundLoglet, []string{nodeset2}},
+		{"3-disabled", 4, whatif.Blocked, []string{sealed}, true, whatif.GroundDisabled, nil},
+		{"4-tombstone", 4, whatif.RemovedTooEarly, []string{sealed}, true, whatif.GroundUnregistered, nil},
+		{"0-before", 5, whatif.Blocked, []string{"worker-state", "replica-set 1"}, true, whatif.GroundNothing, nil},
+		{"1-read-only", 5, whatif.Blocked, []string{"worker-state", "replica-set 1"}, true, whatif.GroundNothing, nil},
+		{"2-gone", 5, whatif.Blocked, []string{"worker-state", "replica-set 1"}, true, whatif.GroundNothing, nil},
+		{"3-disabled", 5, whatif.Blocked, []string{"worker-state", "replica-set 1"}, true, whatif.GroundNothing, nil},
+		{"4-tombstone", 5, whatif.Blocked, []string{"worker-state", "replica-set 1"}, true, whatif.GroundNothing, nil},
 	} {
 		t.Run(fmt.Sprintf("%s/%v", example.step, example.node), func(t *testing.T) {
 			s := openCapture(t, "removed-node-1.7.12/"+example.step)
@@ -101,7 +102,7 @@ func TestStepsOfARemovedNode(t *testing.T) {
 			if example.accepts != (len(answer.Refusals) == 0) || !slices.IsSorted(answer.Refusals) {
 				t.Errorf("accepts %v with refusals %q", example.accepts, answer.Refusals)
 			}
-			if example.ground == analyze.GroundLoglet && len(answer.Refusals) != 4 {
+			if example.ground == whatif.GroundLoglet && len(answer.Refusals) != 4 {
 				t.Errorf("one message for each of four logs may be printed, got %q", answer.Refusals)
 			}
 		})
@@ -110,7 +111,7 @@ func TestStepsOfARemovedNode(t *testing.T) {
 
 func openCapture(t *testing.T, name string) *snapshots.Snapshot {
 	t.Helper()
-	s, err := reading.Open("../snapshots/testdata/captures/" + name)
+	s, err := load.Open("../snapshots/testdata/captures/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,10 +119,10 @@ func openCapture(t *testing.T, name string) *snapshots.Snapshot {
 }
 
 // lines are the steps as lines.
-func lines(removal analyze.NodeRemoval) []string { return condition.Lines(removal.Steps, "# ") }
+func lines(removal whatif.NodeRemoval) []string { return health.Lines(removal.Steps, "# ") }
 
 // typed are the commands of the steps.
-func typed(removal analyze.NodeRemoval) (commands []string) {
+func typed(removal whatif.NodeRemoval) (commands []string) {
 	for _, step := range removal.Steps {
 		if step.Command.String() != "" {
 			commands = append(commands, step.Command.String())
@@ -145,7 +146,7 @@ func TestCommandsComeInTheOrderInWhichTheyWork(t *testing.T) {
 		t.Errorf("got:\n%s", strings.Join(lines(removal), "\n"))
 	}
 	for name, s := range map[string]*snapshots.Snapshot{"unknown": openCapture(t, "unknown-node-1.7.12/b-tail-segment"), "zones": openCapture(t, "zone-aware-1.7.12/0-healthy")} {
-		answer, err := analyze.NewRemovable("", s, nil)
+		answer, err := whatif.NewRemovable("", s, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -214,7 +215,7 @@ func drained() *madeUp {
 
 func TestADrainedNodeIsSafe(t *testing.T) {
 	removal := removalOf(t, drained().snapshot(t), 4)
-	if removal.Verdict != analyze.Safe || len(removal.Blockers) > 0 || !*removal.Restatectl.Accepts {
+	if removal.Verdict != whatif.Safe || len(removal.Blockers) > 0 || !*removal.Restatectl.Accepts {
 		t.Errorf("got %+v", removal)
 	}
 	if want := []string{"# Stop N4.", "# Remove N4 from the cluster.", "restatectl nodes remove --nodes N4"}; !slices.Equal(lines(removal), want) {
@@ -267,7 +268,7 @@ func TestEveryBlockerIsNamed(t *testing.T) {
 		if got != example.want {
 			t.Errorf("%s: got %s\nwant %s", example.name, got, example.want)
 		}
-		if (removal.Verdict == analyze.Safe) != (len(removal.Blockers) == 0) {
+		if (removal.Verdict == whatif.Safe) != (len(removal.Blockers) == 0) {
 			t.Errorf("%s: %s with %d blockers", example.name, removal.Verdict, len(removal.Blockers))
 		}
 	}
@@ -278,31 +279,31 @@ func TestLocalLogletsKeepEveryNode(t *testing.T) {
 	files := m.files()
 	logs := strings.Replace(string(files["bifrost_config.json"].Data), `"logs":[`, `"logs":[
  [7,{"chain":[[1,{"index":0,"kind":"local","params":"30064771072"}]]}],`, 1)
-	read := func(logs string) analyze.NodeRemoval {
+	read := func(logs string) whatif.NodeRemoval {
 		files["bifrost_config.json"].Data = []byte(logs)
 		var names []string
 		for name := range files {
 			names = append(names, name)
 		}
-		s, err := reading.Read("made up", files, names...)
+		s, err := load.Read("made up", files, names...)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return removalOf(t, s, 4)
 	}
 	removal := read(logs)
-	if got := removal.Restatectl.Refusals; removal.Verdict != analyze.Blocked || !slices.Equal(blockers(removal), []string{"local-loglet 7_0"}) ||
+	if got := removal.Restatectl.Refusals; removal.Verdict != whatif.Blocked || !slices.Equal(blockers(removal), []string{"local-loglet 7_0"}) ||
 		!slices.Equal(got, []string{"loglet 7_0 of kind local requires node N4. You need to trim this loglet before disabling the node"}) {
 		t.Errorf("got %+v", removal)
 	}
 	// restatectl names one segment of each log.
 	m.logs[0][0].nodeset = []uint32{1, 4}
 	both := strings.Replace(string(m.files()["bifrost_config.json"].Data), `[1,{"index":0,"kind":"replicated"`, `[1,{"index":0,"kind":"local","params":"7"}],[5,{"index":1,"kind":"replicated"`, 1)
-	if got := read(both).Restatectl; got.Ground != analyze.GroundLoglet || len(got.Refusals) != 1 {
+	if got := read(both).Restatectl; got.Ground != whatif.GroundLoglet || len(got.Refusals) != 1 {
 		t.Errorf("got %+v", got)
 	}
 	removal = read(regexp.MustCompile(`"default_provider":\{.*?\}\}`).ReplaceAllString(logs, `"default_provider":"local"`))
-	if got := removal.Restatectl; got.Ground != analyze.GroundProvider || !slices.Equal(got.Refusals, []string{"current default loglet provider 'local', does not support disabling nodes"}) {
+	if got := removal.Restatectl; got.Ground != whatif.GroundProvider || !slices.Equal(got.Refusals, []string{"current default loglet provider 'local', does not support disabling nodes"}) {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -315,15 +316,15 @@ func TestMissingEvidenceIsNeverSafe(t *testing.T) {
 		for name := range files {
 			names = append(names, name)
 		}
-		s, err := reading.Read("made up", files, names...)
+		s, err := load.Read("made up", files, names...)
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer, err := analyze.NewRemovable("", s, []string{"N4"})
+		answer, err := whatif.NewRemovable("", s, []string{"N4"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if removal := answer.Nodes[0]; removal.Verdict != analyze.NotKnown || len(answer.Undecided) == 0 {
+		if removal := answer.Nodes[0]; removal.Verdict != whatif.NotKnown || len(answer.Undecided) == 0 {
 			t.Errorf("without %s: %s, undecided %+v", document, removal.Verdict, answer.Undecided)
 		} else if accepts := removal.Restatectl.Accepts; (accepts == nil) != (document == "bifrost_config.json") {
 			t.Errorf("without %s: restatectl accepts %v", document, accepts)
@@ -335,19 +336,19 @@ func TestTombstonesAndStrangers(t *testing.T) {
 	m := drained()
 	m.nodes[3].removed = true
 	removal := removalOf(t, m.snapshot(t), 4)
-	if removal.Verdict != analyze.Safe || removal.Class != cluster.Removed || len(lines(removal)) > 0 || !*removal.Restatectl.Accepts {
+	if removal.Verdict != whatif.Safe || removal.Class != cluster.Removed || len(lines(removal)) > 0 || !*removal.Restatectl.Accepts {
 		t.Errorf("a tombstone that nothing names: %+v", removal)
 	}
 	m.replicas[0] = []uint32{1, 4}
 	removal = removalOf(t, m.snapshot(t), 4)
-	if removal.Verdict != analyze.RemovedTooEarly || len(lines(removal)) == 0 {
+	if removal.Verdict != whatif.RemovedTooEarly || len(lines(removal)) == 0 {
 		t.Errorf("a tombstone in a replica set: %+v", removal)
 	}
-	if _, err := analyze.NewRemovable("", m.snapshot(t), []string{"N9"}); err == nil || err.Error() != "N9: neither the nodes configuration nor a nodeset names it; there are N1, N2, N3 and N4" {
+	if _, err := whatif.NewRemovable("", m.snapshot(t), []string{"N9"}); err == nil || err.Error() != "N9: neither the nodes configuration nor a nodeset names it; there are N1, N2, N3 and N4" {
 		t.Errorf("a stranger: %v", err)
 	}
 	m.logs[0][0].nodeset = []uint32{1, 9}
-	if removal := removalOf(t, m.snapshot(t), 9); removal.Verdict != analyze.Blocked || removal.Class != cluster.Unknown {
+	if removal := removalOf(t, m.snapshot(t), 9); removal.Verdict != whatif.Blocked || removal.Class != cluster.Unknown {
 		t.Errorf("an unknown member: %+v", removal)
 	}
 }
@@ -360,7 +361,7 @@ func TestHostileNamesStayOutOfCommands(t *testing.T) {
 	for name := range files {
 		names = append(names, name)
 	}
-	s, err := reading.Read("made up", files, names...)
+	s, err := load.Read("made up", files, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -373,11 +374,11 @@ func TestHostileNamesStayOutOfCommands(t *testing.T) {
 
 // A node has gone for good: of three nodes two are left, and everything needs both.
 func TestNoFurtherNodeMayFail(t *testing.T) {
-	answer, err := analyze.NewRemovable("", openCapture(t, "healthy-3node-1.7.12"), []string{"n2"})
+	answer, err := whatif.NewRemovable("", openCapture(t, "healthy-3node-1.7.12"), []string{"n2"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := &analyze.Afterwards{
+	want := &whatif.Afterwards{
 		Writes: []cluster.NodeID{1, 3}, Metadata: []cluster.NodeID{1, 3},
 		Warning: "after this, no log can get a new segment if N1 or N3 stops, and the metadata store has no majority if N1 or N3 stops: consider adding a node first",
 	}
@@ -385,7 +386,7 @@ func TestNoFurtherNodeMayFail(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 	for _, node := range []string{"N4", "N5"} { // a fourth log server, and a worker that holds no logs
-		answer, err := analyze.NewRemovable("", openCapture(t, "removed-node-1.7.12/0-before"), []string{node})
+		answer, err := whatif.NewRemovable("", openCapture(t, "removed-node-1.7.12/0-before"), []string{node})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -403,8 +404,8 @@ func TestRemovalsAgreeWithWhatCouldBeChosen(t *testing.T) {
 		m.provider = rapid.SampledFrom([]string{"{node: 1}", "{node: 2}", "{node: 3}", "{node: 2, zone: 2}", "{node: 3, zone: 2, region: 2}"}).Draw(t, "provider")
 		s := m.snapshot(t)
 		replication := s.Logs.DefaultProvider.Replication
-		chosen := func(words ...string) analyze.SelectionAnswer {
-			answer, err := analyze.NewReplicationAnswer("", s, replication, words)
+		chosen := func(words ...string) whatif.SelectionAnswer {
+			answer, err := whatif.NewReplicationAnswer("", s, replication, words)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -415,7 +416,7 @@ func TestRemovalsAgreeWithWhatCouldBeChosen(t *testing.T) {
 				continue
 			}
 			name := cluster.NodeID(leaves.id).String()
-			answer, err := analyze.NewRemovable("", s, []string{name})
+			answer, err := whatif.NewRemovable("", s, []string{name})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -439,12 +440,12 @@ func TestRemovalsAgreeWithWhatCouldBeChosen(t *testing.T) {
 				if left.Possible && slices.Contains(got.Writes, cluster.NodeID(other.id)) == both.Possible {
 					t.Errorf("without %s: %+v, but without %s as well: %v", name, got, word, both.Possible)
 				}
-				together, err := analyze.NewRemovable("", s, []string{name, word})
+				together, err := whatif.NewRemovable("", s, []string{name, word})
 				if err != nil {
 					t.Fatal(err)
 				}
 				holds := leaves.storage == "read-write" || other.storage == "read-write" || slices.Contains(leaves.roles, "log-server") || slices.Contains(other.roles, "log-server")
-				if short := slices.ContainsFunc(together.Together.Blockers, func(b analyze.Blocker) bool { return b.Kind == analyze.BlockedByLogCapacity }); short != (holds && !both.Possible) {
+				if short := slices.ContainsFunc(together.Together.Blockers, func(b whatif.Blocker) bool { return b.Kind == whatif.BlockedByLogCapacity }); short != (holds && !both.Possible) {
 					t.Errorf("without %s and %s: %+v, but possible %v", name, word, together.Together, both.Possible)
 				}
 			}
@@ -480,7 +481,7 @@ func TestNodesHaveNames(t *testing.T) {
 	config := string(files["nodes_config.json"].Data)
 	read := func(config string) *snapshots.Snapshot {
 		files["nodes_config.json"].Data = []byte(config)
-		s, err := reading.Read("made up", files, "nodes_config.json", "bifrost_config.json", "pp_epoch_0.json", "partition_table.json")
+		s, err := load.Read("made up", files, "nodes_config.json", "bifrost_config.json", "pp_epoch_0.json", "partition_table.json")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -494,7 +495,7 @@ func TestNodesHaveNames(t *testing.T) {
 		{config, "zone:eu.a", "N1 N2"},
 		{config, "n5", `error: "n5" is not a node such as N3, zone:eu.a, region:eu or @FILE, nor the name of one; there are N1, N2, N3 and N4`},
 	} {
-		answer, err := analyze.NewRemovable("", read(example.config), []string{example.word})
+		answer, err := whatif.NewRemovable("", read(example.config), []string{example.word})
 		var names []string
 		if err != nil {
 			names = append(names, "error: "+err.Error())
@@ -531,7 +532,7 @@ func TestASnapshotRepositoryComesFirst(t *testing.T) {
 		if example.config != "" {
 			files["sql-config.json"] = &fstest.MapFile{Data: []byte("[" + example.config + "]")}
 		}
-		s, err := reading.Read("made up", files, slices.Collect(maps.Keys(files))...)
+		s, err := load.Read("made up", files, slices.Collect(maps.Keys(files))...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -570,7 +571,7 @@ func TestWhatCannotBeReadIsUndecided(t *testing.T) {
 	m := drained()
 	m.nodes[3].unreadable = true
 	removal := removalOf(t, m.snapshot(t), 4)
-	if want := []string{"# See what it is.", "restatectl nodes list"}; removal.Verdict != analyze.NotKnown || removal.Restatectl.Accepts != nil || !slices.Equal(lines(removal), want) {
+	if want := []string{"# See what it is.", "restatectl nodes list"}; removal.Verdict != whatif.NotKnown || removal.Restatectl.Accepts != nil || !slices.Equal(lines(removal), want) {
 		t.Errorf("an entry: %+v", removal)
 	}
 	files := drained().files()
@@ -582,12 +583,12 @@ func TestWhatCannotBeReadIsUndecided(t *testing.T) {
 		`"logs":[[1,{"chain":[[1,{"index":0,"kind":"replicated","params":"x"}]]}],`: "the nodeset of 1 segment cannot be decoded",
 	} {
 		files["bifrost_config.json"].Data = []byte(strings.Replace(logs, `"logs":[`, damage, 1))
-		s, _ := reading.Read("made up", files, slices.Collect(maps.Keys(files))...)
-		answer, err := analyze.NewRemovable("", s, []string{"N4"})
+		s, _ := load.Read("made up", files, slices.Collect(maps.Keys(files))...)
+		answer, err := whatif.NewRemovable("", s, []string{"N4"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if removal := answer.Nodes[0]; removal.Verdict != analyze.NotKnown || removal.Restatectl.Accepts != nil || len(answer.Undecided) != 1 || answer.Undecided[0].Reason != reason {
+		if removal := answer.Nodes[0]; removal.Verdict != whatif.NotKnown || removal.Restatectl.Accepts != nil || len(answer.Undecided) != 1 || answer.Undecided[0].Reason != reason {
 			t.Errorf("%s: want %q, got %+v", damage, reason, answer)
 		}
 	}
@@ -610,7 +611,7 @@ func TestOneWorkerIsEnoughForOneCopy(t *testing.T) {
 	table := string(files["partition_table.json"].Data)
 	for replication, want := range map[string]string{`,"replication":{"limit":"{node: 2}"}`: "partition-capacity", "": ""} {
 		files["partition_table.json"].Data = []byte(regexp.MustCompile(`,"replication".*\}`).ReplaceAllString(table, replication+"}"))
-		s, err := reading.Read("made up", files, slices.Collect(maps.Keys(files))...)
+		s, err := load.Read("made up", files, slices.Collect(maps.Keys(files))...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -622,7 +623,7 @@ func TestOneWorkerIsEnoughForOneCopy(t *testing.T) {
 
 // Where all nodes are listed, each has a few examples, and a very large cluster no answer that takes minutes.
 func TestAListOfAllNodesIsBounded(t *testing.T) {
-	answer, err := analyze.NewRemovable("", everyCapture(t)["many-partitions-128-1.7.12"], nil)
+	answer, err := whatif.NewRemovable("", everyCapture(t)["many-partitions-128-1.7.12"], nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -633,11 +634,11 @@ func TestAListOfAllNodesIsBounded(t *testing.T) {
 	}
 	for nodes, known := range map[int]bool{5: true, 1001: false} {
 		made := testcluster.Cluster{Nodes: nodes, Logs: 1, Segments: 1}
-		s, err := reading.Read("made up", made.FS(), filesOf(made)...)
+		s, err := load.Read("made up", made.FS(), filesOf(made)...)
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer, err := analyze.NewRemovable("", s, nil)
+		answer, err := whatif.NewRemovable("", s, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -651,7 +652,7 @@ func TestAListOfAllNodesIsBounded(t *testing.T) {
 
 // While a node is dead, others may be indispensable. They restart once it has left, and more so if another one is dead as well.
 func TestNodesRestartWhenTheyAreSpare(t *testing.T) {
-	const path = "../snapshots/condition/testdata/network/replaced-node-1-asked-removable.txtar"
+	const path = "health/testdata/network/replaced-node-1-asked-removable.txtar"
 	archive, err := txtar.ParseFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -665,16 +666,16 @@ func TestNodesRestartWhenTheyAreSpare(t *testing.T) {
 		t.Fatal(err)
 	}
 	for path, dead := range map[string]int{path: 1, two: 2} {
-		answer, err := analyze.NewRemovable("", readArchive(t, path), []string{"N3"})
+		answer, err := whatif.NewRemovable("", readArchive(t, path), []string{"N3"})
 		if err != nil {
 			t.Fatal(err)
 		}
 		place := func(part string) int {
-			return slices.IndexFunc(answer.Nodes[0].Steps, func(s condition.Step) bool { return strings.Contains(s.Do.String()+s.Command.String(), part) })
+			return slices.IndexFunc(answer.Nodes[0].Steps, func(s health.Step) bool { return strings.Contains(s.Do.String()+s.Command.String(), part) })
 		}
 		restart := place("restart them one by one")
-		if len(answer.Condition.Silent) != dead || restart < place("logs reconfigure") || restart > place("--trim-log") || (answer.Nodes[0].Steps[restart].Danger.String() == "") != (dead == 1) {
-			t.Errorf("without %v: the steps are %+v", answer.Condition.Silent, answer.Nodes[0].Steps)
+		if len(answer.Condition.Unresponsive) != dead || restart < place("logs reconfigure") || restart > place("--trim-log") || (answer.Nodes[0].Steps[restart].Warning.String() == "") != (dead == 1) {
+			t.Errorf("without %v: the steps are %+v", answer.Condition.Unresponsive, answer.Nodes[0].Steps)
 		}
 	}
 }
@@ -689,14 +690,14 @@ func TestLeavingRealClusters(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		fmt.Fprintf(&text, "== %s\n", name)
 		for node := range all[name].Nodes.All() {
-			answer, err := analyze.NewRemovable("", all[name], []string{node.ID.String()})
+			answer, err := whatif.NewRemovable("", all[name], []string{node.ID.String()})
 			if err != nil {
 				t.Fatal(err)
 			}
 			removal, kinds := answer.Nodes[0], []string(nil)
 			for _, b := range removal.Blockers {
 				kinds = append(kinds, strings.TrimSuffix(fmt.Sprintf("%s %d", b.Kind, b.Count), " 0"))
-				if b.Kind != analyze.BlockedByOutage { // which has the words of the condition
+				if b.Kind != whatif.BlockedByOutage { // which has the words of the condition
 					messages[fmt.Sprintf("%s: %s\n", b.Kind, regexp.MustCompile(`\d+`).ReplaceAllString(b.Message, "#"))] = true
 				}
 			}
@@ -704,17 +705,17 @@ func TestLeavingRealClusters(t *testing.T) {
 			for _, undecided := range answer.Undecided {
 				fmt.Fprintf(&text, "  undecided %s: %s\n", undecided.Part, undecided.Reason)
 			}
-			if restatectl := removal.Restatectl; restatectl.Accepts == nil || *restatectl.Accepts != (removal.Verdict == analyze.Safe) {
+			if restatectl := removal.Restatectl; restatectl.Accepts == nil || *restatectl.Accepts != (removal.Verdict == whatif.Safe) {
 				fmt.Fprintf(&text, "  restatectl finds %q\n", restatectl.Ground)
 			}
 			if removal.Afterwards != nil && removal.Afterwards.Warning != "" {
 				fmt.Fprintf(&text, "  %s\n", removal.Afterwards.Warning)
 			}
 			steps := removal.Steps
-			if now := answer.Condition.Steps; len(now) > 0 && len(steps) >= len(now) && slices.EqualFunc(steps[:len(now)], now, condition.Step.Same) {
-				steps = slices.Concat([]condition.Step{{Do: condition.Say("All steps of the condition.")}}, steps[len(now):])
+			if now := answer.Condition.Steps; len(now) > 0 && len(steps) >= len(now) && slices.EqualFunc(steps[:len(now)], now, health.Step.Same) {
+				steps = slices.Concat([]health.Step{{Do: health.Say("All steps of the condition.")}}, steps[len(now):])
 			}
-			list := strings.Join(condition.Lines(steps, "- "), "\n  ")
+			list := strings.Join(health.Lines(steps, "- "), "\n  ")
 			if alike := numbers.ReplaceAllString(list, ""); places[alike] != "" {
 				list = "steps like those of " + places[alike]
 			} else {
@@ -731,7 +732,7 @@ func TestLeavingRealClusters(t *testing.T) {
 
 // The only usable copies of a partition must not move or stop before a snapshot has its records.
 func TestMissingSnapshotsComeFirst(t *testing.T) {
-	removal := removalOf(t, readArchive(t, "../snapshots/condition/testdata/gray/gap-and-restart-1-before.txtar"), 1)
+	removal := removalOf(t, readArchive(t, "health/testdata/gray/gap-and-restart-1-before.txtar"), 1)
 	if got := typed(removal); got[0] != "restatectl snapshots create 1 3" || !slices.Contains(blockers(removal), "snapshot-missing 1 3") {
 		t.Errorf("blocked by %q, got:\n%s", blockers(removal), strings.Join(got, "\n"))
 	}
@@ -739,7 +740,7 @@ func TestMissingSnapshotsComeFirst(t *testing.T) {
 
 // Two of three log servers are gone. Without one of them no trim can be confirmed, and restatectl does not say so.
 func TestATrimThatCannotEndIsNoAdvice(t *testing.T) {
-	s := readArchive(t, "../snapshots/condition/testdata/gray/two-nodes-replaced-2-trim-never-ends.txtar")
+	s := readArchive(t, "health/testdata/gray/two-nodes-replaced-2-trim-never-ends.txtar")
 	for _, node := range []cluster.NodeID{3, 4} {
 		if got := typed(removalOf(t, s, node)); got[0] != "restatectl nodes set-storage-state --nodes N3 --storage-state provisioning --force" || got[1] != "restatectl snapshots create 2 --trim-log" {
 			t.Errorf("%v: got:\n%s", node, strings.Join(got, "\n"))

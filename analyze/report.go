@@ -7,12 +7,12 @@ import (
 	"slices"
 	"time"
 
-	"restate-lint/rules"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/timeline"
 )
 
 // SchemaVersion is the version of the JSON report. Additions keep it; anything else raises it.
@@ -78,8 +78,8 @@ type Result struct {
 	Archive     string              `json:"archive,omitempty"`
 	ClusterName snapshots.Untrusted `json:"cluster_name"`
 	// CapturedAt is when the capture began, in UTC and in whole seconds. It is zero when nothing says it.
-	CapturedAt time.Time            `json:"captured_at,omitzero"`
-	Condition  *condition.Condition `json:"condition"`
+	CapturedAt time.Time      `json:"captured_at,omitzero"`
+	Condition  *health.Status `json:"condition"`
 	// Layout says where everything runs. Only Arrange fills it in.
 	Layout *Layout `json:"layout,omitempty"`
 	// Timeline says what happened. Only Arrange fills it in, if there are server logs.
@@ -89,7 +89,7 @@ type Result struct {
 	// Outcomes has every rule that was asked for, sorted by id.
 	Outcomes []Outcome `json:"outcomes"`
 	// Findings are sorted by severity (worst first), rule and entity.
-	Findings []rules.Finding `json:"findings"`
+	Findings []lint.Finding `json:"findings"`
 
 	// Only a golden has Facts: it is compared without its capture.
 	Facts map[Entity]Facts `json:"facts,omitempty"`
@@ -139,9 +139,9 @@ var States = []State{Passed, Found, Undecided, NotApplicable, Suppressed, Crashe
 
 // An Outcome is what became of one rule on a capture.
 type Outcome struct {
-	Rule     string         `json:"rule"`
-	Severity rules.Severity `json:"severity"`
-	State    State          `json:"state"`
+	Rule     string        `json:"rule"`
+	Severity lint.Severity `json:"severity"`
+	State    State         `json:"state"`
 	// Findings is how many there were. Of each log the report has the first rules.FindingsOfLog of a rule.
 	Findings   int `json:"findings"`
 	Suppressed int `json:"suppressed,omitempty"`
@@ -161,8 +161,8 @@ type Inventory struct {
 	ReleasesUnknown bool              `json:"releases_unknown,omitempty"` // some registered node does not say its release
 }
 
-// Counting yields the findings that count, in their order: those that nothing suppresses.
-func (r *Result) Counting(yield func(*rules.Finding) bool) {
+// Unsuppressed yields the findings that count, in their order: those that nothing suppresses.
+func (r *Result) Unsuppressed(yield func(*lint.Finding) bool) {
 	for i := range r.Findings {
 		if r.Findings[i].Suppressed == nil && !yield(&r.Findings[i]) {
 			return
@@ -181,7 +181,7 @@ func (r *Result) Locate() error {
 }
 
 // Places are all positions that some findings name.
-func Places(findings ...*rules.Finding) (all []*snapshots.Position) {
+func Places(findings ...*lint.Finding) (all []*snapshots.Position) {
 	for _, f := range findings {
 		all = append(all, &f.At)
 		for i := range f.Related {

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -70,7 +70,7 @@ func DecodeReport(text []byte) (*Report, error) {
 }
 
 // identify makes sure that findings can be told apart and weighed. A finding that names no rule is of the one in its fingerprint.
-func identify(findings []rules.Finding) error {
+func identify(findings []lint.Finding) error {
 	seen := make(map[string]bool)
 	for i := range findings {
 		f := &findings[i]
@@ -85,7 +85,7 @@ func identify(findings []rules.Finding) error {
 			return fmt.Errorf("%q is not the id of a rule", f.Rule)
 		case rule != f.Rule:
 			return fmt.Errorf("%q is not the fingerprint of a finding of the rule %s", f.Fingerprint, f.Rule)
-		case f.Severity < rules.Note || f.Severity > rules.Error:
+		case f.Severity < lint.Note || f.Severity > lint.Error:
 			return fmt.Errorf("the finding %q has no severity", f.Fingerprint)
 		case seen[f.Fingerprint]:
 			return fmt.Errorf("the finding %q is there twice", f.Fingerprint)
@@ -96,7 +96,7 @@ func identify(findings []rules.Finding) error {
 }
 
 // outermost reads the first entity in a path such as "log/3/segment/0", if it is one that can come and go.
-func outermost(path string) (s rules.Subject) {
+func outermost(path string) (s lint.Subject) {
 	kind, rest, _ := strings.Cut(path, "/")
 	name, _, _ := strings.Cut(rest, "/")
 	name, _, _ = strings.Cut(name, "#")
@@ -117,7 +117,7 @@ func outermost(path string) (s rules.Subject) {
 // UnmarshalText reads "node N4" from a saved report.
 func (e *Entity) UnmarshalText(text []byte) error {
 	kind, name, _ := strings.Cut(strings.TrimSpace(string(text)), " ")
-	*e = namedEntity(kind, name)
+	*e = NamedEntity(kind, name)
 	if id, err := cluster.ParseNodeID(e.Name); err == nil && (kind == "node" || kind == "log" || kind == "partition") {
 		e.ID = uint32(id)
 	}
@@ -179,13 +179,13 @@ func unpack(text []byte) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(unpacker, mostSaved+1))
 }
 
-var ruleID = text.Pattern(`^[a-z0-9]+(-[a-z0-9]+)*$`)
+var ruleID = text.LazyRegexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 
 // restore puts a result that was read from JSON into the form of one that was just made.
 func (r *Result) restore() error {
 	r.Facts = nil
-	r.Documents, r.Gaps = orEmpty(r.Documents), orEmpty(r.Gaps)
-	r.Outcomes, r.Findings = orEmpty(r.Outcomes), orEmpty(r.Findings)
+	r.Documents, r.Gaps = OrEmpty(r.Documents), OrEmpty(r.Gaps)
+	r.Outcomes, r.Findings = OrEmpty(r.Outcomes), OrEmpty(r.Findings)
 	for _, d := range r.Documents {
 		if d.Bytes < 0 {
 			return fmt.Errorf("a document of %d bytes", d.Bytes)
@@ -197,7 +197,7 @@ func (r *Result) restore() error {
 	seen := make(map[string]bool)
 	for i := range r.Outcomes {
 		o := &r.Outcomes[i]
-		o.Missing = orEmpty(o.Missing)
+		o.Missing = OrEmpty(o.Missing)
 		switch {
 		case !ruleID().MatchString(o.Rule):
 			return fmt.Errorf("%q is not the id of a rule", o.Rule)
@@ -214,7 +214,7 @@ func (r *Result) restore() error {
 	}
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		f.Related, f.Steps = orEmpty(f.Related), orEmpty(f.Steps)
+		f.Related, f.Steps = OrEmpty(f.Related), OrEmpty(f.Steps)
 		if f.Title == "" || f.Message == "" {
 			return fmt.Errorf("the finding %q says nothing", f.Fingerprint)
 		} else if slices.ContainsFunc(Places(f), func(at *snapshots.Position) bool { return at.Line < 0 || at.Column < 0 }) {
@@ -222,13 +222,13 @@ func (r *Result) restore() error {
 		}
 	}
 	r.sort()
-	told := make(map[*rules.Finding]bool)
+	told := make(map[*lint.Finding]bool)
 	for _, problem := range r.Problems() {
 		for _, f := range problem.Findings() {
 			told[f] = true
 		}
 	}
-	for f := range r.Counting {
+	for f := range r.Unsuppressed {
 		if !told[f] {
 			return fmt.Errorf("the finding %q is among its own causes", f.Fingerprint)
 		}

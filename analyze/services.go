@@ -18,8 +18,8 @@ type ServedBy struct {
 	Revision uint64              `json:"revision"`
 }
 
-// describeServices is nil where the registry was not captured.
-func describeServices(s *snapshots.Snapshot) []ServiceDescription {
+// DescribeServices is nil where the registry was not captured.
+func DescribeServices(s *snapshots.Snapshot) []ServiceDescription {
 	if s.Registry == nil && !s.HasNoSchema() {
 		return nil
 	}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"restate-lint/rules"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // sourceNames are the two ways in which the source of a document is called.
@@ -23,7 +23,7 @@ var sourceNames = regexp.MustCompile(`"(?:[A-Za-z0-9._/-]*#|metadata/)?([a-z_]+(
 func TestStoresGiveTheFindingsOfTheirDocuments(t *testing.T) {
 	const etcdCapture, bucketCapture = "../snapshots/testdata/captures/etcd-backend-1.7.12/1-healthy", "../snapshots/testdata/stores/object-store-metadata-1.7.12"
 	unpacked := filepath.Join(t.TempDir(), "etcd.db")
-	packed, err := os.Open("../snapshots/stores/etcd/testdata/capture/snapshot.db.gz")
+	packed, err := os.Open("../snapshots/internal/etcd/testdata/capture/snapshot.db.gz")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,13 +41,13 @@ func TestStoresGiveTheFindingsOfTheirDocuments(t *testing.T) {
 	}
 	for store, documents := range map[string]string{
 		unpacked: etcdCapture,
-		"../snapshots/stores/etcd/testdata/capture/get-prefix.json": etcdCapture,
-		bucketCapture + "/bucket":                                   bucketCapture + "/metadata",
-		"../snapshots/testdata/stores/healthy-3node-1.7.12":         "../snapshots/testdata/captures/healthy-3node-1.7.12/metadata",
+		"../snapshots/internal/etcd/testdata/capture/get-prefix.json": etcdCapture,
+		bucketCapture + "/bucket":                                     bucketCapture + "/metadata",
+		"../snapshots/testdata/stores/healthy-3node-1.7.12":           "../snapshots/testdata/captures/healthy-3node-1.7.12/metadata",
 	} {
 		var reports [2]string
 		for i, path := range []string{store, documents} {
-			snapshot, err := reading.Open(path)
+			snapshot, err := load.Open(path)
 			if err != nil {
 				t.Fatal(err)
 			}

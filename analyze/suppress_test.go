@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
 )
 
 func TestSuppressedFindingsStayAndDoNotCount(t *testing.T) {
@@ -15,35 +15,35 @@ func TestSuppressedFindingsStayAndDoNotCount(t *testing.T) {
 			{Rule: "none", State: analyze.Passed},
 			{Rule: "some", State: analyze.Found, Findings: 2},
 		},
-		Findings: []rules.Finding{
-			{Rule: "some", Severity: rules.Error, Fingerprint: "some@1"},
-			{Rule: "some", Severity: rules.Error, Fingerprint: "some@2"},
-			{Rule: "all", Severity: rules.Warning, Fingerprint: "all@1"},
-			{Rule: "all", Severity: rules.Note, Fingerprint: "all@2"},
-			{Rule: "crashed", Severity: rules.Note, Fingerprint: "crashed@1"},
+		Findings: []lint.Finding{
+			{Rule: "some", Severity: lint.Error, Fingerprint: "some@1"},
+			{Rule: "some", Severity: lint.Error, Fingerprint: "some@2"},
+			{Rule: "all", Severity: lint.Warning, Fingerprint: "all@1"},
+			{Rule: "all", Severity: lint.Note, Fingerprint: "all@2"},
+			{Rule: "crashed", Severity: lint.Note, Fingerprint: "crashed@1"},
 		},
 	}
-	first := &rules.Suppression{By: rules.ByConfiguration, Reason: "first"}
-	result.Suppress(func(f *rules.Finding) *rules.Suppression {
+	first := &lint.Suppression{By: lint.ByConfiguration, Reason: "first"}
+	result.Suppress(func(f *lint.Finding) *lint.Suppression {
 		if f.Fingerprint == "some@1" || f.Fingerprint == "all@1" {
 			return first
 		}
 		return nil
 	})
-	result.Suppress(func(f *rules.Finding) *rules.Suppression {
+	result.Suppress(func(f *lint.Finding) *lint.Suppression {
 		if f.Suppressed != nil {
 			t.Errorf("asked about %s, which is suppressed", f.Fingerprint)
 		}
 		if f.Fingerprint == "some@2" {
 			return nil
 		}
-		return &rules.Suppression{By: rules.ByConfiguration, Reason: "second"}
+		return &lint.Suppression{By: lint.ByConfiguration, Reason: "second"}
 	})
 	if len(result.Findings) != 5 || result.Findings[0].Suppressed != first {
 		t.Errorf("a finding is gone, or lost its suppression: %+v", result.Findings)
 	}
 	counting := ""
-	for f := range result.Counting {
+	for f := range result.Unsuppressed {
 		counting += f.Fingerprint
 	}
 	if counting != "some@2" {

@@ -12,11 +12,13 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/upgrade"
-	"restate-lint/internal/testcluster"
+	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/testcluster"
+	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // subsets are all sets of registered nodes, as bits by their places.
@@ -42,32 +44,32 @@ func TestAnswersNeverContradictTheCondition(t *testing.T) {
 		}
 		s := m.observed(t)
 		now := analyze.Check(s, nil, analyze.Options{}).Condition
-		if now.Service == condition.Outage {
+		if now.Service == health.Outage {
 			outages++
 		} else {
 			fine++
 		}
-		survey, err := analyze.NewSurvey("", s, nil)
+		survey, err := whatif.NewSurvey("", s, rules.All(), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if !sameReport(t, survey.Before, now) {
 			t.Errorf("the survey starts from %+v, want %+v", survey.Before, now)
 		}
-		plan, err := upgrade.Judge("", s, upgrade.Request{To: cluster.Release{Major: 1, Minor: 8}})
+		plan, err := upgrade.Evaluate("", s, rules.All(), upgrade.Request{To: cluster.Release{Major: 1, Minor: 8}})
 		if err != nil && !errors.Is(err, upgrade.ErrNoAnswer) {
 			t.Fatal(err)
 		}
-		if err == nil && now.Service == condition.Outage && plan.Verdict != upgrade.NoGo {
+		if err == nil && now.Service == health.Outage && plan.Verdict != upgrade.NoGo {
 			t.Errorf("an upgrade may start: %s", now.Headline)
 		}
 		survives := true
 		for _, loss := range survey.Losses {
-			w, err := analyze.NewWhatIf("", s, words(loss.Nodes))
+			w, err := whatif.NewWhatIf("", s, rules.All(), words(loss.Nodes))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if known := len(now.Steps); !slices.EqualFunc(w.Before.Steps[:known], now.Steps, condition.Step.Same) {
+			if known := len(now.Steps); !slices.EqualFunc(w.Before.Steps[:known], now.Steps, health.Step.Same) {
 				t.Errorf("the steps without %v are %+v", loss.Nodes, w.Before.Steps)
 			}
 			w.Before.Steps = now.Steps // the rest is of findings
@@ -75,19 +77,19 @@ func TestAnswersNeverContradictTheCondition(t *testing.T) {
 				t.Errorf("without %v: %+v, by the survey %+v", loss.Nodes, w.After, loss.Condition)
 			}
 			// A partition that stops because its log cannot be sealed goes on if nobody tries to: see condition.Of.
-			stopped := now.Metadata.State == condition.Stopped || len(now.Logs.Stopped) > 0
-			if stopped && loss.Condition.Service != condition.Outage {
+			stopped := now.Metadata.State == health.Stopped || len(now.Logs.Stopped) > 0
+			if stopped && loss.Condition.Service != health.Outage {
 				t.Errorf("the loss of %v ends an outage", loss.Nodes)
 			}
 			if len(loss.Nodes) > 1 || loss.Domain != "" {
 				continue
 			}
-			survives = survives && loss.Condition.Service != condition.Outage
-			r, err := analyze.NewRemovable("", s, words(loss.Nodes))
+			survives = survives && loss.Condition.Service != health.Outage
+			r, err := whatif.NewRemovable("", s, words(loss.Nodes))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := r.Nodes[0]; loss.Condition.Service == condition.Outage && got.Verdict != analyze.Blocked {
+			if got := r.Nodes[0]; loss.Condition.Service == health.Outage && got.Verdict != whatif.Blocked {
 				t.Errorf("%s is %s, but without it: %s", got.Node, got.Verdict, loss.Condition.Headline)
 			}
 		}
@@ -103,18 +105,18 @@ func TestAnswersNeverContradictTheCondition(t *testing.T) {
 // No cluster is so large, but a capture may say so: what would take too long is left out, and the answer says that.
 func TestAnswersAboutAHugeClusterSayWhatTheyLeaveOut(t *testing.T) {
 	made := testcluster.Cluster{Nodes: 1200, Zones: 5, Logs: 6, Segments: 1, Members: 1200}
-	s, err := reading.Read("made up", made.FS(), filesOf(made)...)
+	s, err := load.Read("made up", made.FS(), filesOf(made)...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	said := func(undecided []analyze.UndecidedPart, part string) bool {
 		return slices.ContainsFunc(undecided, func(u analyze.UndecidedPart) bool { return u.Part == part })
 	}
-	survey, err := analyze.NewSurvey("", s, nil)
+	survey, err := whatif.NewSurvey("", s, rules.All(), nil)
 	if err != nil || survey.Tried == 3 {
 		t.Errorf("survey: %v, sets of %d tried", err, survey.Tried)
 	}
-	removable, err := analyze.NewRemovable("", s, nil)
+	removable, err := whatif.NewRemovable("", s, nil)
 	if err != nil || len(removable.Nodes) != 1200 || !said(removable.Undecided, "capacity") {
 		t.Errorf("removable: %v, undecided %+v", err, removable.Undecided)
 	}
@@ -123,11 +125,11 @@ func TestAnswersAboutAHugeClusterSayWhatTheyLeaveOut(t *testing.T) {
 // The nodesets count as well: each member of one is a question for every loss.
 func TestASurveyOfManyLargeNodesetsIsBounded(t *testing.T) {
 	made := testcluster.Cluster{Nodes: 30, Logs: 4000, Segments: 1, Members: 30}
-	s, err := reading.Read("made up", made.FS(), filesOf(made)[:2]...)
+	s, err := load.Read("made up", made.FS(), filesOf(made)[:2]...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if survey, err := analyze.NewSurvey("", s, nil); err != nil || len(survey.Losses) > 12 {
+	if survey, err := whatif.NewSurvey("", s, rules.All(), nil); err != nil || len(survey.Losses) > 12 {
 		t.Errorf("%v, tried %d losses of 4,000 nodesets with 30 members", err, len(survey.Losses))
 	}
 }

@@ -9,8 +9,10 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/whatif"
+	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // small is a cluster of three nodes in two zones, with a log and a partition.
@@ -40,7 +42,7 @@ func TestWordsNameNodes(t *testing.T) {
 		{"n3 n1", "N1 N3"},
 		{"n9 Nx", `error: "n9" is not a node such as N3, zone:eu.a, region:eu or @FILE, nor the name of one; "Nx" is not a node such as N3, zone:eu.a, region:eu or @FILE, nor the name of one; there are N1, N2 and N3`},
 	} {
-		w, err := analyze.NewWhatIf("", small().snapshot(t), strings.Fields(example.words))
+		w, err := whatif.NewWhatIf("", small().snapshot(t), rules.All(), strings.Fields(example.words))
 		got := ""
 		if err != nil {
 			got = "error: " + err.Error()
@@ -54,7 +56,7 @@ func TestWordsNameNodes(t *testing.T) {
 }
 
 func TestWhatIfSaysWhatItCannotTell(t *testing.T) {
-	without := func(t *testing.T, documents ...string) (*analyze.WhatIf, error) {
+	without := func(t *testing.T, documents ...string) (*whatif.WhatIf, error) {
 		t.Helper()
 		files := small().files()
 		for _, name := range documents {
@@ -64,20 +66,20 @@ func TestWhatIfSaysWhatItCannotTell(t *testing.T) {
 		for name := range files {
 			names = append(names, name)
 		}
-		s, err := reading.Read("made up", files, names...)
+		s, err := load.Read("made up", files, names...)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return analyze.NewWhatIf("", s, []string{"N1"})
+		return whatif.NewWhatIf("", s, rules.All(), []string{"N1"})
 	}
 	if _, err := without(t, "nodes_config.json"); !errors.Is(err, analyze.ErrNoNodes) {
 		t.Errorf("without nodes: %v", err)
 	}
-	if w, err := without(t); err != nil || analyze.LeavesOpen(w.After) {
+	if w, err := without(t); err != nil || whatif.LeavesOpen(w.After) {
 		t.Errorf("complete: %v, %+v", err, w)
 	}
 	for _, name := range []string{"bifrost_config.json", "partition_table.json"} {
-		if w, err := without(t, name); err != nil || !analyze.LeavesOpen(w.After) {
+		if w, err := without(t, name); err != nil || !whatif.LeavesOpen(w.After) {
 			t.Errorf("without %s: %v, %+v", name, err, w)
 		}
 	}
@@ -92,11 +94,11 @@ func TestReadOnlyNodesTakeWritesByRelease(t *testing.T) {
 		files := m.files()
 		config := strings.ReplaceAll(string(files["nodes_config.json"].Data), "1.7.12", release)
 		files["nodes_config.json"].Data = []byte(config)
-		s, err := reading.Read("made up", files, "nodes_config.json", "bifrost_config.json")
+		s, err := load.Read("made up", files, "nodes_config.json", "bifrost_config.json")
 		if err != nil {
 			t.Fatal(err)
 		}
-		w, err := analyze.NewWhatIf("", s, []string{"N3"})
+		w, err := whatif.NewWhatIf("", s, rules.All(), []string{"N3"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -112,7 +114,7 @@ func TestFrozenElectionsLeaveTheLastLeaderOnly(t *testing.T) {
 	m.logs[0][0].nodeset = []uint32{1, 2, 3}
 	m.frozen = []int{0} // led by the first replica, N1
 	for word, want := range map[string]bool{"N1": false, "N2": true} {
-		w, err := analyze.NewWhatIf("", m.snapshot(t), []string{word})
+		w, err := whatif.NewWhatIf("", m.snapshot(t), rules.All(), []string{word})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -128,14 +130,14 @@ func TestReplicationAnswers(t *testing.T) {
 		logs, partitions     bool
 		size                 int
 		missing              string
-		survives             analyze.Survival
+		survives             whatif.Survival
 	}{
-		{replication: "1", logs: true, partitions: true, size: 2, survives: analyze.Survival{Nodes: analyze.Losable{Writes: 1}}},
-		{replication: "2", logs: true, partitions: true, size: 3, survives: analyze.Survival{Nodes: analyze.Losable{Writes: 1, Sealing: 1}}},
-		{replication: "3", logs: true, partitions: true, size: 3, survives: analyze.Survival{Nodes: analyze.Losable{Sealing: 2}}},
+		{replication: "1", logs: true, partitions: true, size: 2, survives: whatif.Survival{Nodes: whatif.FaultTolerance{Writes: 1}}},
+		{replication: "2", logs: true, partitions: true, size: 3, survives: whatif.Survival{Nodes: whatif.FaultTolerance{Writes: 1, Sealing: 1}}},
+		{replication: "3", logs: true, partitions: true, size: 3, survives: whatif.Survival{Nodes: whatif.FaultTolerance{Sealing: 2}}},
 		{replication: "4", missing: "3 of 4 nodes"},
 		{replication: "3", without: "N2", missing: "2 of 3 nodes"},
-		{replication: "{zone: 2}", logs: true, partitions: true, size: 3, survives: analyze.Survival{Nodes: analyze.Losable{Writes: 0, Sealing: 1}}},
+		{replication: "{zone: 2}", logs: true, partitions: true, size: 3, survives: whatif.Survival{Nodes: whatif.FaultTolerance{Writes: 0, Sealing: 1}}},
 		{replication: "{zone: 2}", without: "N3", missing: "1 of 2 zones"},
 		{replication: "{zone: 3}", missing: "2 of 3 zones"},
 		{replication: "{region: 2}", missing: "1 of 2 regions"},
@@ -144,7 +146,7 @@ func TestReplicationAnswers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer, err := analyze.NewReplicationAnswer("", small().snapshot(t), replication, strings.Fields(example.without))
+		answer, err := whatif.NewReplicationAnswer("", small().snapshot(t), replication, strings.Fields(example.without))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -175,7 +177,7 @@ func TestReplicationToleranceAgreesWithBruteForce(t *testing.T) {
 			r.Region = uint8(rapid.IntRange(1, int(max(1, min(r.Node, r.Zone)))).Draw(t, "region"))
 		}
 		s := m.snapshot(t)
-		answer, err := analyze.NewReplicationAnswer("", s, r, nil)
+		answer, err := whatif.NewReplicationAnswer("", s, r, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

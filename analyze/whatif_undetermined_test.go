@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/whatif"
+	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 func TestAnUnreadableEntryLeavesUndecidedWhatDependsOnIt(t *testing.T) {
@@ -17,7 +19,7 @@ func TestAnUnreadableEntryLeavesUndecidedWhatDependsOnIt(t *testing.T) {
 	m.nodes[2].unreadable = true
 	m.logs = append(m.logs, []madeUpSegment{{cluster.Replication{Node: 1}, []uint32{1}}})
 	s := m.snapshot(t)
-	w, err := analyze.NewWhatIf("", s, []string{"N1"})
+	w, err := whatif.NewWhatIf("", s, rules.All(), []string{"N1"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,27 +27,27 @@ func TestAnUnreadableEntryLeavesUndecidedWhatDependsOnIt(t *testing.T) {
 		t.Errorf("one log names it, the other has lost its node: %+v", logs)
 	}
 	for _, ask := range []func() error{
-		func() error { _, err := analyze.NewSurvey("", s, nil); return err },
+		func() error { _, err := whatif.NewSurvey("", s, rules.All(), nil); return err },
 		func() error {
-			_, err := analyze.NewReplicationAnswer("", s, cluster.Replication{Node: 2}, nil)
+			_, err := whatif.NewReplicationAnswer("", s, cluster.Replication{Node: 2}, nil)
 			return err
 		},
-		func() error { _, err := analyze.NewWhatIf("", s, []string{"zone:eu.a"}); return err },
+		func() error { _, err := whatif.NewWhatIf("", s, rules.All(), []string{"zone:eu.a"}); return err },
 	} {
 		if err := ask(); !errors.Is(err, analyze.ErrNoNodes) || !strings.Contains(err.Error(), "N3 cannot be read") {
 			t.Errorf("got %v", err)
 		}
 	}
-	r, err := analyze.NewRemovable("", s, nil)
+	r, err := whatif.NewRemovable("", s, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, node := range r.Nodes {
-		if node.Verdict == analyze.Safe || node.Node == 3 && (node.Verdict != analyze.NotKnown || node.Restatectl.Accepts != nil || len(node.Blockers) == 0) {
+		if node.Verdict == whatif.Safe || node.Node == 3 && (node.Verdict != whatif.NotKnown || node.Restatectl.Accepts != nil || len(node.Blockers) == 0) {
 			t.Errorf("%+v", node)
 		}
 		for _, b := range node.Blockers {
-			if b.Kind == analyze.BlockedByRole || b.Kind == analyze.BlockedByLogCapacity || b.Kind == analyze.BlockedByPartitionCapacity {
+			if b.Kind == whatif.BlockedByRole || b.Kind == whatif.BlockedByLogCapacity || b.Kind == whatif.BlockedByPartitionCapacity {
 				t.Errorf("%s: %s depends on N3", node.Node, b.Message)
 			}
 		}
@@ -57,17 +59,17 @@ func TestANodesConfigurationIsCutOff(t *testing.T) {
 	cutOff := func(bytes int) *snapshots.Snapshot {
 		files := small().files()
 		files["nodes_config.json"].Data = files["nodes_config.json"].Data[:len(files["nodes_config.json"].Data)-bytes]
-		s, _ := reading.Read("cut off", files, "nodes_config.json", "bifrost_config.json")
+		s, _ := load.Read("cut off", files, "nodes_config.json", "bifrost_config.json")
 		return s
 	}
-	if w, err := analyze.NewWhatIf("", cutOff(1), []string{"N1"}); err != nil || w.After.Logs.Total != 1 || len(w.Gaps) == 0 {
+	if w, err := whatif.NewWhatIf("", cutOff(1), rules.All(), []string{"N1"}); err != nil || w.After.Logs.Total != 1 || len(w.Gaps) == 0 {
 		t.Errorf("behind the list: %v, %+v", err, w)
 	}
 	s := cutOff(40)
-	if _, err := analyze.NewWhatIf("", s, []string{"N1"}); !errors.Is(err, analyze.ErrNoNodes) {
+	if _, err := whatif.NewWhatIf("", s, rules.All(), []string{"N1"}); !errors.Is(err, analyze.ErrNoNodes) {
 		t.Errorf("got %v", err)
 	}
-	if _, err := analyze.NewRemovable("", s, nil); !errors.Is(err, analyze.ErrNoNodes) {
+	if _, err := whatif.NewRemovable("", s, nil); !errors.Is(err, analyze.ErrNoNodes) {
 		t.Errorf("got %v", err)
 	}
 }

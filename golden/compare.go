@@ -11,16 +11,17 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
-	"restate-lint/internal/wording"
-	"restate-lint/rules"
-	"restate-lint/snapshots/condition"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
+	"restate-lint/snapshots/wording"
 )
 
 // A Difference is what happened since a report was accepted.
 type Difference struct {
 	Accepted *Golden `json:"-"` // nil if there is none
 	Current  *Golden `json:"-"`
-	*analyze.Difference
+	*statediff.Difference
 	// Added are facts of which the accepted report says nothing, by entity and name, sorted: less was captured then, or an older program made it.
 	Added []string `json:"added,omitempty"`
 
@@ -32,11 +33,11 @@ const Cluster = "cluster"
 
 // Compare says how the current report differs from the accepted one, which may be nil: then all findings are new.
 func Compare(accepted, current *Golden) *Difference {
-	before := &analyze.Picture{}
+	before := &statediff.State{}
 	if accepted != nil {
-		before = accepted.Picture
+		before = accepted.State
 	}
-	d := &Difference{Accepted: accepted, Current: current, Difference: analyze.Compare(before, current.Picture)}
+	d := &Difference{Accepted: accepted, Current: current, Difference: statediff.Compare(before, current.State)}
 	for name, facts := range current.Facts {
 		for fact, value := range facts { // no golden has empty ones
 			if _, known := before.Facts[name][fact]; !known && value.Text != "" && accepted != nil && !before.Lacks(name) { // an entity that came since is an event
@@ -72,7 +73,7 @@ func (d *Difference) Summary() string {
 	} else if len(d.Unseen) > 0 {
 		text = "less was captured"
 	}
-	for _, kind := range analyze.ChangeKinds {
+	for _, kind := range statediff.ChangeKinds {
 		if n := len(d.Of(kind)); n > 0 {
 			text += fmt.Sprintf(", %d %s", n, kind)
 		}
@@ -89,7 +90,7 @@ const (
 	OnlyGone Part = "gone" // findings that are gone or milder
 )
 
-var partsOf = map[Part][]analyze.ChangeKind{OnlyNew: {analyze.New, analyze.Graver}, OnlyGone: {analyze.Gone, analyze.Milder}}
+var partsOf = map[Part][]statediff.ChangeKind{OnlyNew: {statediff.New, statediff.Graver}, OnlyGone: {statediff.Gone, statediff.Milder}}
 
 // Only drops all changes but those of one part.
 func (d *Difference) Only(part Part) {
@@ -97,27 +98,27 @@ func (d *Difference) Only(part Part) {
 		d.part = part
 		if part == OnlyGone || !d.worse() {
 			d.Headline = ""
-			d.Events = []analyze.Event{}
+			d.Events = []statediff.Event{}
 			d.Unseen = []string{}
 		}
-		d.Findings = slices.DeleteFunc(d.Findings, func(c analyze.FindingChange) bool { return !slices.Contains(kinds, c.Kind) })
+		d.Findings = slices.DeleteFunc(d.Findings, func(c statediff.FindingChange) bool { return !slices.Contains(kinds, c.Kind) })
 	}
 }
 
 // worse reports whether the cluster got worse. Another cluster counts as worse, and so does one of which less was captured: it may be.
 func (d *Difference) worse() bool {
 	badness := map[string]int{
-		string(condition.Degraded): 1, string(condition.Outage): 2,
-		string(condition.AtRisk): 1, string(condition.Lost): 2,
+		string(health.Degraded): 1, string(health.Outage): 2,
+		string(health.AtRisk): 1, string(health.Lost): 2,
 	}
-	return d.Headline != "" || len(d.Unseen) > 0 || slices.ContainsFunc(d.Events, func(e analyze.Event) bool {
+	return d.Headline != "" || len(d.Unseen) > 0 || slices.ContainsFunc(d.Events, func(e statediff.Event) bool {
 		return e.Kind == "condition" && badness[e.Entities[0].After.Text] > badness[e.Entities[0].Before.Text]
 	})
 }
 
 // IsNewError reports whether a change is an error that the accepted report does not have. Who accepts it should have seen it.
-func (d *Difference) IsNewError(c analyze.FindingChange) bool {
-	return d.Accepted != nil && (c.Kind == analyze.New || c.Kind == analyze.Graver) && c.Severity == rules.Error && c.Finding.Suppressed == nil
+func (d *Difference) IsNewError(c statediff.FindingChange) bool {
+	return d.Accepted != nil && (c.Kind == statediff.New || c.Kind == statediff.Graver) && c.Severity == lint.Error && c.Finding.Suppressed == nil
 }
 
 // Next is the accepted report with those changes that are taken over, by their keys. Without an accepted report, it is the current one.
@@ -125,11 +126,11 @@ func (d *Difference) Next(take func(key string) bool) *Golden {
 	if d.Accepted == nil {
 		return d.Current
 	}
-	next := &Golden{d.Current.Capture, &analyze.Picture{Facts: d.Accepted.Facts}}
+	next := &Golden{d.Current.Capture, &statediff.State{Facts: d.Accepted.Facts}}
 	if happened := len(d.Events)+len(d.Unseen) > 0; happened && take(Cluster) || !happened && d.part == "" {
 		next.Facts = d.Current.Facts
 	}
-	findings := make(map[string]rules.Finding)
+	findings := make(map[string]lint.Finding)
 	for _, f := range d.Accepted.Findings {
 		findings[f.Fingerprint] = f
 	}
@@ -142,7 +143,7 @@ func (d *Difference) Next(take func(key string) bool) *Golden {
 	for _, c := range d.Findings {
 		switch {
 		case !take(c.Fingerprint):
-		case c.Kind == analyze.Gone || c.Kind == analyze.Unseen:
+		case c.Kind == statediff.Gone || c.Kind == statediff.Unseen:
 			delete(findings, c.Fingerprint)
 		default:
 			findings[c.Fingerprint] = *c.Finding

@@ -11,29 +11,30 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
-	"restate-lint/rules"
 	"restate-lint/snapshots"
 )
 
 // example is a golden to be changed by tests.
 func example() *golden.Golden {
-	return &golden.Golden{Capture: "dump", Picture: &analyze.Picture{
+	return &golden.Golden{Capture: "dump", State: &statediff.State{
 		Facts: map[analyze.Entity]analyze.Facts{
 			entity("cluster"):   facts(texts{"name": "c", "nodes": "2"}),
 			entity("condition"): facts(texts{"service": "degraded", "data": "safe"}),
 			entity("node N2"):   facts(texts{"name": "n2", "storage": "read-write"}),
 			entity("node N10"):  facts(texts{"name": "n10", "storage": "read-write"}),
 		},
-		Findings: []rules.Finding{
-			{Rule: "finds", Severity: rules.Warning, Fingerprint: "finds@log/10", Title: "log 10: bad"},
-			{Rule: "finds", Severity: rules.Warning, Fingerprint: "finds@log/2", Title: "log 2: bad"},
+		Findings: []lint.Finding{
+			{Rule: "finds", Severity: lint.Warning, Fingerprint: "finds@log/10", Title: "log 10: bad"},
+			{Rule: "finds", Severity: lint.Warning, Fingerprint: "finds@log/2", Title: "log 2: bad"},
 		},
 	}}
 }
 
 func TestEachKindOfDifferenceIsToldApart(t *testing.T) {
-	suppressed := &rules.Suppression{By: rules.ByConfiguration, Reason: "known"}
+	suppressed := &lint.Suppression{By: lint.ByConfiguration, Reason: "known"}
 	for _, test := range []struct {
 		name      string
 		change    func(*golden.Golden)
@@ -43,11 +44,11 @@ func TestEachKindOfDifferenceIsToldApart(t *testing.T) {
 		{"nothing", func(*golden.Golden) {}, "the cluster is as accepted", false, false},
 		{"other words", func(g *golden.Golden) { g.Findings[0].Title = "log 10: ill" }, "the cluster is as accepted", false, false},
 		{"a finding new", func(g *golden.Golden) {
-			g.Findings = append(g.Findings, rules.Finding{Rule: "passes", Fingerprint: "passes@cluster", Severity: rules.Error})
+			g.Findings = append(g.Findings, lint.Finding{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Error})
 		}, "the cluster is as accepted, 1 new", true, false},
 		{"a finding gone", func(g *golden.Golden) { g.Findings = g.Findings[:1] }, "the cluster is as accepted, 1 gone", false, true},
-		{"a finding graver", func(g *golden.Golden) { g.Findings[0].Severity = rules.Error }, "the cluster is as accepted, 1 graver", true, false},
-		{"a finding milder", func(g *golden.Golden) { g.Findings[0].Severity = rules.Note }, "the cluster is as accepted, 1 milder", false, true},
+		{"a finding graver", func(g *golden.Golden) { g.Findings[0].Severity = lint.Error }, "the cluster is as accepted, 1 graver", true, false},
+		{"a finding milder", func(g *golden.Golden) { g.Findings[0].Severity = lint.Note }, "the cluster is as accepted, 1 milder", false, true},
 		{"a finding suppressed", func(g *golden.Golden) { g.Findings[0].Suppressed = suppressed }, "the cluster is as accepted, 1 milder", false, true},
 		{"a node gone", func(g *golden.Golden) { delete(g.Facts, entity("node N2")) }, "the cluster changed", false, false},
 		{"a node changed", func(g *golden.Golden) { g.Facts[entity("node N2")]["storage"] = analyze.Value{Text: "gone"} }, "the cluster changed", false, false},
@@ -113,7 +114,7 @@ func TestEntitiesAreInTheOrderInWhichPeopleCount(t *testing.T) {
 // goldens draws reports that differ in few things.
 func goldens(t *rapid.T, label string) *golden.Golden {
 	one := func(what string, of ...string) string { return rapid.SampledFrom(of).Draw(t, label+" "+what) }
-	g := &golden.Golden{Capture: "a", Picture: &analyze.Picture{Facts: map[analyze.Entity]analyze.Facts{}}}
+	g := &golden.Golden{Capture: "a", State: &statediff.State{Facts: map[analyze.Entity]analyze.Facts{}}}
 	nodes := 0
 	for id := range 3 {
 		if rapid.Bool().Draw(t, fmt.Sprintf("%s node %d", label, id)) {
@@ -125,9 +126,9 @@ func goldens(t *rapid.T, label string) *golden.Golden {
 	g.Facts[entity("cluster")] = facts(texts{"name": one("cluster", "c", "d"), "nodes": fmt.Sprint(nodes)})
 	for i := range 6 {
 		if rapid.Bool().Draw(t, fmt.Sprintf("%s finding %d", label, i)) {
-			g.Findings = append(g.Findings, rules.Finding{
-				Rule: "r", Fingerprint: fmt.Sprintf("r@log/%d", i*4), Severity: rules.Severity(rapid.IntRange(1, 2).Draw(t, label+" severity")), Title: "t",
-				Suppressed: rapid.SampledFrom([]*rules.Suppression{nil, nil, {By: rules.ByConfiguration, Reason: "r"}}).Draw(t, label+" suppressed"),
+			g.Findings = append(g.Findings, lint.Finding{
+				Rule: "r", Fingerprint: fmt.Sprintf("r@log/%d", i*4), Severity: lint.Severity(rapid.IntRange(1, 2).Draw(t, label+" severity")), Title: "t",
+				Suppressed: rapid.SampledFrom([]*lint.Suppression{nil, nil, {By: lint.ByConfiguration, Reason: "r"}}).Draw(t, label+" suppressed"),
 			})
 		}
 	}
@@ -174,8 +175,8 @@ func TestWhatIsAcceptedIsInTheGoldenAndNothingElse(t *testing.T) {
 
 func TestNewErrorsAreThoseThatTheGoldenDoesNotHave(t *testing.T) {
 	current := example()
-	current.Findings[0].Severity = rules.Error
-	current.Findings = append(current.Findings, rules.Finding{Rule: "r", Fingerprint: "r@x", Severity: rules.Error}, rules.Finding{Rule: "r", Fingerprint: "r@y", Severity: rules.Warning})
+	current.Findings[0].Severity = lint.Error
+	current.Findings = append(current.Findings, lint.Finding{Rule: "r", Fingerprint: "r@x", Severity: lint.Error}, lint.Finding{Rule: "r", Fingerprint: "r@y", Severity: lint.Warning})
 	for accepted, want := range map[*golden.Golden]int{example(): 2, nil: 0} { // a first report has none
 		errors := 0
 		d := golden.Compare(accepted, current)

@@ -7,13 +7,13 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/golden"
 	"restate-lint/rules"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // What removing a node changed.
 func ExampleCompare() {
 	report := func(step string) *golden.Golden {
-		snapshot, err := reading.Open("../snapshots/testdata/captures/removed-node-1.7.12/" + step)
+		snapshot, err := load.Open("../snapshots/testdata/captures/removed-node-1.7.12/" + step)
 		if err != nil {
 			log.Fatal(err)
 		}

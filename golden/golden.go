@@ -14,19 +14,20 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
-	"restate-lint/internal/committed"
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
+	"restate-lint/golden/safefile"
 )
 
 // A Golden is the accepted report of one capture, or one that could be.
 type Golden struct {
 	Capture string
-	*analyze.Picture
+	*statediff.State
 }
 
 // Of returns what a golden keeps of a result. Suppressed findings are kept too, marked as suppressed.
 func Of(result *analyze.Result) *Golden {
-	g := &Golden{valid(string(result.Name)), analyze.PictureOf(result).Lasting()}
+	g := &Golden{valid(string(result.Name)), statediff.StateOf(result).Lasting()}
 	g.Findings = slices.Clone(g.Findings)
 	for i := range g.Findings {
 		f := &g.Findings[i]
@@ -39,7 +40,7 @@ func Of(result *analyze.Result) *Golden {
 func valid(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
 
 // ErrConflict says that git could not merge a golden.
-var ErrConflict = committed.ErrConflict
+var ErrConflict = safefile.ErrConflict
 
 // Encode returns the golden as a saved report, with an entity or a finding on each line. Equal goldens have equal bytes, and no character could harm a terminal.
 func (g *Golden) Encode() []byte {
@@ -53,7 +54,7 @@ func (g *Golden) Encode() []byte {
 		}
 		entities = append(entities, encode(name.String())+": {"+strings.Join(facts, ", ")+"}")
 	}
-	for _, f := range slices.SortedFunc(slices.Values(g.Findings), func(a, b rules.Finding) int { return natural(a.Fingerprint, b.Fingerprint) }) {
+	for _, f := range slices.SortedFunc(slices.Values(g.Findings), func(a, b lint.Finding) int { return natural(a.Fingerprint, b.Fingerprint) }) {
 		suppressed := ""
 		if f.Suppressed != nil {
 			suppressed = `"suppressed": {"by": ` + encode(string(f.Suppressed.By)) + "}, "
@@ -95,8 +96,8 @@ func natural(a, b string) int {
 
 // Decode reads any saved report on one capture as a golden, in any layout and order.
 func Decode(text []byte) (*Golden, error) {
-	text = committed.Plain(text)
-	if line := committed.ConflictLine(text); line > 0 {
+	text = safefile.Plain(text)
+	if line := safefile.ConflictLine(text); line > 0 {
 		return nil, fmt.Errorf("line %d: %w", line, ErrConflict)
 	}
 	report, err := analyze.DecodeReport(text)
@@ -112,5 +113,5 @@ func Decode(text []byte) (*Golden, error) {
 			f.Suppressed.Reason = cmp.Or(f.Suppressed.Reason, "which says why")
 		}
 	}
-	return &Golden{string(saved.Name), &analyze.Picture{Facts: saved.Facts, Findings: saved.Findings}}, nil
+	return &Golden{string(saved.Name), &statediff.State{Facts: saved.Facts, Findings: saved.Findings}}, nil
 }

@@ -9,17 +9,18 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/golden"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // captures are those of the repository.
-func captures(t *testing.T) []reading.Capture {
+func captures(t *testing.T) []load.Capture {
 	t.Helper()
-	found, err := reading.Find("../snapshots/testdata/captures/...")
+	found, err := load.Find("../snapshots/testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,12 +28,12 @@ func captures(t *testing.T) []reading.Capture {
 }
 
 // reportOn is the report on a capture, in canonical form.
-func reportOn(t *testing.T, capture reading.Capture) *golden.Golden {
+func reportOn(t *testing.T, capture load.Capture) *golden.Golden {
 	t.Helper()
 	return golden.Of(check(t, capture))
 }
 
-func check(t *testing.T, capture reading.Capture) *analyze.Result {
+func check(t *testing.T, capture load.Capture) *analyze.Result {
 	t.Helper()
 	snapshot, err := capture.Read()
 	if err != nil {
@@ -147,15 +148,15 @@ func TestPlacesInASourceAreLeftOut(t *testing.T) {
 		Documents: []analyze.Document{{Kind: "bifrost_config", Version: 3}},
 		Gaps:      []analyze.Gap{{Kind: "bifrost_config", Source: "a.json", Reason: "log entry 3 (byte 120): not a pair"}},
 		Outcomes:  []analyze.Outcome{{Rule: "r", State: analyze.Found, Findings: 1}},
-		Findings: []rules.Finding{{
-			Rule: "r", Severity: rules.Error, Fingerprint: "r@log/1", Title: "log 1: bad",
+		Findings: []lint.Finding{{
+			Rule: "r", Severity: lint.Error, Fingerprint: "r@log/1", Title: "log 1: bad",
 			At: snapshots.Position{File: "a.json", Line: 3, Column: 4, Pointer: "/logs/0"},
 		}},
 	}
 	moved := base
 	moved.Documents = []analyze.Document{{Kind: "bifrost_config", Version: 3, Source: "b.json", SHA256: "00", Bytes: 99}}
 	moved.Gaps = []analyze.Gap{{Kind: "bifrost_config", Source: "b.json", Reason: "log entry 14 (byte 7): not a pair"}}
-	moved.Findings = []rules.Finding{base.Findings[0]}
+	moved.Findings = []lint.Finding{base.Findings[0]}
 	moved.Findings[0].At = snapshots.Position{File: "b.json", Line: 30, Column: 40, Pointer: "/logs/7"}
 	if d := golden.Compare(golden.Of(&base), golden.Of(&moved)); d.Any() {
 		t.Error(d.Summary())
@@ -169,9 +170,9 @@ func TestHostileTextIsEscapedAndSurvivesTheFile(t *testing.T) {
 		ClusterName: hostile,
 		Gaps:        []analyze.Gap{{Kind: hostile, Reason: hostile}},
 		Outcomes:    []analyze.Outcome{{Rule: "r", State: analyze.Found}},
-		Findings: []rules.Finding{{
-			Rule: "r", Severity: rules.Note, Fingerprint: "r@node/" + hostile, Title: hostile,
-			Observed: hostile, Steps: []rules.Step{{Do: condition.Verbatim(hostile), Command: condition.Verbatim(hostile), Danger: condition.Verbatim(hostile)}},
+		Findings: []lint.Finding{{
+			Rule: "r", Severity: lint.Note, Fingerprint: "r@node/" + hostile, Title: hostile,
+			Observed: hostile, Steps: []lint.Step{{Do: health.Verbatim(hostile), Command: health.Verbatim(hostile), Warning: health.Verbatim(hostile)}},
 		}},
 	}
 	current := golden.Of(result)

@@ -17,7 +17,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/golden"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // What a capture is kept in does not matter either: an archive of any kind, or standard input.
@@ -27,7 +27,7 @@ func TestWhereACaptureIsKeptChangesNoGolden(t *testing.T) {
 		want := reportOn(t, capture)
 		again := recaptured(t, capture, rand.New(rand.NewPCG(7, uint64(i))))
 		var archive bytes.Buffer
-		find := func() ([]reading.Capture, error) { return reading.FindWith(bytes.NewReader(archive.Bytes()), "-") }
+		find := func() ([]load.Capture, error) { return load.FindWith(bytes.NewReader(archive.Bytes()), "-") }
 		kept := ".zip"
 		if i%2 == 0 {
 			kept = ".tar.gz"
@@ -40,7 +40,7 @@ func TestWhereACaptureIsKeptChangesNoGolden(t *testing.T) {
 			if err := os.WriteFile(file, archive.Bytes(), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			find = func() ([]reading.Capture, error) { return reading.Find(file) }
+			find = func() ([]load.Capture, error) { return load.Find(file) }
 		}
 		sameGolden(t, capture.Name+" in "+kept, want, theOne(t, find))
 	}
@@ -76,13 +76,13 @@ func TestDocumentsInOneTextGiveTheSameGolden(t *testing.T) {
 		if len(documents) == 0 {
 			continue
 		}
-		together := reading.Capture{Name: "dump", FS: documents, Files: slices.Sorted(maps.Keys(documents))}
-		found := func() ([]reading.Capture, error) { return reading.FindWith(bytes.NewReader(text.Bytes()), "-") }
+		together := load.Capture{Name: "dump", FS: documents, Files: slices.Sorted(maps.Keys(documents))}
+		found := func() ([]load.Capture, error) { return load.FindWith(bytes.NewReader(text.Bytes()), "-") }
 		sameGolden(t, capture.Name, reportOn(t, together), theOne(t, found))
 	}
 }
 
-func theOne(t *testing.T, find func() ([]reading.Capture, error)) *golden.Golden {
+func theOne(t *testing.T, find func() ([]load.Capture, error)) *golden.Golden {
 	t.Helper()
 	found, err := find()
 	if err != nil || len(found) != 1 {
@@ -100,7 +100,7 @@ func sameGolden(t *testing.T, what string, want, got *golden.Golden) {
 	}
 }
 
-func packTar(t *testing.T, w io.Writer, capture reading.Capture) {
+func packTar(t *testing.T, w io.Writer, capture load.Capture) {
 	t.Helper()
 	zipped := gzip.NewWriter(w)
 	archive := tar.NewWriter(zipped)
@@ -123,7 +123,7 @@ func packTar(t *testing.T, w io.Writer, capture reading.Capture) {
 	}
 }
 
-func packZip(t *testing.T, w io.Writer, capture reading.Capture) {
+func packZip(t *testing.T, w io.Writer, capture load.Capture) {
 	t.Helper()
 	archive := zip.NewWriter(w)
 	for _, name := range capture.Files {

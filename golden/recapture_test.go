@@ -13,19 +13,19 @@ import (
 
 	"pgregory.net/rapid"
 
-	"restate-lint/analyze"
+	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // Capturing a cluster again gives its documents in another order, with their lists and keys in another order, and
 // another program may have laid them out. Whatever of that happens, nothing happened to the cluster, and no golden changes.
 func TestCapturingAgainChangesNoGolden(t *testing.T) {
 	all := captures(t)
-	picture := func(capture reading.Capture) []byte { // has all that goldens have, and more
+	picture := func(capture load.Capture) []byte { // has all that goldens have, and more
 		result := check(t, capture)
-		g := &golden.Golden{Capture: string(result.Name), Picture: analyze.PictureOf(result)}
+		g := &golden.Golden{Capture: string(result.Name), State: statediff.StateOf(result)}
 		nodesets := make(map[cluster.LogletID][]cluster.NodeID)
 		for id, log := range g.Chains {
 			for _, segment := range log.Segments {
@@ -61,7 +61,7 @@ func TestCapturingAgainChangesNoGolden(t *testing.T) {
 var told = []string{"nodes_config.json", "bifrost_config.json", "partition_table.json"}
 
 // recaptured is a capture of the same cluster at the same moment that another program took.
-func recaptured(t *testing.T, capture reading.Capture, random *rand.Rand) reading.Capture {
+func recaptured(t *testing.T, capture load.Capture, random *rand.Rand) load.Capture {
 	t.Helper()
 	files := fstest.MapFS{}
 	var names []string

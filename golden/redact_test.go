@@ -11,8 +11,9 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
-	"restate-lint/rules"
 )
 
 // redactions are read from a file that has them.
@@ -34,7 +35,7 @@ func TestARedactionReplacesWhatItMatchesEverywhere(t *testing.T) {
 		g.Facts[entity("node N2")]["name"] = analyze.Value{Text: "db1.acme.corp"}
 		g.Findings[0].Title = "node db1.acme.corp and db2.acme.corp"
 		g.Findings[1].Fingerprint = "finds@part/db1.acme.corp"
-		g.Findings = append(g.Findings, rules.Finding{Rule: "finds", Fingerprint: "finds@part/db2.acme.corp", Severity: 1})
+		g.Findings = append(g.Findings, lint.Finding{Rule: "finds", Fingerprint: "finds@part/db2.acme.corp", Severity: 1})
 		return g
 	}
 	r := redactions(t, golden.Redaction{Match: `db\d+\.[a-z.]+`, Placeholder: "[node name]"}, golden.Redaction{Match: "emca", Placeholder: "[x]"})
@@ -180,9 +181,9 @@ func TestRedactingTwiceIsRedactingOnce(t *testing.T) {
 // Whatever is redacted, a finding about one entity is not taken for one about another.
 func TestRedactedFindingsAreStillComparedByFingerprint(t *testing.T) {
 	with := func(entities ...string) *golden.Golden {
-		g := &golden.Golden{Capture: "s", Picture: &analyze.Picture{}}
+		g := &golden.Golden{Capture: "s", State: &statediff.State{}}
 		for _, entity := range entities {
-			g.Findings = append(g.Findings, rules.Finding{Rule: "finds", Fingerprint: "finds@part/" + entity, Severity: 1, Title: entity})
+			g.Findings = append(g.Findings, lint.Finding{Rule: "finds", Fingerprint: "finds@part/" + entity, Severity: 1, Title: entity})
 		}
 		return g
 	}
@@ -190,7 +191,7 @@ func TestRedactedFindingsAreStillComparedByFingerprint(t *testing.T) {
 		r := redactions(t, golden.Redaction{Match: match, Placeholder: "[node name]"})
 		before, after := r.Apply(with("acme-one", "acme-two")), r.Apply(with("acme-two", "acme-three"))
 		d := golden.Compare(before, after)
-		if len(d.Of(analyze.New)) != 1 || len(d.Of(analyze.Gone)) != 1 {
+		if len(d.Of(statediff.New)) != 1 || len(d.Of(statediff.Gone)) != 1 {
 			t.Errorf("match %q: %s", match, d.Summary())
 		}
 		if text := string(before.Encode()); strings.Contains(text, "acme") {

@@ -14,7 +14,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/committed"
+	"restate-lint/golden/safefile"
 )
 
 // RedactionsFile has the redactions of a store. Goldens can only be compared with the redactions that they were made with.
@@ -37,7 +37,7 @@ type Redaction struct {
 // UnmarshalYAML reads a redaction as it is written.
 func (r *Redaction) UnmarshalYAML(node ast.Node) error {
 	type plain Redaction
-	return yaml.NodeToValue(committed.AsWritten(node), (*plain)(r), yaml.Strict())
+	return yaml.NodeToValue(safefile.AsWritten(node), (*plain)(r), yaml.Strict())
 }
 
 // Redactions are applied to every report before it is compared or written. Applying them twice changes nothing.

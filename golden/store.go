@@ -14,8 +14,8 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/committed"
-	"restate-lint/internal/wording"
+	"restate-lint/golden/safefile"
+	"restate-lint/snapshots/wording"
 )
 
 // A Store is a directory with a golden for each capture. Nothing outside of it is read or written, whatever links it holds.
@@ -141,7 +141,7 @@ func (g *Golden) cluster() string { return cmp.Or(g.fact("fingerprint"), g.fact(
 
 func (s Store) read(file string, most int64) (text []byte, err error) {
 	err = s.within(func(root *os.Root) error {
-		text, err = committed.Read(root, file, most)
+		text, err = safefile.Read(root, file, most)
 		return err
 	})
 	return text, err
@@ -153,7 +153,7 @@ func (s Store) within(do func(*os.Root) error) error {
 	if err == nil {
 		err = cmp.Or(do(root), root.Close())
 	}
-	return committed.Reason(err)
+	return safefile.Reason(err)
 }
 
 // List returns the names of all captures that have a golden, sorted. A store that does not exist has none.
@@ -184,11 +184,11 @@ func (s Store) Write(g *Golden) error {
 			if err := root.MkdirAll(path.Dir(file), 0o777); err != nil {
 				return err
 			}
-			return committed.Write(root, file, g.Encode(), 0o666)
+			return safefile.Write(root, file, g.Encode(), 0o666)
 		})
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", s.path(file), committed.Reason(err))
+		return fmt.Errorf("%s: %w", s.path(file), safefile.Reason(err))
 	}
 	return nil
 }

@@ -4,17 +4,18 @@ import (
 	"fmt"
 	"strings"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/settings"
+	"restate-lint/snapshots/serverconfig"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "advertised-address-unreachable",
-	Severity: Error,
-	Category: Nodes,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Run: func(pass *Pass) {
-		nodes := pass.nodes()
+	Severity: lint.Error,
+	Category: lint.Nodes,
+	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Run: func(pass *lint.Pass) {
+		nodes := registeredNodes(pass)
 		if len(nodes) < 2 {
 			return
 		}
@@ -24,8 +25,8 @@ var _ = register(Rule{
 			address, ok := parseEndpoint(node.Address)
 			if strings.ContainsAny(string(node.Address), "$<>{}%") {
 				f := addressFinding(pass, node, 0, "A placeholder in the address was not filled in.")
-				if found := settings.Placeholder.FindString(string(node.Address)); found != "" {
-					f.Title = "Other nodes cannot reach " + node.String() + ": the placeholder " + settings.ShownPlaceholder(found) + " in its address was not filled in"
+				if found := serverconfig.Placeholder.FindString(string(node.Address)); found != "" {
+					f.Title = "Other nodes cannot reach " + node.String() + ": the placeholder " + serverconfig.ShownPlaceholder(found) + " in its address was not filled in"
 				}
 				pass.Report(f)
 				continue
@@ -39,9 +40,9 @@ var _ = register(Rule{
 			case address.ip.IsUnspecified():
 				pass.Report(addressFinding(pass, node, 0, "Every other node connects to itself there, and considers this one dead."))
 			case address.ip.IsLinkLocalUnicast():
-				pass.Report(addressFinding(pass, node, Warning, "Only machines on the same link can reach a link-local address."))
+				pass.Report(addressFinding(pass, node, lint.Warning, "Only machines on the same link can reach a link-local address."))
 			case address.scheme == "http" && address.port == "80":
-				pass.Report(addressFinding(pass, node, Warning, "The address has no port but 80. Nodes listen on 5122 by default."))
+				pass.Report(addressFinding(pass, node, lint.Warning, "The address has no port but 80. Nodes listen on 5122 by default."))
 			}
 		}
 		if len(local) == readable {
@@ -53,12 +54,12 @@ var _ = register(Rule{
 	},
 })
 
-func addressFinding(pass *Pass, node *snapshots.Node, severity Severity, why string) Finding {
+func addressFinding(pass *lint.Pass, node *snapshots.Node, severity lint.Severity, why string) lint.Finding {
 	verb := "cannot"
-	if severity == Warning {
+	if severity == lint.Warning {
 		verb = "may not"
 	}
-	return Finding{
+	return lint.Finding{
 		Severity: severity,
 		Subject:  subjectNode(node),
 		Title:    fmt.Sprintf("Other nodes %s reach %v at %v", verb, node, node.Address),
@@ -66,6 +67,6 @@ func addressFinding(pass *Pass, node *snapshots.Node, severity Severity, why str
 		Expected: "an address that the other nodes reach, such as http://host:5122/",
 		Why:      why,
 		At:       node.AddressAt,
-		Steps:    []Step{restart(pass, say("Set advertised-address of {} and restart it.", node), node)},
+		Steps:    []lint.Step{restart(pass, say("Set advertised-address of {} and restart it.", node), node)},
 	}
 }

@@ -6,17 +6,18 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "capture-damaged",
-	Severity: Warning,
-	Category: Capture,
-	Run: func(pass *Pass) {
+	Severity: lint.Warning,
+	Category: lint.Capture,
+	Run: func(pass *lint.Pass) {
 		reportRivals(pass)
 		reportTwoClusters(pass)
 		reportStores(pass)
@@ -27,8 +28,8 @@ var _ = register(Rule{
 			snapshots.InvalidUTF8:      "text that is not UTF-8",
 			snapshots.ForeignText:      "other text before the document",
 		}
-		var rounded []snapshots.Oddity
-		eachOddity(pass, func(oddity snapshots.Oddity, subject Subject) {
+		var rounded []snapshots.Anomaly
+		eachOddity(pass, func(oddity snapshots.Anomaly, subject lint.Subject) {
 			if oddity.Kind == snapshots.RoundedNumber {
 				rounded = append(rounded, oddity)
 			}
@@ -36,14 +37,14 @@ var _ = register(Rule{
 			if !ok {
 				return
 			}
-			f := Finding{
+			f := lint.Finding{
 				Subject:  subject,
 				Title:    subject.Document + ": " + title,
 				Observed: oddity.Value,
 				Expected: oddity.Want,
 				Why:      "restatectl prints no such text. Somebody edited the file, or it is damaged.",
 				At:       oddity.At,
-				Steps:    []Step{{Command: captureAgain(oddity.Document)}},
+				Steps:    []lint.Step{{Command: captureAgain(oddity.Document)}},
 			}
 			switch oddity.Kind {
 			case snapshots.ForeignText:
@@ -55,37 +56,37 @@ var _ = register(Rule{
 			}
 			pass.Report(f)
 		})
-		for _, list := range grouped(rounded, func(o snapshots.Oddity) *snapshots.Document { return o.Document }) {
+		for _, list := range grouped(rounded, func(o snapshots.Anomaly) *snapshots.Document { return o.Document }) {
 			document := list[0].Document
-			first := slices.MinFunc(list, func(a, b snapshots.Oddity) int { return cmp.Compare(a.What, b.What) }) // lists come in any order
-			pass.Report(Finding{
-				Subject:  Subject{Document: document.Key()},
+			first := slices.MinFunc(list, func(a, b snapshots.Anomaly) int { return cmp.Compare(a.What, b.What) }) // lists come in any order
+			pass.Report(lint.Finding{
+				Subject:  lint.Subject{Document: document.Key()},
 				Title:    fmt.Sprintf("%s: %s rounded", document.Key(), wording.Counted(len(list), "integer", "was", "were")),
 				Observed: fmt.Sprintf("%s is %s", first.What, first.Value),
 				Expected: "exact 64-bit integers",
 				Why:      "The file went through jq 1.6 or older, or through JavaScript. Findings about keys and fingerprints may be wrong.",
 				At:       first.At,
-				Steps:    []Step{{Command: captureAgain(document)}},
+				Steps:    []lint.Step{{Command: captureAgain(document)}},
 			})
 		}
 	},
 })
 
 // reportLeftovers reports epoch metadata of partitions that do not exist.
-func reportLeftovers(pass *Pass) {
+func reportLeftovers(pass *lint.Pass) {
 	table := pass.Snapshot.Partitions
 	if !pass.Snapshot.Captured(snapshots.PartitionTable) || table.Len() == 0 {
 		return
 	}
 	for _, epoch := range pass.Snapshot.Epochs {
 		if table.Get(epoch.Partition) == nil {
-			pass.Report(Finding{
-				Subject:  Subject{Document: epoch.Document.Key()},
+			pass.Report(lint.Finding{
+				Subject:  lint.Subject{Document: epoch.Document.Key()},
 				Title:    fmt.Sprintf("%s belongs to no partition", epoch.Document.Key()),
 				Observed: "a partition that the partition table does not list",
 				Expected: "a partition of the table",
 				Why:      "It is of another cluster, or the partition table is older or was edited.",
-				At:       wholeDocument(epoch.Document),
+				At:       lint.WholeDocument(epoch.Document),
 				Steps:    do("Capture everything again, into an empty folder."),
 			})
 		}
@@ -93,7 +94,7 @@ func reportLeftovers(pass *Pass) {
 }
 
 // reportRivals reports every document that was captured more than once, unless all say the same.
-func reportRivals(pass *Pass) {
+func reportRivals(pass *lint.Pass) {
 	names := make(map[*snapshots.Document]snapshots.Untrusted) // of the clusters
 	rivals := make(map[string][]*snapshots.Document)
 	for _, rival := range pass.Snapshot.Rivals {
@@ -112,19 +113,19 @@ func reportRivals(pass *Pass) {
 		if len(others) == 0 {
 			continue
 		}
-		f := Finding{
-			Subject:  Subject{Document: kept.Key(), Part: "twice"},
+		f := lint.Finding{
+			Subject:  lint.Subject{Document: kept.Key(), Part: "twice"},
 			Title:    fmt.Sprintf("%s was captured %d times, with different content", kept.Key(), 1+len(others)),
 			Observed: fmt.Sprintf("%v in %s", kept.Version, kept.Source.Name),
 			Expected: "one document of each key",
 			Why:      fmt.Sprintf("Only %v from %s is used.", kept.Version, kept.Source.Name),
-			At:       wholeDocument(kept),
+			At:       lint.WholeDocument(kept),
 			Steps:    do("Capture everything again, into an empty folder."),
 		}
 		for i, other := range others {
 			if i < listShown {
 				f.Observed += fmt.Sprintf(", %v in %s", other.Version, other.Source.Name)
-				f.see(wholeDocument(other), "another one, %v", other.Version)
+				f.AddRelated(lint.WholeDocument(other), "another one, %v", other.Version)
 			}
 			if names[other] != names[kept] {
 				f.Title = fmt.Sprintf("%s was captured from two clusters, %q and %q", kept.Key(), names[kept], names[other])
@@ -135,35 +136,35 @@ func reportRivals(pass *Pass) {
 }
 
 // reportTwoClusters reports metadata of one cluster beside answers from the nodes of another.
-func reportTwoClusters(pass *Pass) {
-	if mixed := pass.Snapshot.TwoClusters(); mixed != nil {
-		pass.Report(Finding{
-			Subject:  subjectDocument(snapshots.NodesConfig, "two-clusters"),
+func reportTwoClusters(pass *lint.Pass) {
+	if mixed := pass.Snapshot.ClusterMismatch(); mixed != nil {
+		pass.Report(lint.Finding{
+			Subject:  lint.SubjectDocument(snapshots.NodesConfig, "two-clusters"),
 			Title:    "nodes_config and the answers of the nodes are of two clusters",
 			Observed: mixed.What,
 			Expected: "documents of one cluster",
 			Why:      "What is concluded from both may be wrong.",
 			At:       mixed.Stored,
-			Related:  see(mixed.Said, "what a node said"),
-			Steps:    pass.steps(condition.OneCluster, condition.About{}),
+			Related:  lint.See(mixed.Said, "what a node said"),
+			Steps:    stepsFor(pass, health.OneCluster, health.Args{}),
 		})
 	}
 }
 
 // reportStores reports what could not be read of stores: one finding for each metadata key or, without one, kind of store.
-func reportStores(pass *Pass) {
-	var all []Finding
+func reportStores(pass *lint.Pass) {
+	var all []lint.Finding
 	for _, store := range pass.Snapshot.Stores {
 		for _, problem := range store.Problems {
 			if isTornTail(store, problem) {
 				continue
 			}
-			what, subject := string(store.Kind), Subject{Part: strings.ReplaceAll(string(store.Kind), " ", "-")}
+			what, subject := string(store.Kind), lint.Subject{Part: strings.ReplaceAll(string(store.Kind), " ", "-")}
 			if stores.Known(problem.Key) {
-				what, subject = problem.Key, Subject{Document: problem.Key, Part: "store"}
+				what, subject = problem.Key, lint.Subject{Document: problem.Key, Part: "store"}
 			}
 			reason := placeOf(pass.Snapshot, store, problem) + ": " + problem.Reason
-			all = append(all, Finding{
+			all = append(all, lint.Finding{
 				Subject:  subject,
 				Title:    what + ": " + reason,
 				Observed: reason,
@@ -174,12 +175,12 @@ func reportStores(pass *Pass) {
 			})
 		}
 	}
-	for _, same := range grouped(all, func(f Finding) Subject { return f.Subject }) {
+	for _, same := range grouped(all, func(f lint.Finding) lint.Subject { return f.Subject }) {
 		f := same[0]
 		if len(same) > 1 {
 			f.Title += fmt.Sprintf(", and %d more", len(same)-1)
 		}
-		f.Observed = strings.Join(mapped(same[:min(len(same), 10)], func(f Finding) string { return f.Observed }), "; ")
+		f.Observed = strings.Join(mapped(same[:min(len(same), 10)], func(f lint.Finding) string { return f.Observed }), "; ")
 		pass.Report(f)
 	}
 }

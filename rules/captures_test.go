@@ -4,15 +4,16 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
 	"restate-lint/rules"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 const captures = "../snapshots/testdata/captures"
 
 // Which findings real clusters give is in the accepted reports of the package golden.
 func TestFindingsAboutRealClustersAreComplete(t *testing.T) {
-	found, err := reading.Find(captures + "/...")
+	found, err := load.Find(captures + "/...")
 	if err != nil || len(found) == 0 {
 		t.Fatal("no captures", err)
 	}
@@ -40,11 +41,11 @@ func TestFindingsAboutRealClustersAreComplete(t *testing.T) {
 
 // The trim gap is exact where log servers were captured, and a lower bound where nothing but the chain was.
 func TestTrimGapIsExact(t *testing.T) {
-	snapshot, err := reading.Open(captures + "/snapshots-trim-1.7.12/3-trimmed-beyond-snapshot")
+	snapshot, err := load.Open(captures + "/snapshots-trim-1.7.12/3-trimmed-beyond-snapshot")
 	if err != nil {
 		t.Fatal(err)
 	}
-	result := analyze.Check(snapshot, []*rules.Rule{rules.Find("trim-gap")}, analyze.Options{})
+	result := analyze.Check(snapshot, []*lint.Rule{rules.Find("trim-gap")}, analyze.Options{})
 	const want = "137 records are neither in the log nor in the newest snapshot."
 	if len(result.Findings) != 1 || result.Findings[0].Why != want {
 		t.Errorf("got %+v, want %q", result.Findings, want)

@@ -5,22 +5,23 @@ import (
 	"fmt"
 	"path"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/settings"
+	"restate-lint/snapshots/serverconfig"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "data-not-kept",
-	Severity: Warning,
-	Category: Nodes,
-	Run: func(pass *Pass) {
+	Severity: lint.Warning,
+	Category: lint.Nodes,
+	Run: func(pass *lint.Pass) {
 		for _, together := range plannedClusters(pass) {
 			for _, config := range together {
 				checkVolume(pass, config)
 			}
 			nodes := nodesIn(together)
 			if config := find(together, keepsOneCopy); config != nil && nodes >= 3 {
-				pass.Report(Finding{
+				pass.Report(lint.Finding{
 					Subject:  subjectServer(config, "default-replication"),
 					Title:    fmt.Sprintf("Each record is on one of %d nodes only", nodes),
 					Expected: "two copies",
@@ -33,9 +34,9 @@ var _ = register(Rule{
 	},
 })
 
-func checkVolume(pass *Pass, config *settings.Server) {
+func checkVolume(pass *lint.Pass, config *serverconfig.Server) {
 	c := config.Container
-	f := Finding{Subject: subjectServer(config, "base-dir"), Expected: "a volume that stays, at the data directory"}
+	f := lint.Finding{Subject: subjectServer(config, "base-dir"), Expected: "a volume that stays, at the data directory"}
 	switch {
 	case c == nil:
 		return
@@ -58,7 +59,7 @@ func checkVolume(pass *Pass, config *settings.Server) {
 }
 
 // keepsOneCopy reports whether a cluster that starts with these settings has one copy of each record. Whoever makes it by hand says how many.
-func keepsOneCopy(config *settings.Server) bool {
+func keepsOneCopy(config *serverconfig.Server) bool {
 	if !config.Has("default-replication") {
 		c := config.Container
 		return c != nil && !c.Open && (config.Provisions() || c.Provisioned)

@@ -5,17 +5,18 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "deployment-address-local",
-	Severity: Warning,
-	Category: Services,
-	Needs:    []snapshots.Kind{snapshots.SchemaRegistry, snapshots.NodesConfig},
-	Run: func(pass *Pass) {
+	Severity: lint.Warning,
+	Category: lint.Services,
+	Requires: []snapshots.Kind{snapshots.SchemaRegistry, snapshots.NodesConfig},
+	Run: func(pass *lint.Pass) {
 		workers := pass.Snapshot.Nodes.Registered(isWorker)
 		elsewhere := func(node *snapshots.Node) bool { e, ok := parseEndpoint(node.Address); return ok && !e.local() }
 		local := those(pass.Snapshot.Registry.Deployments, isLocal)
@@ -23,14 +24,14 @@ var _ = register(Rule{
 			return
 		}
 		ids := mapped(local, func(d schema.Deployment) snapshots.Untrusted { return d.ID })
-		pass.Report(Finding{
-			Subject:  Subject{Deployment: local[0].ID.String()},
+		pass.Report(lint.Finding{
+			Subject:  lint.Subject{Deployment: local[0].ID.String()},
 			Title:    fmt.Sprintf("%s means another machine on every node", local[0].Endpoint),
 			Observed: fmt.Sprintf("%s such an address: %s", wording.Counted(len(local), "deployment", "has", "have"), wording.And(ids)),
 			Expected: "an address that leads to the same service from every node",
 			Why:      "A request works or fails with the node that leads its partition.",
 			At:       local[0].EndpointAt,
-			Steps:    []Step{{Do: say("Register the services again, with an address that all nodes reach."), Command: say("restate deployments register URI")}},
+			Steps:    []lint.Step{{Do: say("Register the services again, with an address that all nodes reach."), Command: say("restate deployments register URI")}},
 		})
 	},
 })

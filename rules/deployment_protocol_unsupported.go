@@ -6,9 +6,10 @@ import (
 	"regexp"
 	"slices"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/wording"
 )
 
 // firstProtocol is the lowest service protocol that Restate 1.6 and later start new invocations with.
@@ -17,12 +18,12 @@ const firstProtocol = 5
 // highestProtocols are the highest service protocols of Restate 1.0, 1.1 and so on (service_protocol.rs of each).
 var highestProtocols = []uint64{1, 2, 4, 5, 5, 6, 6, 7}
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "deployment-protocol-unsupported",
-	Severity: Error,
-	Category: Services,
-	Needs:    []snapshots.Kind{snapshots.SchemaRegistry},
-	Run: func(pass *Pass) {
+	Severity: lint.Error,
+	Category: lint.Services,
+	Requires: []snapshots.Kind{snapshots.SchemaRegistry},
+	Run: func(pass *lint.Pass) {
 		registry := pass.Snapshot.Registry
 		release := effectiveRelease(pass)
 		highest := uint64(0)
@@ -40,20 +41,20 @@ var _ = register(Rule{
 			if typeable.MatchString(string(deployment.ID)) {
 				id = string(deployment.ID)
 			}
-			f := Finding{
-				Subject:  Subject{Deployment: deployment.ID.String()},
+			f := lint.Finding{
+				Subject:  lint.Subject{Deployment: deployment.ID.String()},
 				Observed: fmt.Sprintf("protocol %s, %s", protocols(deployment), cmp.Or(deployment.SDK, "an unknown SDK")),
 				At:       deployment.ProtocolAt,
-				Steps:    []Step{{Do: say("Register the services with a newer SDK."), Command: say("restate deployments register URI")}, {Do: say("Remove the old deployment once it is drained."), Command: say("restate deployments remove {}", id)}},
+				Steps:    []lint.Step{{Do: say("Register the services with a newer SDK."), Command: say("restate deployments register URI")}, {Do: say("Remove the old deployment once it is drained."), Command: say("restate deployments remove {}", id)}},
 			}
 			switch {
-			case !pass.requires(deployment.ProtocolEnd > 0, snapshots.SchemaRegistry):
+			case !pass.Requires(deployment.ProtocolEnd > 0, snapshots.SchemaRegistry):
 				continue
 			case highest > 0 && deployment.ProtocolStart > highest:
 				f.Title = fmt.Sprintf("%s is too old for deployment %s", name, deployment.ID)
 				f.Expected = fmt.Sprintf("protocol V%d or lower", highest)
 				f.Why = "All its requests fail."
-				f.Steps = []Step{{Do: say("Register the services with an older SDK."), Command: say("restate deployments register URI")}}
+				f.Steps = []lint.Step{{Do: say("Register the services with an older SDK."), Command: say("restate deployments register URI")}}
 			case deployment.ProtocolEnd >= firstProtocol || !release.IsZero() && !release.AtLeast(1, 5, 0):
 				continue
 			default:
@@ -62,11 +63,11 @@ var _ = register(Rule{
 				public := slices.ContainsFunc(services, func(s *schema.ServiceRevision) bool { return s.Public })
 				switch {
 				case !release.AtLeast(1, 6, 0):
-					f.Severity = Warning
+					f.Severity = lint.Warning
 					f.Title = fmt.Sprintf("The SDK of deployment %s is too old for Restate 1.6", deployment.ID)
 					f.Why = "It works, but cannot be registered again."
 				case !public:
-					f.Severity = Warning
+					f.Severity = lint.Warning
 					f.Why = "It gets no new requests from outside, and finishes what it has begun."
 				default:
 					f.Why = "New requests to " + wording.And(mapped(services, func(s *schema.ServiceRevision) snapshots.Untrusted { return s.Name })) + " fail with RT0020."

@@ -3,29 +3,30 @@ package rules
 import (
 	"fmt"
 
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/references"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "drain-incomplete",
-	Severity: Warning,
-	Category: Nodes,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Run: func(pass *Pass) {
+	Severity: lint.Warning,
+	Category: lint.Nodes,
+	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Run: func(pass *lint.Pass) {
 		leaving := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool { return node.Storage == cluster.StorageReadOnly || workerLeaves(node) })
 		index := referencesTo(pass, leaving)
 		for _, node := range leaving {
-			of, uses := index.Of(node.ID), &references.Node{ID: node.ID}
+			of, uses := index.Of(node.ID), &noderefs.Node{ID: node.ID}
 			if workerLeaves(node) {
 				uses.Current, uses.Next = of.Current, of.Next
 				uses.PartitionAt = of.PartitionAt
 				pass.Has(snapshots.EpochMetadata, snapshots.PartitionTable) // which tells how many epochs there should be
 			}
 			if node.Storage == cluster.StorageReadOnly {
-				uses.Nodesets = of.Nodesets.Only(references.Untrimmed)
+				uses.Nodesets = of.Nodesets.Only(noderefs.Untrimmed)
 				pass.Has(snapshots.BifrostConfig)
 			}
 			if uses.Needed() {
@@ -35,9 +36,9 @@ var _ = register(Rule{
 	},
 })
 
-func stillNeeded(pass *Pass, node *snapshots.Node, index *references.Index, uses *references.Node) Finding {
+func stillNeeded(pass *lint.Pass, node *snapshots.Node, index *noderefs.Index, uses *noderefs.Node) lint.Finding {
 	listed, places := usesOf(uses)
-	f := Finding{
+	f := lint.Finding{
 		Subject:  subjectNode(node),
 		Title:    "Do not remove " + node.String() + " yet: " + whatNeeds(pass, uses, "it"),
 		Observed: fmt.Sprintf("log server %s, worker %s; listed by %s", node.Storage, node.Worker, listed),
@@ -46,16 +47,16 @@ func stillNeeded(pass *Pass, node *snapshots.Node, index *references.Index, uses
 		At:       node.StorageAt,
 		Related:  places,
 	}
-	needs := ToLeave(pass.Condition, index, uses, pass.Condition.IsSilent(node.ID))
-	needs[condition.AskAgain] = condition.Nodes(node.ID)
+	needs := health.ToLeave(pass.Condition, index, uses, pass.Condition.IsSilent(node.ID))
+	needs[health.AskAgain] = health.Nodes(node.ID)
 	if len(uses.Current)+len(uses.Next) > 0 {
 		f.At = node.WorkerAt
 		if table := pass.Snapshot.Partitions; table != nil && replicasUnsatisfiable(pass, table) {
 			f.Why += fmt.Sprintf(" They cannot move: the other workers cannot hold the partition replication %v.", table.Replication)
-			needs = condition.Needs{condition.KeepWorker: condition.Nodes(node.ID)}
+			needs = health.ActionSet{health.KeepWorker: health.Nodes(node.ID)}
 		}
-	} else if len(uses.Nodesets.Only(references.Open)) == 0 {
-		f.Severity = Note
+	} else if len(uses.Nodesets.Only(noderefs.Open)) == 0 {
+		f.Severity = lint.Note
 	}
 	f.Steps = needs.Steps(pass.Snapshot)
 	return f

@@ -3,28 +3,29 @@ package rules
 import (
 	"fmt"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/disks"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "fingerprint-mismatch",
-	Severity: Error,
-	Category: Metadata,
-	Needs:    []snapshots.Kind{snapshots.ClusterMarker},
-	Run: func(pass *Pass) {
+	Severity: lint.Error,
+	Category: lint.Metadata,
+	Requires: []snapshots.Kind{snapshots.ClusterMarker},
+	Run: func(pass *lint.Pass) {
 		if len(pass.Snapshot.Markers) == 0 {
 			return
 		}
 		own := pass.Snapshot.Markers[0]
 		if nodes := pass.Snapshot.Nodes; nodes == nil {
-			pass.Lacks(snapshots.NodesConfig) // the markers can only be compared with each other
+			pass.MarkMissing(snapshots.NodesConfig) // the markers can only be compared with each other
 		} else {
 			own = &disks.Marker{Document: nodes.Document, ClusterName: nodes.ClusterName, Fingerprint: nodes.Fingerprint, FingerprintAt: nodes.FingerprintAt}
 			if pass.Snapshot.Inexact(nodes.Document) {
-				pass.Lacks(snapshots.NodesConfig)
+				pass.MarkMissing(snapshots.NodesConfig)
 				own.Fingerprint = 0
 			}
 		}
@@ -36,21 +37,21 @@ var _ = register(Rule{
 			case marker.ClusterName != "" && own.ClusterName != "" && marker.ClusterName != own.ClusterName:
 				foreign[0] = append(foreign[0], marker)
 			case marker.Fingerprint == 0:
-				pass.Lacks(snapshots.ClusterMarker)
+				pass.MarkMissing(snapshots.ClusterMarker)
 			}
 		}
 		for fingerprint, markers := range foreign {
 			first := markers[0]
 			sources := mapped(markers, func(marker *disks.Marker) string { return marker.Document.Source.Name.String() })
-			f := Finding{
-				Subject:  Subject{Document: first.Document.Key(), Part: fingerprint.String()},
+			f := lint.Finding{
+				Subject:  lint.Subject{Document: first.Document.Key(), Part: fingerprint.String()},
 				Title:    wording.Say(sources, "belongs", "belong") + " to another cluster",
 				Observed: fmt.Sprintf("cluster name %q, fingerprint %v", first.ClusterName, first.Fingerprint),
 				Expected: fmt.Sprintf("cluster name %q, fingerprint %v, as in %s", own.ClusterName, own.Fingerprint, own.Document.Source.Name),
 				Why:      "Or the cluster was set up anew under its old name.",
 				At:       first.FingerprintAt,
-				Related:  see(own.FingerprintAt, "the cluster"),
-				Steps:    []Step{{Do: say("Do not start a server with this data directory: give the node its own.")}, {Do: say("Find out whose it is, and keep it: it may be the only copy of its cluster.")}},
+				Related:  lint.See(own.FingerprintAt, "the cluster"),
+				Steps:    []lint.Step{{Do: say("Do not start a server with this data directory: give the node its own.")}, {Do: say("Find out whose it is, and keep it: it may be the only copy of its cluster.")}},
 			}
 			if fingerprint == 0 {
 				f.Subject.Part = "cluster-name"

@@ -7,35 +7,36 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "ghost-node",
-	Severity: Warning,
-	Category: Nodes,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Run: func(pass *Pass) {
-		nodes := pass.nodes()
+	Severity: lint.Warning,
+	Category: lint.Nodes,
+	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Run: func(pass *lint.Pass) {
+		nodes := registeredNodes(pass)
 		left := leftOver(pass, nodes)
 		for _, node := range nodes {
 			switch why := left[node.ID]; {
 			case why != "":
-				pass.Report(Finding{
-					Subject:  subjectNode(node),
-					Says:     "seems to be left over: nothing uses it",
-					Together: "seem to be left over: nothing uses them",
-					Observed: "it " + why,
-					Expected: "a node that is in use, or none",
-					Why:      "Restate still picks it for logs and partitions. If it does not run, nobody answers there.",
-					At:       node.At,
-					Steps:    []Step{{Do: say("See whether it runs."), Command: say("restatectl status")}, {Do: say("If it does not, remove it."), Command: condition.Remove.Command(condition.Nodes(node.ID))}},
+				pass.Report(lint.Finding{
+					Subject:      subjectNode(node),
+					Phrase:       "seems to be left over: nothing uses it",
+					PluralPhrase: "seem to be left over: nothing uses them",
+					Observed:     "it " + why,
+					Expected:     "a node that is in use, or none",
+					Why:          "Restate still picks it for logs and partitions. If it does not run, nobody answers there.",
+					At:           node.At,
+					Steps:        []lint.Step{{Do: say("See whether it runs."), Command: say("restatectl status")}, {Do: say("If it does not, remove it."), Command: health.Remove.Command(health.Nodes(node.ID))}},
 				})
 			case containerName(node.Name):
-				pass.Report(Finding{
+				pass.Report(lint.Finding{
 					Subject:  subjectNode(node),
 					Title:    fmt.Sprintf("%v is named after its container, %s", node.ID, node.Name),
 					Observed: fmt.Sprintf("name %q", node.Name),
@@ -50,7 +51,7 @@ var _ = register(Rule{
 })
 
 // leftOver says by what some nodes look as if nobody started them any more. Nothing uses them.
-func leftOver(pass *Pass, nodes []*snapshots.Node) map[cluster.NodeID]string {
+func leftOver(pass *lint.Pass, nodes []*snapshots.Node) map[cluster.NodeID]string {
 	if !pass.Has(snapshots.BifrostConfig, snapshots.PartitionTable, snapshots.EpochMetadata) {
 		return nil
 	}
@@ -65,7 +66,7 @@ func leftOver(pass *Pass, nodes []*snapshots.Node) map[cluster.NodeID]string {
 	}
 	index := referencesTo(pass, those(nodes, func(node *snapshots.Node) bool { return left[node.ID] != "" }))
 	maps.DeleteFunc(left, func(id cluster.NodeID, _ string) bool {
-		return index.Of(id).Used() || !inService(pass.Snapshot.Nodes.Get(id)) || !pass.Whole(snapshots.BifrostConfig)
+		return index.Of(id).Used() || !inService(pass.Snapshot.Nodes.Get(id)) || !pass.IsComplete(snapshots.BifrostConfig)
 	})
 	return left
 }

@@ -6,18 +6,19 @@ import (
 	"math"
 	"slices"
 
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "key-ranges-broken",
-	Severity: Error,
-	Category: Partitions,
-	Needs:    []snapshots.Kind{snapshots.PartitionTable},
-	Run: func(pass *Pass) {
+	Severity: lint.Error,
+	Category: lint.Partitions,
+	Requires: []snapshots.Kind{snapshots.PartitionTable},
+	Run: func(pass *lint.Pass) {
 		table := pass.Snapshot.Partitions
-		if !pass.requires(!pass.Snapshot.Inexact(table.Document), snapshots.PartitionTable) || table.Len() == 0 {
+		if !pass.Requires(!pass.Snapshot.Inexact(table.Document), snapshots.PartitionTable) || table.Len() == 0 {
 			return
 		}
 		var ranges []*snapshots.Partition
@@ -38,11 +39,11 @@ var _ = register(Rule{
 })
 
 // reportFlaws sweeps over the ranges once, in exact 64-bit arithmetic.
-func reportFlaws(pass *Pass, ranges []*snapshots.Partition) {
+func reportFlaws(pass *lint.Pass, ranges []*snapshots.Partition) {
 	slices.SortFunc(ranges, func(a, b *snapshots.Partition) int {
 		return cmp.Or(cmp.Compare(a.Start, b.Start), cmp.Compare(a.End, b.End), cmp.Compare(a.ID, b.ID))
 	})
-	var holes, overlaps []Finding
+	var holes, overlaps []lint.Finding
 	var furthest *snapshots.Partition // the one that reaches furthest so far
 	next := uint64(0)                 // the first key behind it
 	for _, partition := range ranges {
@@ -51,13 +52,13 @@ func reportFlaws(pass *Pass, ranges []*snapshots.Partition) {
 			f := undecodableTable(partition, "", "",
 				fmt.Sprintf("partition %d from %d to %d, partition %d from %d to %d", furthest.ID, furthest.Start, furthest.End, partition.ID, partition.Start, partition.End))
 			f.Title = fmt.Sprintf("Partitions %d and %d both own the same %s", furthest.ID, partition.ID, keys(partition.Start, min(partition.End, furthest.End), "keys"))
-			f.see(furthest.At, "partition %d ends at %d", furthest.ID, furthest.End)
+			f.AddRelated(furthest.At, "partition %d ends at %d", furthest.ID, furthest.End)
 			overlaps = append(overlaps, f)
 		case partition.Start > next:
 			f := hole(next, partition.Start-1, fmt.Sprintf("before partition %d", partition.ID))
-			f.Subject, f.At = Subject{Partition: &partition.ID}, partition.At
+			f.Subject, f.At = lint.Subject{Partition: &partition.ID}, partition.At
 			if furthest != nil {
-				f.see(furthest.At, "partition %d ends at %d", furthest.ID, furthest.End)
+				f.AddRelated(furthest.At, "partition %d ends at %d", furthest.ID, furthest.End)
 			}
 			holes = append(holes, f)
 		}
@@ -69,11 +70,11 @@ func reportFlaws(pass *Pass, ranges []*snapshots.Partition) {
 	case furthest == nil:
 		f := hole(0, math.MaxUint64, "anywhere")
 		f.Title = "No partition owns any key"
-		f.Subject, f.At = subjectDocument(snapshots.PartitionTable, ""), wholeDocument(pass.Snapshot.Partitions.Document)
+		f.Subject, f.At = lint.SubjectDocument(snapshots.PartitionTable, ""), lint.WholeDocument(pass.Snapshot.Partitions.Document)
 		holes = append(holes, f)
 	case furthest.End < math.MaxUint64:
 		f := hole(next, math.MaxUint64, fmt.Sprintf("behind partition %d", furthest.ID))
-		f.Subject, f.At = Subject{Partition: &furthest.ID, Part: "behind"}, furthest.At
+		f.Subject, f.At = lint.Subject{Partition: &furthest.ID, Part: "behind"}, furthest.At
 		holes = append(holes, f)
 	}
 	reportSome(pass, "holes", holes)
@@ -81,24 +82,24 @@ func reportFlaws(pass *Pass, ranges []*snapshots.Partition) {
 }
 
 // reportSome reports flaws of one kind. An edit may shift thousands of ranges: where there are many, the first one stands for all.
-func reportSome(pass *Pass, noun string, flaws []Finding) {
+func reportSome(pass *lint.Pass, noun string, flaws []lint.Finding) {
 	if more := len(flaws) - 1; more >= listShown {
 		flaws = flaws[:1]
 		flaws[0].Title += fmt.Sprintf("; there are %d more such %s", more, noun)
-		flaws[0].Subject = subjectDocument(snapshots.PartitionTable, "many-"+noun)
+		flaws[0].Subject = lint.SubjectDocument(snapshots.PartitionTable, "many-"+noun)
 	}
 	reportTable(pass, flaws...)
 }
 
-func reportTable(pass *Pass, flaws ...Finding) {
+func reportTable(pass *lint.Pass, flaws ...lint.Finding) {
 	for _, f := range flaws {
-		f.Steps = condition.Repair(pass.Snapshot, snapshots.PartitionTable)
+		f.Steps = health.Repair(pass.Snapshot, snapshots.PartitionTable)
 		pass.Report(f)
 	}
 }
 
-func hole(first, last uint64, where string) Finding {
-	return Finding{
+func hole(first, last uint64, where string) lint.Finding {
+	return lint.Finding{
 		Title:    "No partition owns " + keys(first, last, "some of the keys"),
 		Observed: fmt.Sprintf("a hole %s, from %d to %d", where, first, last),
 		Expected: "a partition for every key",
@@ -106,10 +107,10 @@ func hole(first, last uint64, where string) Finding {
 	}
 }
 
-func undecodableTable(partition *snapshots.Partition, part, says, observed string) Finding {
-	return Finding{
-		Subject:  Subject{Partition: &partition.ID, Part: part},
-		Says:     says,
+func undecodableTable(partition *snapshots.Partition, part, says, observed string) lint.Finding {
+	return lint.Finding{
+		Subject:  lint.Subject{Partition: &partition.ID, Part: part},
+		Phrase:   says,
 		Observed: observed,
 		Expected: "one partition for every key",
 		Why:      "No server can read this table. All use the older one in their memory.",

@@ -11,9 +11,10 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/testcluster"
+	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/testcluster"
 	"restate-lint/rules"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // A key space of 16 blocks is small enough to look at every one of them.
@@ -24,7 +25,7 @@ func blockEnd(i int) uint64   { return uint64(i)<<60 + 1<<60 - 1 }
 
 // The rule finds a hole or an overlap exactly where counting the owners of every block finds one.
 func TestKeyRangesAgreeWithCountingOwners(t *testing.T) {
-	selected := []*rules.Rule{rules.Find("key-ranges-broken")}
+	selected := []*lint.Rule{rules.Find("key-ranges-broken")}
 	rapid.Check(t, func(t *rapid.T) {
 		var owners [blocks]int
 		var entries []string
@@ -38,7 +39,7 @@ func TestKeyRangesAgreeWithCountingOwners(t *testing.T) {
 			entries = append(entries, fmt.Sprintf(`[%d,{"key_range":{"start":%d,"end":%d}}]`, id, blockStart(first), blockEnd(last)))
 		}
 		table := fmt.Sprintf(`{"version":1,"num_partitions":%d,"partitions":[%s]}`, count, strings.Join(entries, ","))
-		s, err := reading.Read("case", fstest.MapFS{"t.json": {Data: []byte(table)}}, "t.json")
+		s, err := load.Read("case", fstest.MapFS{"t.json": {Data: []byte(table)}}, "t.json")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -58,7 +59,7 @@ func TestKeyRangesAgreeWithCountingOwners(t *testing.T) {
 
 // Equal partitions of any number have neither, by the formula that Restate cuts the key space with.
 func TestEqualPartitionsHaveNoFlaw(t *testing.T) {
-	selected := []*rules.Rule{rules.Find("key-ranges-broken")}
+	selected := []*lint.Rule{rules.Find("key-ranges-broken")}
 	for _, n := range []uint64{1, 2, 3, 7, 24, 100, 1000, 4097, 65536} {
 		var entries []string
 		boundary := func(i uint64) uint64 { // ceil(i * 2^64 / n), 0 for 2^64
@@ -75,7 +76,7 @@ func TestEqualPartitionsHaveNoFlaw(t *testing.T) {
 			entries = append(entries, fmt.Sprintf(`[%d,{"key_range":{"start":%d,"end":%d}}]`, i, boundary(i), boundary(i+1)-1))
 		}
 		table := fmt.Sprintf(`{"version":1,"num_partitions":%d,"partitions":[%s]}`, n, strings.Join(entries, ","))
-		s, err := reading.Read("case", fstest.MapFS{"t.json": {Data: []byte(table)}}, "t.json")
+		s, err := load.Read("case", fstest.MapFS{"t.json": {Data: []byte(table)}}, "t.json")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -3,33 +3,34 @@ package rules
 import (
 	"fmt"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "location-inconsistent",
-	Severity: Note,
-	Category: Nodes,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Run: func(pass *Pass) {
-		holders := those(pass.nodes(), func(node *snapshots.Node) bool { return node.Has(cluster.RoleLogServer) || isWorker(node) })
+	Severity: lint.Note,
+	Category: lint.Nodes,
+	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Run: func(pass *lint.Pass) {
+		holders := those(registeredNodes(pass), func(node *snapshots.Node) bool { return node.Has(cluster.RoleLogServer) || isWorker(node) })
 		with := those(holders, func(node *snapshots.Node) bool { return node.Location.Zone != "" })
 		without := those(holders, func(node *snapshots.Node) bool { return node.Location.Zone == "" })
 		choice := selectNodeset(pass, defaultReplication(pass))
 		if len(with) == 0 || len(without) == 0 || len(choice.Unlocated) > 0 { // replication-unsatisfiable reports the last
 			return
 		}
-		pass.Report(Finding{
-			Subject:  subjectDocument(snapshots.NodesConfig, "locations"),
+		pass.Report(lint.Finding{
+			Subject:  lint.SubjectDocument(snapshots.NodesConfig, "locations"),
 			Title:    fmt.Sprintf("%s no zone, %s one", wording.Counted(len(without), "node", "has", "have"), wording.Counted(len(with), "node", "has", "have")),
 			Observed: "without a zone: " + wording.And(without),
 			Expected: "a zone for every node, or for none",
 			Why:      "Copies cannot be spread over zones before every node has one.",
 			At:       without[0].LocationAt,
-			Related:  see(with[0].LocationAt, "%v has the location %q", with[0].ID, with[0].Location.String()),
-			Steps:    []Step{restart(pass, say("Set the option `location` of {} and restart them.", wording.And(without)), without...)},
+			Related:  lint.See(with[0].LocationAt, "%v has the location %q", with[0].ID, with[0].Location.String()),
+			Steps:    []lint.Step{restart(pass, say("Set the option `location` of {} and restart them.", wording.And(without)), without...)},
 		})
 	},
 })

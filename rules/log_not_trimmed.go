@@ -6,21 +6,22 @@ import (
 	"slices"
 	"time"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/repository"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "log-not-trimmed",
-	Severity: Warning,
-	Category: Logs,
-	Needs:    []snapshots.Kind{snapshots.BifrostConfig},
-	Options: []Option{
+	Severity: lint.Warning,
+	Category: lint.Logs,
+	Requires: []snapshots.Kind{snapshots.BifrostConfig},
+	Options: []lint.Option{
 		{Name: "max-segments", Default: 50, Min: 1, Max: 1_000_000, Doc: "The largest number of segments that is not reported."},
 		{Name: "max-days", Default: 7, Min: 1, Max: 3650, Doc: "How many days a snapshot may be older than usual."},
 	},
-	Run: func(pass *Pass) {
+	Run: func(pass *lint.Pass) {
 		reportOverdue(pass)
 		reportStale(pass)
 		most := pass.Option("max-segments")
@@ -29,8 +30,8 @@ var _ = register(Rule{
 			return
 		}
 		slices.SortStableFunc(long, func(a, b *snapshots.Log) int { return cmp.Compare(len(b.Segments), len(a.Segments)) })
-		pass.Report(Finding{
-			Subject: subjectDocument(snapshots.BifrostConfig, ""),
+		pass.Report(lint.Finding{
+			Subject: lint.SubjectDocument(snapshots.BifrostConfig, ""),
 			Title:   fmt.Sprintf("%s never trimmed: log %d has %d segments", wording.Counted(len(long), "log", "is", "are"), long[0].ID, len(long[0].Segments)),
 			Observed: wording.And(mapped(long, func(log *snapshots.Log) string {
 				return fmt.Sprintf("log %d with %d segments", log.ID, len(log.Segments))
@@ -44,21 +45,21 @@ var _ = register(Rule{
 })
 
 // reportOverdue reports partitions that make no snapshots any more.
-func reportOverdue(pass *Pass) {
-	for partition := range pass.Snapshot.InUse().Partitions.All() {
+func reportOverdue(pass *lint.Pass) {
+	for partition := range pass.Snapshot.EffectiveMetadata().Partitions.All() {
 		leader, records := pass.Condition.Evidence().Overdue(partition.ID)
 		if leader == nil {
 			continue
 		}
-		pass.Report(Finding{
-			Subject:  Subject{Partition: &partition.ID},
-			Says:     "has no new snapshot, though one is due",
-			Together: "have no new snapshots, though they are due",
-			Observed: wording.Count(int(min(records, 1<<40)), "record") + " since the last snapshot",
-			Expected: "a snapshot after the configured interval",
-			Why:      "Its log is not trimmed any further. If the snapshot repository does not answer, new copies cannot start either.",
-			At:       leader.At(),
-			Steps: []Step{
+		pass.Report(lint.Finding{
+			Subject:      lint.Subject{Partition: &partition.ID},
+			Phrase:       "has no new snapshot, though one is due",
+			PluralPhrase: "have no new snapshots, though they are due",
+			Observed:     wording.Count(int(min(records, 1<<40)), "record") + " since the last snapshot",
+			Expected:     "a snapshot after the configured interval",
+			Why:          "Its log is not trimmed any further. If the snapshot repository does not answer, new copies cannot start either.",
+			At:           leader.At(),
+			Steps: []lint.Step{
 				{Do: say("See whether {} can write to worker.snapshots.destination. Its log says what is wrong.", leader.Node.ID)},
 				{Command: createSnapshot(partition.ID)},
 			},
@@ -67,7 +68,7 @@ func reportOverdue(pass *Pass) {
 }
 
 // reportStale reports partitions whose newest snapshot is far older than those of the others.
-func reportStale(pass *Pass) {
+func reportStale(pass *lint.Pass) {
 	kept, patience := pass.Snapshot.Repository, time.Duration(pass.Option("max-days"))*24*time.Hour
 	if kept == nil {
 		return
@@ -87,14 +88,14 @@ func reportStale(pass *Pass) {
 		if idle := said && len(nodes) == 0; idle || latest.CreatedAt.IsZero() || usual.Sub(latest.CreatedAt) <= patience {
 			continue
 		}
-		pass.Report(Finding{
-			Subject:  Subject{Partition: &latest.Partition},
+		pass.Report(lint.Finding{
+			Subject:  lint.Subject{Partition: &latest.Partition},
 			Title:    fmt.Sprintf("The newest snapshot of partition %d is %s older than usual", latest.Partition, wording.Count(int(usual.Sub(latest.CreatedAt).Hours()/24), "day")),
 			Observed: latest.CreatedAt.UTC().Format(time.RFC3339),
 			Expected: "about " + usual.UTC().Format(time.RFC3339),
 			Why:      "Its log is not trimmed any further, and a new copy has much to read.",
 			At:       latest.At,
-			Steps:    []Step{{Command: createSnapshot(latest.Partition)}},
+			Steps:    []lint.Step{{Command: createSnapshot(latest.Partition)}},
 		})
 	}
 }

@@ -5,22 +5,23 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "log-not-writable",
-	Severity: Error,
-	Category: Logs,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
-	Run: func(pass *Pass) {
+	Severity: lint.Error,
+	Category: lint.Logs,
+	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
+	Run: func(pass *lint.Pass) {
 		now := pass.Condition
-		pass.requires(len(now.Logs.Undecided) == 0, snapshots.BifrostConfig)
-		for log := range pass.Snapshot.InUse().Logs.All() {
-			stopped := now.Logs.State(log.ID) == condition.Stopped
+		pass.Requires(len(now.Logs.Undecided) == 0, snapshots.BifrostConfig)
+		for log := range pass.Snapshot.EffectiveMetadata().Logs.All() {
+			stopped := now.Logs.State(log.ID) == health.Stopped
 			if tail := log.Tail(); tail != nil && (stopped || tail.Kind == snapshots.SealMarker) {
 				pass.Report(notWritable(pass, log, stopped))
 			}
@@ -28,20 +29,20 @@ var _ = register(Rule{
 	},
 })
 
-func notWritable(pass *Pass, log *snapshots.Log, stopped bool) Finding {
+func notWritable(pass *lint.Pass, log *snapshots.Log, stopped bool) lint.Finding {
 	i := len(log.Segments) - 1
 	tail := log.Tail()
 	now := pass.Condition
-	f := Finding{
-		Subject:  Subject{Log: &log.ID, Loglet: new(logletOf(log, i))},
-		Says:     "cannot be written",
-		Together: "cannot be written",
-		Expected: "a log that takes records",
-		At:       log.SegmentAt(i),
-		Steps:    []Step{{Do: say("Give the log a new segment."), Command: reconfigure(log.ID)}, {Do: say("See whether it has an open one."), Command: describe(log.ID)}},
+	f := lint.Finding{
+		Subject:      lint.Subject{Log: &log.ID, Loglet: new(logletOf(log, i))},
+		Phrase:       "cannot be written",
+		PluralPhrase: "cannot be written",
+		Expected:     "a log that takes records",
+		At:           log.SegmentAt(i),
+		Steps:        []lint.Step{{Do: say("Give the log a new segment."), Command: reconfigure(log.ID)}, {Do: say("See whether it has an open one."), Command: describe(log.ID)}},
 	}
 	if i == 0 && tail.Kind == snapshots.SealMarker { // restatectl panics on such a chain
-		f.Steps[0] = Step{Do: say("Restart the node that leads partition {}.", pass.Snapshot.Partitions.IDOfLog(log.ID))}
+		f.Steps[0] = lint.Step{Do: say("Restart the node that leads partition {}.", pass.Snapshot.Partitions.IDOfLog(log.ID))}
 	}
 	if tail.Kind == snapshots.SealMarker {
 		f.Observed = fmt.Sprintf("closed at LSN %d", tail.BaseLSN)
@@ -69,14 +70,14 @@ func notWritable(pass *Pass, log *snapshots.Log, stopped bool) Finding {
 			f.Steps = slices.Concat(first, f.Steps)
 		}
 	case cmp.Or(log.Seal, new(snapshots.Seal)).Permanent:
-		f.Says, f.Together = "is closed for good", "are closed for good"
+		f.Phrase, f.PluralPhrase = "is closed for good", "are closed for good"
 		f.Why, f.Steps = "It can never get another segment. Its partition stays down.", nil
 	case !stopped:
-		f.Severity = Warning
-		f.Says, f.Together = "is closed for the moment", "are closed for the moment"
+		f.Severity = lint.Warning
+		f.Phrase, f.PluralPhrase = "is closed for the moment", "are closed for the moment"
 		f.Why = "The next write opens it again."
-		f.Steps = slices.Insert(f.Steps, 0, Step{Do: say("Wait a minute. Go on if it stays closed.")})
-	case now.Metadata.State == condition.Stopped:
+		f.Steps = slices.Insert(f.Steps, 0, lint.Step{Do: say("Wait a minute. Go on if it stays closed.")})
+	case now.Metadata.State == health.Stopped:
 		f.Why = "It is closed. It gets no new segment while the metadata store has no majority."
 		f.Steps = append(now.First(), f.Steps...)
 	default:
@@ -84,7 +85,7 @@ func notWritable(pass *Pass, log *snapshots.Log, stopped bool) Finding {
 	}
 	if slices.ContainsFunc(pass.Snapshot.Live.ProcessorsOf(pass.Snapshot.Partitions.IDOfLog(log.ID)), aheadOfLog) {
 		f.Why += " Its partition has processed more than the log holds. Settle that before anything is written."
-		f.Steps = []Step{{Command: say("restate-lint explain partition-not-working")}}
+		f.Steps = []lint.Step{{Command: say("restate-lint explain partition-not-working")}}
 	}
 	return f
 }

@@ -3,52 +3,53 @@ package rules
 import (
 	"fmt"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "log-server-data-loss",
-	Severity: Error,
-	Category: Nodes,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Run: func(pass *Pass) {
-		emptied, _ := pass.Snapshot.Emptied()
+	Severity: lint.Error,
+	Category: lint.Nodes,
+	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Run: func(pass *lint.Pass) {
+		emptied, _ := pass.Snapshot.WipedLogServers()
 		lost := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
 			return node.Storage == cluster.StorageDataLoss || node.Storage == cluster.StorageGone || emptied[node.ID] != nil
 		})
 		index := referencesTo(pass, lost)
 		for _, node := range lost {
 			named := index.Of(node.ID).Nodesets
-			f := Finding{
-				Subject:  subjectNode(node),
-				Says:     "lost its log data",
-				Together: "lost their log data",
-				Observed: fmt.Sprintf("storage state %s; %s", node.Storage, inNodesets(pass, named)),
-				Expected: "a log server with its data",
-				Why:      "Every log segment that lists it has one copy fewer. Its log server refuses to start.",
-				At:       node.StorageAt,
+			f := lint.Finding{
+				Subject:      subjectNode(node),
+				Phrase:       "lost its log data",
+				PluralPhrase: "lost their log data",
+				Observed:     fmt.Sprintf("storage state %s; %s", node.Storage, inNodesets(pass, named)),
+				Expected:     "a log server with its data",
+				Why:          "Every log segment that lists it has one copy fewer. Its log server refuses to start.",
+				At:           node.StorageAt,
 			}
-			needs := toReplace(pass.Snapshot, condition.NewCopies, named)
+			needs := toReplace(pass.Snapshot, health.NewCopies, named)
 			switch node.Storage {
 			case cluster.StorageGone:
-				f.Severity = Warning
+				f.Severity = lint.Warning
 				f.Why = "Every log segment that lists it has one copy fewer."
-				needs[condition.AskAgain] = condition.Nodes(node.ID)
+				needs[health.AskAgain] = health.Nodes(node.ID)
 			case cluster.StorageDataLoss:
 				needs.AddEmptyDisk(pass.Condition, node)
 				if len(named) > 0 {
-					needs[condition.OldDisk] = condition.Nodes(node.ID)
+					needs[health.OldDisk] = health.Nodes(node.ID)
 				}
 			default:
 				segments := emptied[node.ID]
-				f.Says, f.Together = "runs, but its older log data is gone", "run, but their older log data is gone"
+				f.Phrase, f.PluralPhrase = "runs, but its older log data is gone", "run, but their older log data is gone"
 				f.Observed = fmt.Sprintf("no record of %s: %s", wording.Count(len(segments), "sealed segment"), wording.And(segments))
 				f.Why = fmt.Sprintf("%s still count on it, and Restate does not notice. If another node stops now, records can be lost.", wording.Count(len(segments), "log segment"))
-				needs = condition.Needs{}
-				needs.AddTrim(condition.NewCopies, pass.Snapshot, ascending(mapped(segments, cluster.LogletID.Log))...)
+				needs = health.ActionSet{}
+				needs.AddTrim(health.NewCopies, pass.Snapshot, ascending(mapped(segments, cluster.LogletID.Log))...)
 			}
 			f.Steps = needs.Steps(pass.Snapshot)
 			pass.Report(f)

@@ -3,41 +3,42 @@ package rules
 import (
 	"slices"
 
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/references"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "log-single-copy",
-	Severity: Error,
-	Category: Logs,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
-	Run: func(pass *Pass) {
-		var single, local, inMemory references.Segments
+	Severity: lint.Error,
+	Category: lint.Logs,
+	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
+	Run: func(pass *lint.Pass) {
+		var single, local, inMemory noderefs.Segments
 		for log := range pass.Snapshot.Logs.All() {
 			for i := range log.Segments {
-				switch segment, at := &log.Segments[i], references.At(log, i, snapshots.TrimPoint{}); {
+				switch segment, at := &log.Segments[i], noderefs.At(log, i, snapshots.TrimPoint{}); {
 				case segment.Kind == snapshots.InMemory:
 					inMemory = append(inMemory, at)
 				case segment.Kind == snapshots.Local:
 					local = append(local, at)
 				case segment.Undecodable():
-					pass.Lacks(snapshots.BifrostConfig)
+					pass.MarkMissing(snapshots.BifrostConfig)
 				case log.Open(i) && segment.Placement != nil && segment.Placement.Replication.Copies() == 1:
 					single = append(single, at)
 				}
 			}
 		}
 		writers, provider := writers(pass), pass.Snapshot.Logs.DefaultProvider
-		report := func(part string, segments references.Segments, byDefault bool, f Finding) {
+		report := func(part string, segments noderefs.Segments, byDefault bool, f lint.Finding) {
 			if len(segments) == 0 && !byDefault {
 				return
 			}
-			f.Subject = subjectDocument(snapshots.BifrostConfig, part)
+			f.Subject = lint.SubjectDocument(snapshots.BifrostConfig, part)
 			f.Observed = tally(segments)
 			f.Expected = "two copies of each record"
-			open := segments.Only(references.Open)
+			open := segments.Only(noderefs.Open)
 			if byDefault {
 				f.At, f.Observed = provider.At, "the default for new segments; "+f.Observed
 			} else if first := slices.Concat(open, segments)[0]; first.Get().Placement != nil {
@@ -46,42 +47,42 @@ var _ = register(Rule{
 				f.At = first.Log.SegmentAt(first.Place)
 			}
 			if logs := open.Logs(); len(logs) > 0 {
-				f.Steps = append(f.Steps, pass.steps(condition.WriteElsewhere, condition.Logs(logs...))...)
+				f.Steps = append(f.Steps, stepsFor(pass, health.WriteElsewhere, health.Logs(logs...))...)
 			}
 			pass.Report(f)
 		}
 		kind := func(kind snapshots.LogletKind) bool { return provider != nil && provider.Kind == kind }
 		toReplicated := say("restatectl config set --log-provider replicated --log-replication {}", min(2, max(len(writers), 1)))
-		report("in-memory", inMemory, kind(snapshots.InMemory), Finding{
+		report("in-memory", inMemory, kind(snapshots.InMemory), lint.Finding{
 			Title: "Logs are kept in the memory of one node",
 			Why:   "Every restart loses what they hold. This is for tests only.",
-			Steps: []Step{{Command: toReplicated}},
+			Steps: []lint.Step{{Command: toReplicated}},
 		})
-		switch open := local.Only(references.Open); {
+		switch open := local.Only(noderefs.Open); {
 		case len(open) > 0 || kind(snapshots.Local):
-			if len(pass.nodes()) < 2 {
+			if len(registeredNodes(pass)) < 2 {
 				return // there is no other disk
 			}
-			report("local", open, kind(snapshots.Local), Finding{
+			report("local", open, kind(snapshots.Local), lint.Finding{
 				Title: "New records go to the disk of one node only",
 				Why:   "If this disk fails, the records are lost. No other node can read them or take over.",
-				Steps: []Step{{Command: toReplicated}},
+				Steps: []lint.Step{{Command: toReplicated}},
 			})
 		case len(local) > 0:
-			report("history", local, false, Finding{
-				Severity: Warning,
+			report("history", local, false, lint.Finding{
+				Severity: lint.Warning,
 				Title:    "Old log segments are on the disk of one node only",
 				Why:      "No other node can read them. No node can be removed before they are trimmed.",
 				Steps:    trimSteps(pass, local.Logs()...),
 			})
 		}
 		if len(writers) > 1 {
-			f := Finding{Title: "Every record is stored on one node only", Why: "If its disk fails, the records are lost."}
+			f := lint.Finding{Title: "Every record is stored on one node only", Why: "If its disk fails, the records are lost."}
 			byDefault := defaultReplication(pass).Copies() == 1
 			if byDefault {
-				f.Steps = []Step{{Command: say("restatectl config set --log-replication 2 --partition-replication 2"), Proof: say("restatectl logs list shows {node: 2} for each log, after a while.")}}
+				f.Steps = []lint.Step{{Command: say("restatectl config set --log-replication 2 --partition-replication 2"), Verification: say("restatectl logs list shows {node: 2} for each log, after a while.")}}
 				if len(writers) == 2 {
-					f.Steps[0].Danger = say("With two copies on two nodes, both are needed to write. Start a third node first.")
+					f.Steps[0].Warning = say("With two copies on two nodes, both are needed to write. Start a third node first.")
 				}
 			}
 			report("", single, byDefault, f)

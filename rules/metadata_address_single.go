@@ -3,17 +3,18 @@ package rules
 import (
 	"cmp"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "metadata-address-single",
-	Severity: Warning,
-	Category: Nodes,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.LiveConfig},
-	Run: func(pass *Pass) {
+	Severity: lint.Warning,
+	Category: lint.Nodes,
+	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.LiveConfig},
+	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes
 		members := nodes.Registered((*snapshots.Node).IsMetadataMember)
 		said := pass.Snapshot.Live.SettingsOf(snapshots.MetadataAddresses)
@@ -35,15 +36,15 @@ var _ = register(Rule{
 				continue // it may lead to several
 			}
 			others := those(members, func(n *snapshots.Node) bool { return n != only })
-			f := Finding{
-				Subject:  subjectNode(node),
-				Says:     "finds the cluster through " + only.String() + " only",
-				Together: "find the cluster through " + only.String() + " only",
-				Observed: "metadata-client.addresses names one metadata server",
-				Expected: "the addresses of all metadata servers",
-				Why:      "If it restarts while " + only.ID.String() + " is down, it does not come back.",
-				At:       setting.At(),
-				Steps:    []Step{restart(pass, say("Add the addresses of {} to metadata-client.addresses of {}, and restart it.", wording.And(others), node), node)},
+			f := lint.Finding{
+				Subject:      subjectNode(node),
+				Phrase:       "finds the cluster through " + only.String() + " only",
+				PluralPhrase: "find the cluster through " + only.String() + " only",
+				Observed:     "metadata-client.addresses names one metadata server",
+				Expected:     "the addresses of all metadata servers",
+				Why:          "If it restarts while " + only.ID.String() + " is down, it does not come back.",
+				At:           setting.At(),
+				Steps:        []lint.Step{restart(pass, say("Add the addresses of {} to metadata-client.addresses of {}, and restart it.", wording.And(others), node), node)},
 			}
 			if pass.Condition.IsSilent(node.ID) && pass.Condition.IsSilent(only.ID) {
 				f.Why = only.ID.String() + " is down. If " + node.ID.String() + " runs, it waits for that."

@@ -6,30 +6,31 @@ import (
 	"math"
 	"strings"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "metadata-corrupt",
-	Severity: Error,
-	Category: Metadata,
-	Run: func(pass *Pass) {
+	Severity: lint.Error,
+	Category: lint.Metadata,
+	Run: func(pass *lint.Pass) {
 		reportNoNode(pass)
 		reportValues(pass)
-		pass.requires(pass.Snapshot.Logs != nil, snapshots.BifrostConfig)
+		pass.Requires(pass.Snapshot.Logs != nil, snapshots.BifrostConfig)
 		reportChains(pass)
 	},
 })
 
-func reportValues(pass *Pass) {
-	eachOddity(pass, func(oddity snapshots.Oddity, subject Subject) {
+func reportValues(pass *lint.Pass) {
+	eachOddity(pass, func(oddity snapshots.Anomaly, subject lint.Subject) {
 		if subject.Log != nil && len(pass.Snapshot.Logs.Get(*subject.Log).Defects) > 0 {
 			return // reportChains says so
 		}
-		f := Finding{
+		f := lint.Finding{
 			Subject:  subject,
 			Observed: oddity.Value,
 			Expected: oddity.Want,
@@ -40,12 +41,12 @@ func reportValues(pass *Pass) {
 		case snapshots.InvalidValue:
 			f.Title = what + " is " + oddity.Value + ", not " + oddity.Want
 			f.Why = "No server can read this document. All use the older version in their memory."
-			f.Steps = []Step{{Command: captureAgain(oddity.Document)}, untilRepaired(condition.OfRestart, "Do not restart any node")}
+			f.Steps = []lint.Step{{Command: captureAgain(oddity.Document)}, untilRepaired(health.OfRestart, "Do not restart any node")}
 		case snapshots.UnknownValue:
-			f.Severity = Warning
+			f.Severity = lint.Warning
 			f.Title = what + " is " + oddity.Value + ", which is not known"
 			f.Why = "A newer Restate may have written it. Releases that do not know it cannot read the document."
-			f.Steps = []Step{{Do: say("Check with a newer restate-lint, if the cluster runs a newer Restate.")}, {Command: captureAgain(oddity.Document)}}
+			f.Steps = []lint.Step{{Do: say("Check with a newer restate-lint, if the cluster runs a newer Restate.")}, {Command: captureAgain(oddity.Document)}}
 		default:
 			return
 		}
@@ -55,29 +56,29 @@ func reportValues(pass *Pass) {
 
 // reportNoNode reports a node with the id 0. Restate 1.0 and 1.1 counted nodes from 0. Their nodes stated no release, and their
 // logs no default provider.
-func reportNoNode(pass *Pass) {
+func reportNoNode(pass *lint.Pass) {
 	nodes, logs := pass.Snapshot.Nodes, pass.Snapshot.Logs
 	if nodes.Class(0) != cluster.Active {
 		return
 	}
-	f := Finding{
-		Subject:  Subject{Node: new(cluster.NodeID)},
-		Says:     "is registered as a node",
+	f := lint.Finding{
+		Subject:  lint.Subject{Node: new(cluster.NodeID)},
+		Phrase:   "is registered as a node",
 		Observed: "node id 0",
 		Expected: "node ids from 1 on",
 		Why:      "0 stands for no node: other nodes refuse to talk to it.",
 		At:       nodes.Get(0).At,
-		Steps:    []Step{recapture, untilRepaired(condition.OfRestart, "Do not restart any node")},
+		Steps:    []lint.Step{recapture, untilRepaired(health.OfRestart, "Do not restart any node")},
 	}
 	if nodes.Release().IsZero() && (logs == nil || logs.DefaultProvider == nil) {
-		f.Severity = Note
+		f.Severity = lint.Note
 		f.Why = "Restate 1.0 and 1.1 counted nodes from 0. Restate 1.2 and 1.3 give the node another id."
 		f.Steps = do("Start the cluster once with Restate 1.2 or 1.3 before upgrading further.")
 	}
 	pass.Report(f)
 }
 
-func reportChains(pass *Pass) {
+func reportChains(pass *lint.Pass) {
 	for log := range pass.Snapshot.Logs.All() {
 		if log != pass.Snapshot.Logs.Get(log.ID) {
 			pass.Report(corruptLog(pass, log, "duplicate", "a second entry for this log", "one entry for each log"))
@@ -87,26 +88,26 @@ func reportChains(pass *Pass) {
 		}
 		for i := range log.Segments {
 			at, problems := faults(pass, log, i)
-			if len(problems) == 0 || pass.Enough(log, 1) {
+			if len(problems) == 0 || pass.SkipIfAtLimit(log, 1) {
 				continue
 			}
-			pass.Report(Finding{
+			pass.Report(lint.Finding{
 				Subject:  subjectSegment(log, i),
-				Says:     "is damaged: " + strings.Join(problems, "; "),
+				Phrase:   "is damaged: " + strings.Join(problems, "; "),
 				Observed: fmt.Sprintf("base LSN %d, index %d, kind %s", log.Segments[i].BaseLSN, log.Segments[i].Index, log.Segments[i].Kind),
 				Expected: "a chain as Restate writes it",
 				Why:      consequence(log, i),
 				At:       at(i),
-				Place:    i,
+				SortKey:  i,
 				Steps:    repairChain(pass.Snapshot),
 			})
 		}
 	}
 }
 
-func corruptLog(pass *Pass, log *snapshots.Log, part, observed, expected string) Finding {
-	return Finding{
-		Subject:  Subject{Log: &log.ID, Part: part},
+func corruptLog(pass *lint.Pass, log *snapshots.Log, part, observed, expected string) lint.Finding {
+	return lint.Finding{
+		Subject:  lint.Subject{Log: &log.ID, Part: part},
 		Title:    fmt.Sprintf("The metadata of log %d is damaged: %s", log.ID, observed),
 		Observed: observed,
 		Expected: expected,
@@ -117,11 +118,11 @@ func corruptLog(pass *Pass, log *snapshots.Log, part, observed, expected string)
 }
 
 // repairChain are the steps for a chain that somebody edited.
-func repairChain(s *snapshots.Snapshot) []Step {
+func repairChain(s *snapshots.Snapshot) []lint.Step {
 	if view := s.Live.View(snapshots.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
 		return do("Have the log metadata repaired together with Restate's developers. The servers use the damaged version, too.")
 	}
-	return condition.Repair(s, snapshots.BifrostConfig)
+	return health.Repair(s, snapshots.BifrostConfig)
 }
 
 // consequence is what Restate makes of an unsound segment, as far as that is known.
@@ -141,12 +142,12 @@ func consequence(log *snapshots.Log, i int) string {
 }
 
 // faults says everything that is wrong with a segment, and where to look for the first.
-func faults(pass *Pass, log *snapshots.Log, i int) (at func(int) snapshots.Position, problems []string) {
+func faults(pass *lint.Pass, log *snapshots.Log, i int) (at func(int) snapshots.Position, problems []string) {
 	report := func(where func(int) snapshots.Position, format string, args ...any) {
 		if len(problems) == 0 {
 			at = where
 		}
-		if !pass.Enough(log, 0) { // otherwise nobody reads it
+		if !pass.SkipIfAtLimit(log, 0) { // otherwise nobody reads it
 			format = fmt.Sprintf(format, args...)
 		}
 		problems = append(problems, format)

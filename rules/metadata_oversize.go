@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 )
 
@@ -16,15 +17,15 @@ const (
 	jsonPerByte = 2
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "metadata-oversize",
-	Severity: Error,
-	Category: Metadata,
-	Options: []Option{{
+	Severity: lint.Error,
+	Category: lint.Metadata,
+	Options: []lint.Option{{
 		Name: "limit-mib", Default: 0, Min: 0, Max: 4095,
 		Doc: "The `networking.message-size-limit` of the nodes, in MiB; 0 stands for the default of the release.",
 	}},
-	Run: func(pass *Pass) {
+	Run: func(pass *lint.Pass) {
 		limit := int64(messageLimit)
 		if pass.Snapshot.Nodes != nil && pass.Snapshot.Release().IsZero() {
 			limit = messageLimit15
@@ -35,7 +36,7 @@ var _ = register(Rule{
 		for _, kind := range []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig, snapshots.PartitionTable, snapshots.SchemaRegistry} {
 			d := pass.Snapshot.Document(kind)
 			if d == nil {
-				pass.requires(asked(pass.Snapshot, kind), kind)
+				pass.Requires(asked(pass.Snapshot, kind), kind)
 				continue
 			}
 			bytes := extent(pass.Snapshot, d)
@@ -44,20 +45,20 @@ var _ = register(Rule{
 			if percent < 80 {
 				continue
 			}
-			f := Finding{
-				Subject:  Subject{Document: d.Key()},
+			f := lint.Finding{
+				Subject:  lint.Subject{Document: d.Key()},
 				Title:    fmt.Sprintf("%s has about %d %% of the largest size", d.Key(), percent),
 				Observed: fmt.Sprintf("%s of JSON, about %s as stored", mebibytes(bytes), mebibytes(estimate)),
 				Expected: fmt.Sprintf("well below %s", mebibytes(limit)),
 				Why:      "If it grows further, Restate can neither write it nor send it to the nodes.",
-				At:       wholeDocument(d),
+				At:       lint.WholeDocument(d),
 			}
 			if percent < 95 {
-				f.Severity = Warning
+				f.Severity = lint.Warning
 			}
 			switch d.Kind {
 			case snapshots.SchemaRegistry:
-				f.Steps = []Step{{Command: say("restate deployments list")}, {Command: say("restate deployments remove ID")}}
+				f.Steps = []lint.Step{{Command: say("restate deployments list")}, {Command: say("restate deployments remove ID")}}
 			case snapshots.BifrostConfig:
 				f.Steps = trimSteps(pass)
 			}

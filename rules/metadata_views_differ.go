@@ -7,18 +7,19 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "metadata-views-differ",
-	Severity: Error,
-	Category: Metadata,
+	Severity: lint.Error,
+	Category: lint.Metadata,
 	Since:    cluster.Release{Major: 1, Minor: 3},
-	Run: func(pass *Pass) {
+	Run: func(pass *lint.Pass) {
 		compareViews(pass)
 		for _, store := range pass.Snapshot.Stores {
 			if store.Raft != nil {
@@ -28,7 +29,7 @@ var _ = register(Rule{
 	},
 })
 
-func compareViews(pass *Pass) {
+func compareViews(pass *lint.Pass) {
 	s := pass.Snapshot
 	for _, pair := range []struct{ stored, asked snapshots.Kind }{
 		{snapshots.NodesConfig, snapshots.LiveNodes},
@@ -36,35 +37,35 @@ func compareViews(pass *Pass) {
 		{snapshots.PartitionTable, snapshots.LivePartitions},
 	} {
 		document, view := s.Document(pair.stored), s.Live.View(pair.stored)
-		stored := pass.requires(document != nil && document.Version > 0, pair.stored)
-		if pass.requires(view != nil, pair.asked) && stored && document.Version > view.Version {
+		stored := pass.Requires(document != nil && document.Version > 0, pair.stored)
+		if pass.Requires(view != nil, pair.asked) && stored && document.Version > view.Version {
 			pass.Report(viewFinding(document, view, s.Unreadable(pair.stored)))
 		}
 	}
 }
 
-func viewFinding(document *snapshots.Document, view *snapshots.View, unreadable bool) Finding {
+func viewFinding(document *snapshots.Document, view *snapshots.View, unreadable bool) lint.Finding {
 	key := document.Key()
-	f := Finding{
-		Severity: Warning,
-		Subject:  Subject{Document: key},
+	f := lint.Finding{
+		Severity: lint.Warning,
+		Subject:  lint.Subject{Document: key},
 		Title:    fmt.Sprintf("The nodes use an older %s than the metadata store holds: %v, not %v", key, view.Version, document.Version),
 		Observed: fmt.Sprintf("the node is %s behind the store", wording.Count(int(document.Version-view.Version), "version")),
 		Expected: "the same version, once the cluster is at rest",
 		Why:      "The cluster changed between the two captures, or the nodes cannot read the newer version.",
-		At:       wholeDocument(document),
-		Related:  see(view.At(), "%v, as the node saw it", view.Version),
-		Steps:    []Step{{Do: say("Capture the document again, and then the tables."), Command: captureAgain(document)}},
+		At:       lint.WholeDocument(document),
+		Related:  lint.See(view.At(), "%v, as the node saw it", view.Version),
+		Steps:    []lint.Step{{Do: say("Capture the document again, and then the tables."), Command: captureAgain(document)}},
 	}
 	if unreadable {
-		f.Severity = Error
+		f.Severity = lint.Error
 		f.Why = "No server can read what the store holds. All use the older version in their memory."
 		f.Steps = do("Restart no server before the document in the store is repaired together with Restate's developers.")
 	}
 	return f
 }
 
-func membersDisagree(pass *Pass, store *stores.Store) {
+func membersDisagree(pass *lint.Pass, store *stores.Store) {
 	raft := store.Raft
 	used := &raft.Members[raft.Used]
 	for _, conflict := range raft.Conflicts {
@@ -80,8 +81,8 @@ func membersDisagree(pass *Pass, store *stores.Store) {
 		if member.Torn == nil {
 			continue
 		}
-		pass.Report(Finding{
-			Severity: Warning,
+		pass.Report(lint.Finding{
+			Severity: lint.Warning,
 			Subject:  memberSubject(member, "torn"),
 			Title:    fmt.Sprintf("The log of metadata server %s ends within a record", memberName(raft, member)),
 			Observed: fmt.Sprintf("%s is sound up to byte %d; the last entry before is %d", path.Base(member.Torn.Source), member.Torn.Offset, member.Last.Index),
@@ -94,10 +95,10 @@ func membersDisagree(pass *Pass, store *stores.Store) {
 }
 
 // conflictOf is the finding about a member that contradicts the one that is used.
-func conflictOf(pass *Pass, store *stores.Store, conflict stores.Conflict) Finding {
+func conflictOf(pass *lint.Pass, store *stores.Store, conflict stores.Conflict) lint.Finding {
 	raft := store.Raft
 	used, member := &raft.Members[raft.Used], &raft.Members[conflict.Member]
-	f := Finding{
+	f := lint.Finding{
 		Subject: memberSubject(member, "conflict"),
 		Title:   fmt.Sprintf("Metadata servers %s and %s disagree", ownName(member), ownName(used)),
 		Observed: fmt.Sprintf("entry %d is of term %d on %s and of term %d on %s, which is used",
@@ -105,8 +106,8 @@ func conflictOf(pass *Pass, store *stores.Store, conflict stores.Conflict) Findi
 		Expected: "the same entries on all members",
 		Why:      "That cannot happen by itself. One directory is of another cluster, an old copy, or damaged.",
 		At:       pass.Snapshot.ProblemAt(store, stores.Problem{Source: member.Directory}),
-		Related:  see(pass.Snapshot.ProblemAt(store, stores.Problem{Source: used.Directory}), "%s is used, whose log is the most advanced", memberName(raft, used)),
-		Steps:    []Step{{Do: say("Do not start these servers together.")}, {Do: say("Find out which of the directories is of another cluster or an old copy, and check without it.")}},
+		Related:  lint.See(pass.Snapshot.ProblemAt(store, stores.Problem{Source: used.Directory}), "%s is used, whose log is the most advanced", memberName(raft, used)),
+		Steps:    []lint.Step{{Do: say("Do not start these servers together.")}, {Do: say("Find out which of the directories is of another cluster or an old copy, and check without it.")}},
 	}
 	if ownName(member) == ownName(used) {
 		f.Title = "Two directories of metadata server " + ownName(used) + " disagree"
@@ -115,18 +116,18 @@ func conflictOf(pass *Pass, store *stores.Store, conflict stores.Conflict) Findi
 		f.Observed = fmt.Sprintf("entry %d is of term %d on both, with other contents: %s, and %s, which is used", conflict.Index, conflict.Terms[0], memberName(raft, member), memberName(raft, used))
 	}
 	if conflict.Foreign {
-		f.Subject = Subject{Part: "foreign-" + strings.ReplaceAll(member.Directory, "/", "-")}
+		f.Subject = lint.Subject{Part: "foreign-" + strings.ReplaceAll(member.Directory, "/", "-")}
 		f.Title = fmt.Sprintf("Metadata server %s is of another cluster", ownName(member))
 		f.Observed = fmt.Sprintf("%s is of %s, and %s, which is used, of %s", memberName(raft, member), clusterName(member), memberName(raft, used), clusterName(used))
 		f.Expected = "the directories of one cluster"
 		f.Why = "These are directories of two clusters. Nothing of the other one is taken into account."
-		f.Steps = []Step{{Do: say("Do not start these servers together.")}, {Do: say("Check the directories of each cluster by themselves.")}}
+		f.Steps = []lint.Step{{Do: say("Do not start these servers together.")}, {Do: say("Check the directories of each cluster by themselves.")}}
 	}
 	return f
 }
 
 // uncommitted is the finding about entries that may be dropped yet.
-func uncommitted(pass *Pass, store *stores.Store) Finding {
+func uncommitted(pass *lint.Pass, store *stores.Store) lint.Finding {
 	raft := store.Raft
 	used := &raft.Members[raft.Used]
 	first, last := raft.Committed+1, used.Last.Index
@@ -134,15 +135,15 @@ func uncommitted(pass *Pass, store *stores.Store) Finding {
 	if first == last {
 		entries = fmt.Sprintf("entry %d", first)
 	}
-	f := Finding{
-		Severity: Warning,
-		Subject:  Subject{Part: "uncommitted"},
+	f := lint.Finding{
+		Severity: lint.Warning,
+		Subject:  lint.Subject{Part: "uncommitted"},
 		Title:    fmt.Sprintf("No majority of the metadata servers has %s of the log", entries),
 		Observed: fmt.Sprintf("agreed on up to entry %d, the log of %s ends with %d", raft.Committed, memberName(raft, used), last),
 		Expected: fmt.Sprintf("all entries on %d of %d voters", cluster.Majority(len(used.Voters)), len(used.Voters)),
 		Why:      "What was written there was never acknowledged. It may be dropped when the servers start again.",
 		At:       pass.Snapshot.ProblemAt(store, stores.Problem{Source: used.Directory}),
-		Steps: []Step{
+		Steps: []lint.Step{
 			{Do: say("Copy the directories of all metadata servers while they are stopped, and keep the copies.")},
 			{Do: say("Start at least {} of {}, each with its own directory: they settle the end of the log among themselves.", cluster.Majority(len(used.Voters)), voterList(used.Voters))},
 		},
@@ -151,7 +152,7 @@ func uncommitted(pass *Pass, store *stores.Store) Finding {
 		f.Observed += "; later: " + strings.Join(keys, ", ")
 	}
 	if !raft.Settled {
-		f.Severity = Note
+		f.Severity = lint.Note
 		f.Title = fmt.Sprintf("Too few disks were captured to tell whether the metadata servers agreed on %s", entries)
 		f.Expected = "the directories of a majority of the metadata servers"
 		f.Why = "What was written last may not be what the cluster goes on with."
@@ -186,11 +187,11 @@ func isTornTail(store *stores.Store, problem stores.Problem) bool {
 	return store.Raft != nil && slices.ContainsFunc(store.Raft.Members, func(m stores.Member) bool { return m.Torn != nil && *m.Torn == problem })
 }
 
-func memberSubject(member *stores.Member, part string) Subject {
+func memberSubject(member *stores.Member, part string) lint.Subject {
 	if member.NodeID == 0 {
-		return Subject{Part: part + "-" + strings.ReplaceAll(member.Directory, "/", "-")}
+		return lint.Subject{Part: part + "-" + strings.ReplaceAll(member.Directory, "/", "-")}
 	}
-	return Subject{Node: new(cluster.NodeID(member.NodeID)), Part: part}
+	return lint.Subject{Node: new(cluster.NodeID(member.NodeID)), Part: part}
 }
 
 // clusterName is the cluster that a metadata server is of.

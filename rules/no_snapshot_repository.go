@@ -4,24 +4,25 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "no-snapshot-repository",
-	Severity: Note,
-	Category: Partitions,
+	Severity: lint.Note,
+	Category: lint.Partitions,
 	Since:    cluster.Release{Major: 1, Minor: 7},
-	Needs:    []snapshots.Kind{snapshots.LiveConfig, snapshots.NodesConfig},
-	Run: func(pass *Pass) {
+	Requires: []snapshots.Kind{snapshots.LiveConfig, snapshots.NodesConfig},
+	Run: func(pass *lint.Pass) {
 		workers := pass.Snapshot.Nodes.Registered(isWorker)
 		var with, without []*snapshots.Setting
 		for _, node := range workers {
 			switch setting := settingOf(pass, node.ID, snapshots.SnapshotDestination); {
 			case setting == nil:
-				pass.Lacks(snapshots.LiveConfig)
+				pass.MarkMissing(snapshots.LiveConfig)
 			case setting.Off():
 				without = append(without, setting)
 			default:
@@ -35,12 +36,12 @@ var _ = register(Rule{
 		on := func(said []*snapshots.Setting) string {
 			return idList(mapped(said, func(s *snapshots.Setting) cluster.NodeID { return s.Node }))
 		}
-		f := Finding{
-			Severity: Warning,
-			Subject:  subjectDocument(snapshots.NodesConfig, "snapshots"),
+		f := lint.Finding{
+			Severity: lint.Warning,
+			Subject:  lint.SubjectDocument(snapshots.NodesConfig, "snapshots"),
 			Expected: "one destination on all workers",
 			At:       slices.Concat(without, with)[0].At(),
-			Steps:    []Step{restart(pass, say("Set destination in [worker.snapshots] of all workers and restart them one by one.")), {Command: say("restatectl snapshots create")}},
+			Steps:    []lint.Step{restart(pass, say("Set destination in [worker.snapshots] of all workers and restart them one by one.")), {Command: say("restatectl snapshots create")}},
 		}
 		switch {
 		case len(without) > 0 && len(with) > 0:
@@ -48,7 +49,7 @@ var _ = register(Rule{
 			f.Observed = fmt.Sprintf("a destination on %s, none on %s", on(with), on(without))
 			f.Why = "They can neither make a snapshot nor start from one."
 		case len(without) > 0:
-			f.Severity = Note
+			f.Severity = lint.Note
 			f.Title = "There is no place for snapshots"
 			f.Observed = "no destination on " + on(without)
 			f.Why = "Logs are never trimmed, and grow until the disks are full."

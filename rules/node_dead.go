@@ -3,51 +3,52 @@ package rules
 import (
 	"slices"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "node-dead",
-	Severity: Warning,
-	Category: Nodes,
+	Severity: lint.Warning,
+	Category: lint.Nodes,
 	Since:    cluster.Release{Major: 1, Minor: 3},
-	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.LiveNodes},
-	Run: func(pass *Pass) {
+	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.LiveNodes},
+	Run: func(pass *lint.Pass) {
 		live := pass.Snapshot.Live
-		if !slices.ContainsFunc(live.Nodes, func(n snapshots.LiveNode) bool { return n.State == snapshots.Alive }) {
-			pass.Lacks(snapshots.LiveNodes) // the server that answered had only just started
+		if !slices.ContainsFunc(live.Nodes, func(n snapshots.NodeStatus) bool { return n.State == snapshots.Alive }) {
+			pass.MarkMissing(snapshots.LiveNodes) // the server that answered had only just started
 			return
 		}
 		var dead []*snapshots.Node
-		for _, node := range pass.nodes() {
+		for _, node := range registeredNodes(pass) {
 			switch said := live.Node(node.ID); {
 			case said == nil || said.Generation != 0 && said.Generation < node.Generation.Generation:
-				pass.Lacks(snapshots.LiveNodes)
+				pass.MarkMissing(snapshots.LiveNodes)
 			case said.State == snapshots.Dead && pass.Condition.IsSilent(node.ID) && !leaving(node) && !pass.Condition.IsWeak(node.ID):
 				dead = append(dead, node)
 			case said.State != snapshots.Dead && said.State != snapshots.Alive && said.State != snapshots.FailingOver:
-				pass.Lacks(snapshots.LiveNodes)
+				pass.MarkMissing(snapshots.LiveNodes)
 			}
 		}
-		index, severity := referencesTo(pass, dead), Warning
-		if pass.Condition.Basis == condition.OneWitness { // it may be the one that was cut off
-			severity = Error
+		index, severity := referencesTo(pass, dead), lint.Warning
+		if pass.Condition.Basis == health.SingleObserver { // it may be the one that was cut off
+			severity = lint.Error
 		}
 		for _, node := range dead {
 			says, together := pass.Condition.Down(node.ID)
-			f := Finding{
-				Subject:  subjectNode(node),
-				Severity: severity,
-				Says:     says,
-				Together: together,
-				Observed: inNodesets(pass, index.Of(node.ID).Nodesets),
-				Expected: "a node that lives",
-				Why:      withoutDead(pass),
-				At:       live.Node(node.ID).At(),
-				Related:  relatedNode(pass, node.ID),
+			f := lint.Finding{
+				Subject:      subjectNode(node),
+				Severity:     severity,
+				Phrase:       says,
+				PluralPhrase: together,
+				Observed:     inNodesets(pass, index.Of(node.ID).Nodesets),
+				Expected:     "a node that lives",
+				Why:          withoutDead(pass),
+				At:           live.Node(node.ID).At(),
+				Related:      relatedNode(pass, node.ID),
 			}
 			if zone := deadZone(pass, node, dead); zone != "" {
 				f.Why = "All nodes of zone " + zone + " " + together + ". " + f.Why
@@ -55,29 +56,29 @@ var _ = register(Rule{
 			switch {
 			case node.Storage == cluster.StorageDataLoss:
 				f.Why = "Its log server lost its data and refuses to start."
-				f.Steps = []Step{{Command: say("restate-lint explain log-server-data-loss")}}
+				f.Steps = []lint.Step{{Command: say("restate-lint explain log-server-data-loss")}}
 			case node.Storage == cluster.StorageDisabled:
-				f.Steps = pass.steps(condition.TakeOut, condition.Nodes(node.ID))
+				f.Steps = stepsFor(pass, health.TakeOut, health.Nodes(node.ID))
 			default:
-				needs := condition.Needs{condition.SeeBack: {}}
+				needs := health.ActionSet{health.SeeBack: {}}
 				needs.AddStart(pass.Condition, node.ID)
-				if pass.Condition.Service != condition.Outage { // during one nothing can be moved off the node
-					needs[condition.Replace] = condition.Nodes(node.ID)
+				if pass.Condition.Service != health.Outage { // during one nothing can be moved off the node
+					needs[health.Replace] = health.Nodes(node.ID)
 				}
 				f.Steps = needs.Steps(pass.Snapshot)
 			}
-			pass.logged(&f, node.ID, nil)
+			addLogEvidence(pass, &f, node.ID, nil)
 			pass.Report(f)
 		}
 	},
 })
 
 // withoutDead says how the cluster does without its dead nodes.
-func withoutDead(pass *Pass) string {
-	switch critical := pass.critical(); {
-	case pass.Condition.Service == condition.Outage:
+func withoutDead(pass *lint.Pass) string {
+	switch critical := criticalNodes(pass); {
+	case pass.Condition.Service == health.Outage:
 		return "A part of the cluster does not work."
-	case slices.ContainsFunc(critical, func(n *snapshots.Node) bool { return !pass.Condition.Next(n.ID).Sure() }):
+	case slices.ContainsFunc(critical, func(n *snapshots.Node) bool { return !pass.Condition.ImpactOfLosing(n.ID).Sure() }):
 		return "The cluster works without it. If " + wording.Or(critical) + " stops too, a part of the cluster may stop."
 	case len(critical) > 0:
 		return "The cluster works without it. If " + wording.Or(critical) + " stops too, a part of the cluster stops."
@@ -86,7 +87,7 @@ func withoutDead(pass *Pass) string {
 }
 
 // deadZone names the zone of a node if it has several nodes, and all are dead.
-func deadZone(pass *Pass, node *snapshots.Node, dead []*snapshots.Node) string {
+func deadZone(pass *lint.Pass, node *snapshots.Node, dead []*snapshots.Node) string {
 	zone, located := node.Location.Domain(cluster.ZoneScope)
 	of := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return n.Location == zone })
 	if !located || len(of) < 2 || slices.ContainsFunc(of, func(n *snapshots.Node) bool { return !slices.Contains(dead, n) }) {

@@ -3,17 +3,18 @@ package rules
 import (
 	"slices"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/settings"
+	"restate-lint/snapshots/serverconfig"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "node-finds-no-cluster",
-	Severity: Warning,
-	Category: Nodes,
-	Run: func(pass *Pass) {
+	Severity: lint.Warning,
+	Category: lint.Nodes,
+	Run: func(pass *lint.Pass) {
 		for _, together := range plannedClusters(pass) {
-			first := slices.IndexFunc(together, func(c *settings.Server) bool { _, several := servers(c); return c.Provisions() && !several })
+			first := slices.IndexFunc(together, func(c *serverconfig.Server) bool { _, several := servers(c); return c.Provisions() && !several })
 			owners := make(map[endpoint]int)
 			for _, config := range together {
 				for _, at := range endpoints(config, "advertised-address") {
@@ -28,7 +29,7 @@ var _ = register(Rule{
 					continue
 				}
 				written := config.Written(snapshots.MetadataAddresses)
-				f := Finding{
+				f := lint.Finding{
 					Subject:  subjectServer(config, snapshots.MetadataAddresses),
 					Title:    name + " would not find the other nodes",
 					Observed: "no address in " + snapshots.MetadataAddresses + " but its own",
@@ -41,7 +42,7 @@ var _ = register(Rule{
 					f.Why = "It has no metadata of its own without the role metadata-server, and crashes at the start."
 				}
 				if config.Container != nil {
-					f.Severity = Error // nothing else sets it
+					f.Severity = lint.Error // nothing else sets it
 				}
 				if several {
 					f.Title = name + " would not find each other"
@@ -54,12 +55,12 @@ var _ = register(Rule{
 })
 
 // knowsNobody reports whether a node without a metadata server has no address of another one.
-func knowsNobody(config *settings.Server) bool {
+func knowsNobody(config *serverconfig.Server) bool {
 	return config.Container != nil && fits(config, "roles", "!none|metadata-") && !config.Has("metadata-client.address") &&
 		fits(config, snapshots.MetadataAddresses, "^none$")
 }
 
-func knowsOnlyItself(config *settings.Server, several bool, owners map[endpoint]int) bool {
+func knowsOnlyItself(config *serverconfig.Server, several bool, owners map[endpoint]int) bool {
 	if !config.Has(snapshots.MetadataAddresses) {
 		return config.Container != nil && !config.Container.Open
 	}
@@ -69,7 +70,7 @@ func knowsOnlyItself(config *settings.Server, several bool, owners map[endpoint]
 
 // leadsToItself reports whether an address is that of the server. Several nodes may share one name. An address that several servers advertise does
 // not tell whose it is: owners counts them.
-func leadsToItself(config *settings.Server, address string, several bool, owners map[endpoint]int) bool {
+func leadsToItself(config *serverconfig.Server, address string, several bool, owners map[endpoint]int) bool {
 	at, ok := parseEndpoint(snapshots.Untrusted(address))
 	port := "5122"
 	for _, own := range slices.Concat(config.Texts("bind-address"), config.Texts("advertised-address")) {

@@ -4,26 +4,27 @@ import (
 	"cmp"
 	"fmt"
 
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "node-id-reused",
-	Severity: Error,
-	Category: Nodes,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
-	Run: func(pass *Pass) {
+	Severity: lint.Error,
+	Category: lint.Nodes,
+	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
+	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes
-		highest, ahead := make(map[cluster.NodeID]uint32), make(map[cluster.NodeID]Finding)
+		highest, ahead := make(map[cluster.NodeID]uint32), make(map[cluster.NodeID]lint.Finding)
 		isAhead := func(run cluster.GenerationalNodeID) bool {
 			node := nodes.Get(run.ID)
 			if node == nil || node.Removed || run.Generation <= max(node.Generation.Generation, highest[run.ID]) {
 				return false
 			}
 			highest[run.ID] = run.Generation
-			return pass.requires(node.Generation.Generation > 0, snapshots.NodesConfig)
+			return pass.Requires(node.Generation.Generation > 0, snapshots.NodesConfig)
 		}
 		for _, epoch := range pass.Snapshot.Epochs {
 			if leader := epoch.Leader; leader != nil && isAhead(leader.Node) {
@@ -55,7 +56,7 @@ var _ = register(Rule{
 			}
 		}
 		for id, f := range ahead {
-			if !reused[id] && !pass.Snapshot.Sights.Restarted(id) {
+			if !reused[id] && !pass.Snapshot.Observations.Restarted(id) {
 				pass.Report(f)
 			}
 		}
@@ -63,37 +64,37 @@ var _ = register(Rule{
 })
 
 // wentBack is about two segments of a log that name a node in the wrong order.
-func wentBack(log *snapshots.Log, earlier, later int, node *snapshots.Node) Finding {
+func wentBack(log *snapshots.Log, earlier, later int, node *snapshots.Node) lint.Finding {
 	before, after := log.Segments[earlier].Sequencer, log.Segments[later].Sequencer
-	return Finding{
+	return lint.Finding{
 		Subject:  subjectNode(node),
-		Says:     fmt.Sprintf("counts its starts anew: log %d knows %v, and %v after it", log.ID, before, after),
+		Phrase:   fmt.Sprintf("counts its starts anew: log %d knows %v, and %v after it", log.ID, before, after),
 		Observed: fmt.Sprintf("%v, then %v as sequencers of one log", before, after),
 		Expected: "a number of starts that only grows",
 		Why:      "Two processes can pass for this node. Somebody restored an old nodes configuration, or gave the id to a second machine.",
 		At:       log.SequencerAt(later),
-		Related: []Related{
+		Related: []lint.Related{
 			{Message: fmt.Sprintf("an earlier segment names %v", before), At: log.SequencerAt(earlier)},
 			{Message: fmt.Sprintf("%v is registered as %v", node.ID, node.Generation), At: node.GenerationAt},
 		},
-		Steps: []Step{
-			{Command: condition.NoNewRecords.Command(condition.Nodes(node.ID))},
+		Steps: []lint.Step{
+			{Command: health.NoNewRecords.Command(health.Nodes(node.ID))},
 			{Do: say("Join again under a new node name once nothing names {}.", node.ID)},
 		},
 	}
 }
 
 // aheadOfConfig is about a generation that a node has not reached, and what names it first.
-func aheadOfConfig(nodes *snapshots.Nodes, run cluster.GenerationalNodeID, as string, at snapshots.Position) Finding {
+func aheadOfConfig(nodes *snapshots.NodesConfiguration, run cluster.GenerationalNodeID, as string, at snapshots.Position) lint.Finding {
 	node := nodes.Get(run.ID)
-	return Finding{
+	return lint.Finding{
 		Subject:  subjectNode(node),
-		Says:     fmt.Sprintf("was started more often than the nodes configuration knows: %v, not %v", run, node.Generation),
+		Phrase:   fmt.Sprintf("was started more often than the nodes configuration knows: %v, not %v", run, node.Generation),
 		Observed: fmt.Sprintf("%v as the %s", run, as),
 		Expected: fmt.Sprintf("at most %v", node.Generation),
 		Why:      "The node restarted while the capture was made. Or somebody restored an old nodes configuration, and two processes can pass for this node.",
 		At:       at,
-		Related:  see(node.At, "%v is registered as %v", node.ID, node.Generation),
-		Steps:    []Step{recapture},
+		Related:  lint.See(node.At, "%v is registered as %v", node.ID, node.Generation),
+		Steps:    []lint.Step{recapture},
 	}
 }

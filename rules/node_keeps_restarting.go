@@ -4,20 +4,21 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "node-keeps-restarting",
-	Severity: Warning,
-	Category: Nodes,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Options: []Option{
+	Severity: lint.Warning,
+	Category: lint.Nodes,
+	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Options: []lint.Option{
 		{Name: "min-starts", Default: 20, Min: 2, Max: 1_000_000, Doc: "Nodes with fewer starts are not reported."},
 		{Name: "times-others", Default: 10, Min: 2, Max: 10_000, Doc: "How many times the median of the other nodes is too often."},
 	},
-	Run: func(pass *Pass) {
+	Run: func(pass *lint.Pass) {
 		churnStarts, churnFactor := pass.Option("min-starts"), pass.Option("times-others")
 		nodes := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool { return node.Generation.Generation > 0 }) // 0 is not known
 		if len(nodes) < 2 {
@@ -31,20 +32,20 @@ var _ = register(Rule{
 			if int64(starts) < churnStarts || int64(starts) < churnFactor*int64(max(median, 1)) {
 				continue
 			}
-			f := Finding{
+			f := lint.Finding{
 				Subject:  subjectNode(node),
-				Says:     fmt.Sprintf("was started %d times, the others about %s", starts, wording.Count(int(median), "time")),
+				Phrase:   fmt.Sprintf("was started %d times, the others about %s", starts, wording.Count(int(median), "time")),
 				Observed: fmt.Sprintf("it is registered as %v", node.Generation),
 				Expected: "about as many starts as the others",
 				Why:      "It may crash again and again.",
 				At:       node.GenerationAt,
-				Steps:    []Step{readLog(node, nil)},
+				Steps:    []lint.Step{readLog(node, nil)},
 			}
 			if i < len(nodes)-1 {
-				f.Severity = Note
+				f.Severity = lint.Note
 				f.Why += " Or it is just older than the others."
 			}
-			pass.logged(&f, node.ID, nil)
+			addLogEvidence(pass, &f, node.ID, nil)
 			pass.Report(f)
 		}
 	},

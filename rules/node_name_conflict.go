@@ -4,32 +4,33 @@ import (
 	"fmt"
 	"net/url"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "node-name-conflict",
-	Severity: Error,
-	Category: Nodes,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Run: func(pass *Pass) {
+	Severity: lint.Error,
+	Category: lint.Nodes,
+	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes
 		owners := make(map[snapshots.Untrusted][]*snapshots.Node)
-		for _, node := range pass.nodes() {
+		for _, node := range registeredNodes(pass) {
 			owners[node.Name] = append(owners[node.Name], node)
 		}
 		if len(nodes.NameLookup) == 0 && len(owners) > 0 {
-			pass.Report(Finding{
-				Subject:  subjectDocument(snapshots.NodesConfig, "name_lookup"),
+			pass.Report(lint.Finding{
+				Subject:  lint.SubjectDocument(snapshots.NodesConfig, "name_lookup"),
 				Title:    "No node name leads to a node",
 				Observed: "name_lookup is empty, without " + wording.Count(len(owners), "name"),
 				Expected: "the names of all registered nodes",
 				Why:      "Every node registers as a new one when it starts again.",
-				At:       wholeDocument(nodes.Document),
-				Steps:    []Step{recapture, untilRepaired(condition.OfRestart, "Do not restart any node")},
+				At:       lint.WholeDocument(nodes.Document),
+				Steps:    []lint.Step{recapture, untilRepaired(health.OfRestart, "Do not restart any node")},
 			})
 		}
 		leads := make(map[snapshots.Untrusted]*snapshots.NameLookup, len(nodes.NameLookup))
@@ -39,15 +40,15 @@ var _ = register(Rule{
 			if len(owners[entry.Name]) > 0 {
 				continue
 			}
-			pass.Report(Finding{
-				Subject:  subjectDocument(snapshots.NodesConfig, "name-"+url.PathEscape(string(entry.Name))),
+			pass.Report(lint.Finding{
+				Subject:  lint.SubjectDocument(snapshots.NodesConfig, "name-"+url.PathEscape(string(entry.Name))),
 				Title:    fmt.Sprintf("The name %q leads to %v, but no node has this name", entry.Name, entry.Node),
 				Observed: fmt.Sprintf("%v is %v", entry.Node, nodes.Class(entry.Node)),
 				Expected: "names of registered nodes only",
 				Why:      fmt.Sprintf("If a node of this name starts, it finds the entry of %v.", entry.Node),
 				At:       entry.At,
 				Related:  relatedNode(pass, entry.Node),
-				Steps:    []Step{recapture, untilRepaired("", fmt.Sprintf("Do not start a node called %q", entry.Name))},
+				Steps:    []lint.Step{recapture, untilRepaired("", fmt.Sprintf("Do not start a node called %q", entry.Name))},
 			})
 		}
 		for _, node := range nodes.Registered(func(node *snapshots.Node) bool { return node.Name != "" && node == owners[node.Name][0] }) {
@@ -61,39 +62,39 @@ var _ = register(Rule{
 	},
 })
 
-func sameName(nodes []*snapshots.Node) Finding {
-	f := Finding{
+func sameName(nodes []*snapshots.Node) lint.Finding {
+	f := lint.Finding{
 		Subject:  subjectNode(nodes[0]),
 		Title:    fmt.Sprintf("%s have the same name, %q", wording.And(idsOf(nodes)), nodes[0].Name),
 		Observed: wording.Count(len(nodes), "node") + " of one name",
 		Expected: "a name of its own for every node",
 		Why:      "A node finds its entry by its name, so only one of them can run.",
 		At:       nodes[0].NameAt,
-		Steps:    []Step{{Do: say("See which of them runs."), Command: say("restatectl status")}, {Do: say("Give every machine its own node-name.")}},
+		Steps:    []lint.Step{{Do: say("See which of them runs."), Command: say("restatectl status")}, {Do: say("Give every machine its own node-name.")}},
 	}
 	for _, other := range shown(nodes)[1:] {
-		f.see(other.NameAt, "%v has the same name", other.ID)
+		f.AddRelated(other.NameAt, "%v has the same name", other.ID)
 	}
 	return f
 }
 
 // wrongLookup is about a node whose name leads elsewhere; entry is nil where it is missing.
-func wrongLookup(pass *Pass, node *snapshots.Node, entry *snapshots.NameLookup) Finding {
-	f := Finding{
+func wrongLookup(pass *lint.Pass, node *snapshots.Node, entry *snapshots.NameLookup) lint.Finding {
+	f := lint.Finding{
 		Subject:  subjectNode(node),
 		Title:    fmt.Sprintf("The name %q does not lead to %v", node.Name, node.ID),
 		Observed: "no entry in name_lookup",
 		Expected: fmt.Sprintf("%q leads to %v", node.Name, node.ID),
 		Why:      fmt.Sprintf("%v registers as a new node when it starts again, and this entry stays behind.", node.ID),
 		At:       node.NameAt,
-		Steps:    []Step{recapture, untilRepaired(condition.OfRestart, "Do not restart "+node.String())},
+		Steps:    []lint.Step{recapture, untilRepaired(health.OfRestart, "Do not restart "+node.String())},
 	}
 	if entry != nil {
 		f.Title = fmt.Sprintf("The name %q leads to %v instead of %v", node.Name, entry.Node, node.ID)
 		f.Observed = fmt.Sprintf("%q leads to %v", node.Name, entry.Node)
 		f.Why = fmt.Sprintf("%v does not start again: it finds the entry of another node.", node.ID)
 		f.At = entry.At
-		f.see(node.NameAt, "%v has this name", node.ID)
+		f.AddRelated(node.NameAt, "%v has this name", node.ID)
 		if pass.Snapshot.Nodes.Class(entry.Node) != cluster.Active {
 			f.Related = append(f.Related, relatedNode(pass, entry.Node)...)
 		}

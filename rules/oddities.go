@@ -3,15 +3,16 @@ package rules
 import (
 	"strings"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
 // eachOddity visits every odd value of the documents that were captured, with what it is about. What could not be read of one
 // may be as odd: without a finding the rule is undecided then.
-func eachOddity(pass *Pass, visit func(snapshots.Oddity, Subject)) {
+func eachOddity(pass *lint.Pass, visit func(snapshots.Anomaly, lint.Subject)) {
 	for _, document := range pass.Snapshot.Documents {
-		pass.requires(document.Complete, document.Kind)
+		pass.Requires(document.Complete, document.Kind)
 	}
 	for _, oddity := range pass.Snapshot.Oddities {
 		visit(oddity, subjectOddity(oddity, nil))
@@ -24,6 +25,6 @@ func eachOddity(pass *Pass, visit func(snapshots.Oddity, Subject)) {
 }
 
 // subjectOddity names an odd value by what it is, not by where it stands: lists come in any order.
-func subjectOddity(oddity snapshots.Oddity, log *cluster.LogID) Subject {
-	return Subject{Log: log, Document: oddity.Document.Key(), Part: strings.ReplaceAll(oddity.What, " ", "-")}
+func subjectOddity(oddity snapshots.Anomaly, log *cluster.LogID) lint.Subject {
+	return lint.Subject{Log: log, Document: oddity.Document.Key(), Part: strings.ReplaceAll(oddity.What, " ", "-")}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
 	"restate-lint/rules"
 )
 
@@ -51,19 +52,19 @@ func TestEveryOptionHasACaseThatItDecides(t *testing.T) {
 }
 
 func TestASetSeverityIsTheGravestAndRaisesNothingMild(t *testing.T) {
-	rule := &rules.Rule{ID: "r", Severity: rules.Warning}
-	for _, test := range []struct{ stated, set, want rules.Severity }{
-		{rules.Warning, 0, rules.Warning},
-		{rules.Note, 0, rules.Note},
-		{rules.Warning, rules.Error, rules.Error},
-		{rules.Error, rules.Error, rules.Error},
-		{rules.Note, rules.Error, rules.Note},
-		{rules.Error, rules.Warning, rules.Warning},
-		{rules.Error, rules.Note, rules.Note},
-		{rules.Warning, rules.Note, rules.Note},
-		{rules.Note, rules.Note, rules.Note},
+	rule := &lint.Rule{ID: "r", Severity: lint.Warning}
+	for _, test := range []struct{ stated, set, want lint.Severity }{
+		{lint.Warning, 0, lint.Warning},
+		{lint.Note, 0, lint.Note},
+		{lint.Warning, lint.Error, lint.Error},
+		{lint.Error, lint.Error, lint.Error},
+		{lint.Note, lint.Error, lint.Note},
+		{lint.Error, lint.Warning, lint.Warning},
+		{lint.Error, lint.Note, lint.Note},
+		{lint.Warning, lint.Note, lint.Note},
+		{lint.Note, lint.Note, lint.Note},
 	} {
-		if got := rule.Judge(test.stated, rules.Settings{Severity: test.set}); got != test.want {
+		if got := rule.SeverityFor(test.stated, lint.Settings{Severity: test.set}); got != test.want {
 			t.Errorf("%v where %v is set is %v, want %v", test.stated, test.set, got, test.want)
 		}
 	}
@@ -74,15 +75,15 @@ func TestSettingsChangeNoFingerprint(t *testing.T) {
 	for _, c := range loadCases(t) {
 		rule := rules.Find(c.rule)
 		plain, _ := check(t, rule, c.files, c.target, c.options)
-		for _, severity := range []rules.Severity{rules.Note, rules.Warning, rules.Error} {
-			result := analyze.Check(plain.Snapshot, []*rules.Rule{rule}, analyze.Options{
+		for _, severity := range []lint.Severity{lint.Note, lint.Warning, lint.Error} {
+			result := analyze.Check(plain.Snapshot, []*lint.Rule{rule}, analyze.Options{
 				Target:   c.target,
-				Settings: map[string]rules.Settings{rule.ID: {Severity: severity, Options: c.options}},
+				Settings: map[string]lint.Settings{rule.ID: {Severity: severity, Options: c.options}},
 			})
 			if result.Outcomes[0].Severity != severity {
 				t.Errorf("%s/%s: the outcome says %v, want %v", c.rule, c.name, result.Outcomes[0].Severity, severity)
 			}
-			byPrint := make(map[string]rules.Finding)
+			byPrint := make(map[string]lint.Finding)
 			for i, f := range result.Findings {
 				if f.Severity > severity || i > 0 && f.Severity > result.Findings[i-1].Severity {
 					t.Errorf("%s/%s: %s is too grave for its place", c.rule, c.name, f.Fingerprint)

@@ -4,40 +4,41 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "partition-without-log",
-	Severity: Error,
-	Category: Partitions,
-	Needs:    []snapshots.Kind{snapshots.PartitionTable, snapshots.BifrostConfig},
-	Run: func(pass *Pass) {
+	Severity: lint.Error,
+	Category: lint.Partitions,
+	Requires: []snapshots.Kind{snapshots.PartitionTable, snapshots.BifrostConfig},
+	Run: func(pass *lint.Pass) {
 		logs, table := pass.Snapshot.Logs, pass.Snapshot.Partitions
 		if logs.Len() == 0 && (len(pass.Snapshot.Epochs) == 0 || neverRan(pass.Snapshot.Live)) {
 			return // no worker has started yet, or no partition
 		}
 		for partition := range table.All() {
-			if logs.Get(partition.Log) == nil && pass.Whole(snapshots.BifrostConfig) && !pass.blamesOther(partition) { // one that could not be read may be the one
-				pass.Report(Finding{
-					Subject:  Subject{Partition: &partition.ID},
-					Says:     "has no log",
-					Together: "have no log",
-					Observed: fmt.Sprintf("%s, %s", wording.Count(logs.Len(), "log"), wording.Count(table.Len(), "partition")),
-					Expected: "a log for every partition",
-					Why:      "All requests for its keys wait.",
-					At:       partition.At,
-					Steps:    []Step{{Command: getKey(snapshots.BifrostConfig)}, {Do: say("Stop the workers before they write to an empty log, and have the metadata repaired together with Restate's developers.")}},
+			if logs.Get(partition.Log) == nil && pass.IsComplete(snapshots.BifrostConfig) && !blamesOther(pass, partition) { // one that could not be read may be the one
+				pass.Report(lint.Finding{
+					Subject:      lint.Subject{Partition: &partition.ID},
+					Phrase:       "has no log",
+					PluralPhrase: "have no log",
+					Observed:     fmt.Sprintf("%s, %s", wording.Count(logs.Len(), "log"), wording.Count(table.Len(), "partition")),
+					Expected:     "a log for every partition",
+					Why:          "All requests for its keys wait.",
+					At:           partition.At,
+					Steps:        []lint.Step{{Command: getKey(snapshots.BifrostConfig)}, {Do: say("Stop the workers before they write to an empty log, and have the metadata repaired together with Restate's developers.")}},
 				})
 			}
 		}
 		for _, same := range grouped(slices.Collect(table.All()), func(p *snapshots.Partition) cluster.LogID { return p.Log }) {
 			if log := same[0].Log; len(same) > 1 {
 				ids := mapped(same, func(p *snapshots.Partition) cluster.PartitionID { return p.ID })
-				pass.Report(Finding{
-					Subject:  Subject{Partition: &ids[0], Part: "shared"},
+				pass.Report(lint.Finding{
+					Subject:  lint.Subject{Partition: &ids[0], Part: "shared"},
 					Title:    fmt.Sprintf("Log %d belongs to %s", log, wording.Numbered("partition", ids)),
 					Observed: fmt.Sprintf("log %d in %d entries", log, len(ids)),
 					Expected: "a log for every partition",
@@ -52,11 +53,11 @@ var _ = register(Rule{
 
 // neverRan reports whether workers try to start partitions, and none has succeeded.
 func neverRan(live *snapshots.Live) bool {
-	return live != nil && len(live.Processors) > 0 && every(live.Processors, func(p snapshots.Processor) bool { return starting(p) && p.Broken == "" })
+	return live != nil && len(live.Processors) > 0 && every(live.Processors, func(p snapshots.ProcessorStatus) bool { return starting(p) && p.Broken == "" })
 }
 
 // reportOrphans reports the logs that belong to no partition.
-func reportOrphans(pass *Pass) {
+func reportOrphans(pass *lint.Pass) {
 	table := pass.Snapshot.Partitions
 	orphans := logIDs(logsThat(pass.Snapshot.Logs, func(log *snapshots.Log) bool {
 		return table.OfLog(log.ID) == nil && (table.Len() > 0 || uint64(log.ID) >= table.Count)
@@ -64,14 +65,14 @@ func reportOrphans(pass *Pass) {
 	if len(orphans) == 0 {
 		return
 	}
-	pass.Report(Finding{
-		Severity: Warning,
-		Subject:  subjectDocument(snapshots.PartitionTable, ""),
+	pass.Report(lint.Finding{
+		Severity: lint.Warning,
+		Subject:  lint.SubjectDocument(snapshots.PartitionTable, ""),
 		Title:    fmt.Sprintf("%s to no partition: %s", wording.Counted(len(orphans), "log", "belongs", "belong"), wording.And(orphans)),
 		Observed: fmt.Sprintf("%s in the partition table", wording.Count(max(table.Len(), int(min(table.Count, 1<<16))), "partition")),
 		Expected: "a partition for every log",
 		Why:      "Nobody trims them, and the nodes that they list cannot be removed.",
 		At:       pass.Snapshot.Logs.Get(orphans[0]).At(),
-		Steps:    []Step{{Command: getKey(snapshots.PartitionTable)}},
+		Steps:    []lint.Step{{Command: getKey(snapshots.PartitionTable)}},
 	})
 }

@@ -4,14 +4,15 @@ import (
 	"cmp"
 	"fmt"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/settings"
+	"restate-lint/snapshots/serverconfig"
 )
 
 // servers says who runs with a configuration, and whether these are several nodes. A file without the name of a node is that of all nodes, if its
 // records shall have several copies.
-func servers(c *settings.Server) (name string, several bool) {
+func servers(c *serverconfig.Server) (name string, several bool) {
 	switch {
 	case c.Container != nil && c.Container.Nodes > 1:
 		return fmt.Sprintf("%s (%d nodes)", c.Container.Name, c.Container.Nodes), true
@@ -23,13 +24,13 @@ func servers(c *settings.Server) (name string, several bool) {
 	return "All nodes with this file", copiesOf(c) > 1
 }
 
-func serverName(c *settings.Server) string {
+func serverName(c *serverconfig.Server) string {
 	name, _ := servers(c)
 	return name
 }
 
 // nodesIn counts the nodes that containers start.
-func nodesIn(all []*settings.Server) (nodes int) {
+func nodesIn(all []*serverconfig.Server) (nodes int) {
 	for _, config := range all {
 		if config.Container != nil {
 			nodes += config.Container.Nodes
@@ -39,25 +40,25 @@ func nodesIn(all []*settings.Server) (nodes int) {
 }
 
 // subjectServer is the server that a configuration is for.
-func subjectServer(c *settings.Server, setting string) Subject {
+func subjectServer(c *serverconfig.Server, setting string) lint.Subject {
 	name := c.NodeName
 	if c.Container != nil {
 		name = cmp.Or(c.Container.Name, name)
 	}
-	return subjectSetting(partName(cmp.Or(string(name), setting)))
+	return lint.SubjectSetting(partName(cmp.Or(string(name), setting)))
 }
 
 // reportSetting reports what is wrong with a setting of a server, at each place once: servers can share files and variables. Without a title,
 // the finding says it of the setting.
-func reportSetting(pass *Pass, config *settings.Server, setting string, f Finding) {
+func reportSetting(pass *lint.Pass, config *serverconfig.Server, setting string, f lint.Finding) {
 	f.At = cmp.Or(f.At, config.At(setting))
-	if pass.places[f.At] {
+	if pass.Places[f.At] {
 		return
 	}
-	pass.places[f.At] = true
+	pass.Places[f.At] = true
 	written := config.Written(setting)
-	f.Subject = subjectSetting(partName(setting))
-	f.Title = cmp.Or(f.Title, written+" "+f.Says)
+	f.Subject = lint.SubjectSetting(partName(setting))
+	f.Title = cmp.Or(f.Title, written+" "+f.Phrase)
 	f.Why = cmp.Or(f.Why, "The server does not start with it.")
 	if f.Steps == nil {
 		f.Steps = do("Set {} to {}.", written, f.Expected)
@@ -66,14 +67,14 @@ func reportSetting(pass *Pass, config *settings.Server, setting string, f Findin
 }
 
 // copiesOf is how many copies of each record the settings ask for; 0 if they do not say.
-func copiesOf(c *settings.Server) int {
+func copiesOf(c *serverconfig.Server) int {
 	replication, _ := cluster.ParseReplication(c.Value("default-replication"))
 	return replication.Copies()
 }
 
 // plannedClusters puts the configurations of servers together that shall form a cluster: it has the same name, or one file starts them and they
 // look for it at the same address. There are none where a cluster was captured: running nodes know better.
-func plannedClusters(pass *Pass) (clusters [][]*settings.Server) {
+func plannedClusters(pass *lint.Pass) (clusters [][]*serverconfig.Server) {
 	if !pass.Snapshot.OnlySettings() {
 		return nil
 	}
@@ -115,7 +116,7 @@ type start struct {
 	scope  string
 }
 
-func startOf(c *settings.Server) start {
+func startOf(c *serverconfig.Server) start {
 	if c.Container == nil {
 		return start{source: c.Source}
 	}
@@ -129,7 +130,7 @@ type meeting struct {
 }
 
 // metadataElsewhere reports whether somebody chose another store for the metadata than that of the nodes.
-func metadataElsewhere(c *settings.Server) bool {
+func metadataElsewhere(c *serverconfig.Server) bool {
 	return c.Has(snapshots.MetadataStore) && !ownStore(c.Value(snapshots.MetadataStore))
 }
 
@@ -137,7 +138,7 @@ func metadataElsewhere(c *settings.Server) bool {
 func ownStore(kind string) bool { return kind == "" || kind == "replicated" || kind == "embedded" }
 
 // metadataServers are the addresses at which a server looks for its cluster, unless that keeps its metadata elsewhere.
-func metadataServers(c *settings.Server) []endpoint {
+func metadataServers(c *serverconfig.Server) []endpoint {
 	if metadataElsewhere(c) {
 		return nil
 	}
@@ -147,7 +148,7 @@ func metadataServers(c *settings.Server) []endpoint {
 // mostAddresses bounds those that are compared. Servers can share long lists.
 const mostAddresses = 100
 
-func endpoints(c *settings.Server, setting string) (list []endpoint) {
+func endpoints(c *serverconfig.Server, setting string) (list []endpoint) {
 	texts := c.Texts(setting)
 	for _, address := range texts[:min(len(texts), mostAddresses)] {
 		if at, ok := parseEndpoint(snapshots.Untrusted(address)); ok {

@@ -4,25 +4,26 @@ import (
 	"fmt"
 	"maps"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/settings"
+	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "planned-cluster-broken",
-	Severity: Error,
-	Category: Nodes,
-	Run: func(pass *Pass) {
-		var kept []*settings.Server
+	Severity: lint.Error,
+	Category: lint.Nodes,
+	Run: func(pass *lint.Pass) {
+		var kept []*serverconfig.Server
 		for _, together := range plannedClusters(pass) {
 			for _, all := range grouped(together, startOf) {
 				checkPlanned(pass, all)
 			}
-			kept = append(kept, those(together, func(c *settings.Server) bool { return c.Container != nil && c.Container.Volume != "" })...)
+			kept = append(kept, those(together, func(c *serverconfig.Server) bool { return c.Container != nil && c.Container.Volume != "" })...)
 		}
-		volumeOf := func(c *settings.Server) [3]string {
+		volumeOf := func(c *serverconfig.Server) [3]string {
 			return [3]string{string(c.Source.Name), c.Container.Scope, c.Container.Volume}
 		}
 		for _, all := range grouped(kept, volumeOf) {
@@ -32,7 +33,7 @@ var _ = register(Rule{
 })
 
 // checkPlanned looks at the servers that one file starts for a cluster.
-func checkPlanned(pass *Pass, all []*settings.Server) {
+func checkPlanned(pass *lint.Pass, all []*serverconfig.Server) {
 	nodes := nodesIn(all)
 	hosts := make(map[string]bool)
 	ports := map[string]bool{"5122": true}
@@ -49,12 +50,12 @@ func checkPlanned(pass *Pass, all []*settings.Server) {
 	maps.DeleteFunc(hosts, func(_ string, known bool) bool { return !known })
 
 	for _, role := range []cluster.Role{cluster.RoleLogServer, cluster.RoleWorker, cluster.RoleAdmin} {
-		without := func(config *settings.Server) bool {
+		without := func(config *serverconfig.Server) bool {
 			return fits(config, "roles", "!none|"+string(role)) && (role != cluster.RoleLogServer || config.Value("bifrost.default-provider") != "local")
 		}
 		if nodes > 0 && len(hosts) <= nodes && every(all, without) {
 			written := all[0].Written("roles")
-			reportSetting(pass, all[0], "roles", Finding{
+			reportSetting(pass, all[0], "roles", lint.Finding{
 				Title:    "No node has the role " + string(role),
 				Expected: written + " with " + string(role) + " on some nodes",
 				Why:      "The partitions do not start.",
@@ -69,7 +70,7 @@ func checkPlanned(pass *Pass, all []*settings.Server) {
 		name, several := servers(config)
 		for _, at := range endpoints(config, "advertised-address") {
 			if at.onlyHere() && len(hosts) > 1 {
-				reportSetting(pass, config, "advertised-address", Finding{
+				reportSetting(pass, config, "advertised-address", lint.Finding{
 					Title:    "Other nodes cannot reach " + name + " at " + snapshots.Untrusted(at.host).String(),
 					Expected: "an address that the other nodes reach",
 					Why:      "They connect to themselves there, and consider this node dead.",
@@ -80,7 +81,7 @@ func checkPlanned(pass *Pass, all []*settings.Server) {
 		for _, at := range metadataServers(config) {
 			if (at.port == "8080" || at.port == "9070") && !ports[at.port] {
 				written := config.Written(snapshots.MetadataAddresses)
-				reportSetting(pass, config, snapshots.MetadataAddresses, Finding{
+				reportSetting(pass, config, snapshots.MetadataAddresses, lint.Finding{
 					Title:    written + " has port " + at.port + ", which is not for nodes",
 					Expected: "the advertised addresses of the metadata servers",
 					Why:      "The node waits for the cluster, and does not find it there.",
@@ -90,7 +91,7 @@ func checkPlanned(pass *Pass, all []*settings.Server) {
 		}
 		if copies := copiesOf(config); copies > nodes && (len(all) > 1 || several && nodes > 1) && len(hosts) <= nodes {
 			written := config.Written("default-replication")
-			reportSetting(pass, config, "default-replication", Finding{
+			reportSetting(pass, config, "default-replication", lint.Finding{
 				Title:    fmt.Sprintf("%s needs %d nodes, and there are %d", written, copies, nodes),
 				Expected: "no more copies than nodes",
 				Why:      "Nothing can be written without enough nodes.",
@@ -102,7 +103,7 @@ func checkPlanned(pass *Pass, all []*settings.Server) {
 			if !config.Has(setting) {
 				setting = "advertised-host"
 			}
-			reportSetting(pass, config, setting, Finding{
+			reportSetting(pass, config, setting, lint.Finding{
 				Title:    "Nothing is called " + c.Nowhere.String() + ", where " + name + " shall be",
 				Expected: "the name of a service",
 				Why:      "Nobody reaches the node there.",
@@ -110,7 +111,7 @@ func checkPlanned(pass *Pass, all []*settings.Server) {
 			})
 		}
 		if c := config.Container; c != nil && c.Provisioned && config.NoTOML.Source == nil && (!config.Off(autoProvision) || !config.InFile(autoProvision)) {
-			reportSetting(pass, config, autoProvision, Finding{
+			reportSetting(pass, config, autoProvision, lint.Finding{
 				Title:    "The operator refuses " + name + ": its config needs auto-provision = false",
 				Expected: "auto-provision = false in spec.config",
 				Why:      "With autoProvision the operator makes the cluster. A node that does so as well makes another one.",
@@ -121,16 +122,16 @@ func checkPlanned(pass *Pass, all []*settings.Server) {
 }
 
 // sameSetting reports servers that have a setting alike which must differ.
-func sameSetting(pass *Pass, all []*settings.Server, setting, why string) {
-	set := those(all, func(c *settings.Server) bool { return c.Get(setting) != nil })
-	for _, same := range grouped(set, func(c *settings.Server) string { return c.Value(setting) }) {
+func sameSetting(pass *lint.Pass, all []*serverconfig.Server, setting, why string) {
+	set := those(all, func(c *serverconfig.Server) bool { return c.Get(setting) != nil })
+	for _, same := range grouped(set, func(c *serverconfig.Server) string { return c.Value(setting) }) {
 		last, value := same[len(same)-1], same[0].Value(setting)
 		written := last.Written(setting)
 		copied := last.Container != nil && last.Container.Nodes > 1 && !last.Container.Open && written != setting // a file may give way to an operator
-		if len(same) == 1 && !copied || settings.Placeholder.MatchString(value) {
+		if len(same) == 1 && !copied || serverconfig.Placeholder.MatchString(value) {
 			continue
 		}
-		reportSetting(pass, last, setting, Finding{
+		reportSetting(pass, last, setting, lint.Finding{
 			Title:    wording.And(mapped(same, serverName)) + " have the same " + written + ", " + snapshots.Untrusted(value).String(),
 			Expected: "another one for each node",
 			Why:      why,

@@ -4,33 +4,34 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "policy-frozen",
-	Severity: Note,
-	Category: Partitions,
+	Severity: lint.Note,
+	Category: lint.Partitions,
 	Since:    cluster.Release{Major: 1, Minor: 7},
-	Needs:    []snapshots.Kind{snapshots.EpochMetadata, snapshots.NodesConfig},
-	Run: func(pass *Pass) {
+	Requires: []snapshots.Kind{snapshots.EpochMetadata, snapshots.NodesConfig},
+	Run: func(pass *lint.Pass) {
 		for _, epoch := range pass.Snapshot.Epochs {
 			id := epoch.Partition
 			if freeze := epoch.PlacementFreeze; freeze != nil {
-				f := frozen(pass, id, freeze, "placement-freeze", condition.UnfreezePlacement)
-				f.Says, f.Together = "is frozen on its nodes", "are frozen on their nodes"
+				f := frozen(pass, id, freeze, "placement-freeze", health.UnfreezePlacement)
+				f.Phrase, f.PluralPhrase = "is frozen on its nodes", "are frozen on their nodes"
 				f.Why = "Copies that are lost are not replaced."
 				if epoch.Current != nil && len(epoch.Current.ReplicaSet) == 0 {
-					f.Says, f.Together = "was stopped on purpose", "were stopped on purpose"
+					f.Phrase, f.PluralPhrase = "was stopped on purpose", "were stopped on purpose"
 					f.Why = "It is frozen without any node to run on."
 				} else if epoch.Current != nil && every(epoch.Current.ReplicaSet, pass.Condition.IsSilent) {
 					on := epoch.Current.ReplicaSet
-					f.Severity = Warning
+					f.Severity = lint.Warning
 					one, several := pass.Condition.Down(on...)
-					f.Says, f.Together = fmt.Sprintf("is down: it is frozen on %s, and %s", idList(on), wording.Agree(len(on), idList(on)+" "+one, "they "+several)), ""
+					f.Phrase, f.PluralPhrase = fmt.Sprintf("is down: it is frozen on %s, and %s", idList(on), wording.Agree(len(on), idList(on)+" "+one, "they "+several)), ""
 					f.Why = "No other node may take over."
 					f.Steps[0].Do = say("If that is not possible, let other nodes run the partition.")
 					f.Steps = append(startAgain(pass, on), f.Steps...)
@@ -38,12 +39,12 @@ var _ = register(Rule{
 				pass.Report(f)
 			}
 			if freeze := epoch.LeadershipFreeze; freeze != nil {
-				f := frozen(pass, id, freeze, "leadership-freeze", condition.UnfreezeLeadership)
-				f.Says, f.Together = "has a frozen leader election", "have a frozen leader election"
+				f := frozen(pass, id, freeze, "leadership-freeze", health.UnfreezeLeadership)
+				f.Phrase, f.PluralPhrase = "has a frozen leader election", "have a frozen leader election"
 				f.Why = "If its leader stops, no other node may take over."
 				if why := leaderGone(pass, epoch); why != "" {
-					f.Severity = Warning
-					f.Says, f.Together = "is down: leader election is frozen, and "+why, "are down: leader election is frozen, and "+why
+					f.Severity = lint.Warning
+					f.Phrase, f.PluralPhrase = "is down: leader election is frozen, and "+why, "are down: leader election is frozen, and "+why
 					f.Why = "No other node may take over."
 				}
 				pass.Report(f)
@@ -53,14 +54,14 @@ var _ = register(Rule{
 				replicas = append(replicas, configuration.ReplicaSet...)
 			}
 			if pin := epoch.Affinity; len(replicas) > 0 && pin != nil && !pinMet(pass.Snapshot.Nodes, pin, replicas) {
-				pass.Report(Finding{
-					Subject:  Subject{Partition: &id, Part: "affinity"},
-					Says:     fmt.Sprintf("has its leader pinned to %v, where it has no copy", pin),
+				pass.Report(lint.Finding{
+					Subject:  lint.Subject{Partition: &id, Part: "affinity"},
+					Phrase:   fmt.Sprintf("has its leader pinned to %v, where it has no copy", pin),
 					Observed: "copies on " + idList(replicas),
 					Expected: "a pin that a copy can meet",
 					Why:      "The pin has no effect. Any copy may lead.",
 					At:       pin.At,
-					Steps:    pass.steps(condition.Unpin, condition.Partitions(id)),
+					Steps:    stepsFor(pass, health.Unpin, health.Partitions(id)),
 				})
 			}
 		}
@@ -68,18 +69,18 @@ var _ = register(Rule{
 })
 
 // frozen is what findings about both kinds of freeze have in common.
-func frozen(pass *Pass, id cluster.PartitionID, freeze *snapshots.Freeze, part string, ends condition.Need) Finding {
-	return Finding{
-		Subject:  Subject{Partition: &id, Part: part},
+func frozen(pass *lint.Pass, id cluster.PartitionID, freeze *snapshots.Freeze, part string, ends health.ActionID) lint.Finding {
+	return lint.Finding{
+		Subject:  lint.Subject{Partition: &id, Part: part},
 		Observed: fmt.Sprintf("frozen for the reason %q", freeze.Reason),
 		Expected: "no freeze, once the maintenance is over",
 		At:       freeze.At,
-		Steps:    pass.steps(ends, condition.Partitions(id)),
+		Steps:    stepsFor(pass, ends, health.Partitions(id)),
 	}
 }
 
 // pinMet reports whether one of some replicas can meet a pin.
-func pinMet(nodes *snapshots.Nodes, pin *snapshots.Affinity, replicas []cluster.NodeID) bool {
+func pinMet(nodes *snapshots.NodesConfiguration, pin *snapshots.Affinity, replicas []cluster.NodeID) bool {
 	if pin.Location == "" {
 		return slices.Contains(replicas, pin.Node) && nodes.Class(pin.Node) == cluster.Active
 	}
@@ -91,7 +92,7 @@ func pinMet(nodes *snapshots.Nodes, pin *snapshots.Affinity, replicas []cluster.
 }
 
 // leaderGone says why the leader of a partition cannot lead; empty if it can, as far as the capture tells.
-func leaderGone(pass *Pass, epoch *snapshots.Epoch) string {
+func leaderGone(pass *lint.Pass, epoch *snapshots.Epoch) string {
 	said := pass.Snapshot.Live.ProcessorsOf(epoch.Partition)
 	if len(said) > 0 && !isDown(pass, epoch.Partition) {
 		return ""
@@ -109,7 +110,7 @@ func leaderGone(pass *Pass, epoch *snapshots.Epoch) string {
 	case pass.Condition.IsSilent(leader.ID):
 		down, _ := pass.Condition.Down(leader.ID)
 		return leader.ID.String() + " " + down
-	case len(said) > 0 && !slices.ContainsFunc(said, func(p snapshots.Processor) bool { return p.Effective == cluster.Leader }):
+	case len(said) > 0 && !slices.ContainsFunc(said, func(p snapshots.ProcessorStatus) bool { return p.Effective == cluster.Leader }):
 		return "nobody leads it"
 	}
 	return ""

@@ -13,8 +13,9 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
 	"restate-lint/rules"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // A failure prints the seed that repeats it; a file would end up among the cases.
@@ -259,8 +260,8 @@ func (s worldSegment) params(log uint32, indent string) string {
 	return string(text)
 }
 
-func analyzed(t interface{ Fatal(...any) }, files fstest.MapFS, selected []*rules.Rule) *analyze.Result {
-	snapshot, _ := reading.Read("case", files, fileNames(files)...)
+func analyzed(t interface{ Fatal(...any) }, files fstest.MapFS, selected []*lint.Rule) *analyze.Result {
+	snapshot, _ := load.Read("case", files, fileNames(files)...)
 	result := analyze.Check(snapshot, selected, analyze.Options{})
 	if err := result.Locate(); err != nil {
 		t.Fatal(err)
@@ -276,7 +277,7 @@ func analyzed(t interface{ Fatal(...any) }, files fstest.MapFS, selected []*rule
 // The rules about members and domains of nodesets find exactly what a straightforward computation finds, and point at
 // the member that they are about.
 func TestNodesetRulesFindEverythingAndNothingElse(t *testing.T) {
-	var selected []*rules.Rule
+	var selected []*lint.Rule
 	for _, id := range []string{"nodeset-unknown-node", "nodeset-removed-node", "segment-under-replicated"} {
 		selected = append(selected, rules.Find(id))
 	}
@@ -333,7 +334,7 @@ func TestNoRuleDisputesAHealthyCluster(t *testing.T) {
 			continue
 		}
 		for _, f := range analyzed(t, c.files, rules.All()).Findings {
-			if f.Severity > rules.Note {
+			if f.Severity > lint.Note {
 				t.Errorf("%v %s: %s", f.Severity, f.Fingerprint, f.Message)
 			}
 		}

@@ -3,48 +3,49 @@ package rules
 import (
 	"slices"
 
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/references"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "removed-too-early",
-	Severity: Error,
-	Category: Nodes,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
+	Severity: lint.Error,
+	Category: lint.Nodes,
+	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
 	Since:    cluster.Release{Major: 1, Minor: 2, Patch: 2},
-	Run: func(pass *Pass) {
+	Run: func(pass *lint.Pass) {
 		left := those(slices.Collect(pass.Snapshot.Nodes.All()), func(n *snapshots.Node) bool { return n.Removed || n.Storage == cluster.StorageDisabled })
 		index := referencesTo(pass, left)
 		for _, node := range left {
 			pass.Has(snapshots.EpochMetadata)
-			if n := index.Of(node.ID); node.Removed && n.Needed() || len(n.Nodesets.Only(references.Untrimmed)) > 0 {
+			if n := index.Of(node.ID); node.Removed && n.Needed() || len(n.Nodesets.Only(noderefs.Untrimmed)) > 0 {
 				pass.Report(tooEarly(pass, node, index))
 			}
 		}
 	},
 })
 
-func tooEarly(pass *Pass, node *snapshots.Node, index *references.Index) Finding {
+func tooEarly(pass *lint.Pass, node *snapshots.Node, index *noderefs.Index) lint.Finding {
 	n := index.Of(node.ID)
 	listed, places := usesOf(n)
-	needs, left := ToLeave(pass.Condition, index, n, true), "removed"
+	needs, left := health.ToLeave(pass.Condition, index, n, true), "removed"
 	if !node.Removed {
 		left = "disabled"
-		needs[condition.ReadAgain] = condition.Nodes(n.ID)
+		needs[health.ReadAgain] = health.Nodes(n.ID)
 	}
-	finding := Finding{
-		Subject:  subjectNode(node),
-		Says:     "was " + left + " too early: " + whatNeeds(pass, n, "it"),
-		Together: "were " + left + " too early: " + whatNeeds(pass, n, "each of them"),
-		Observed: "still listed by " + listed,
-		Expected: "a node that leaves when nothing lists it any more",
-		Why:      "The copies on it are gone. Their records have fewer copies than configured.",
-		At:       node.At,
-		Related:  places,
-		Steps:    needs.Steps(pass.Snapshot),
+	finding := lint.Finding{
+		Subject:      subjectNode(node),
+		Phrase:       "was " + left + " too early: " + whatNeeds(pass, n, "it"),
+		PluralPhrase: "were " + left + " too early: " + whatNeeds(pass, n, "each of them"),
+		Observed:     "still listed by " + listed,
+		Expected:     "a node that leaves when nothing lists it any more",
+		Why:          "The copies on it are gone. Their records have fewer copies than configured.",
+		At:           node.At,
+		Related:      places,
+		Steps:        needs.Steps(pass.Snapshot),
 	}
 	if !node.Removed {
 		finding.Why = "Restate does not read the copies on it any more. Their records have fewer copies than configured."

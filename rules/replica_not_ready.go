@@ -5,34 +5,35 @@ import (
 	"slices"
 	"time"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/worlds"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "replica-not-ready",
-	Severity: Warning,
-	Category: Partitions,
+	Severity: lint.Warning,
+	Category: lint.Partitions,
 	Since:    cluster.Release{Major: 1, Minor: 4},
-	Needs:    []snapshots.Kind{snapshots.EpochMetadata},
-	Options: []Option{{
+	Requires: []snapshots.Kind{snapshots.EpochMetadata},
+	Options: []lint.Option{{
 		Name: "max-minutes", Default: 10, Min: 1, Max: 60 * 24 * 365,
 		Doc: "How many minutes new replicas may take to catch up.",
 	}},
-	Run: func(pass *Pass) {
+	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot
 		patience, now := time.Duration(pass.Option("max-minutes"))*time.Minute, captureTime(s)
 		report := func(id cluster.PartitionID, node cluster.NodeID, says, together, observed, why string, at snapshots.Position) {
-			f := Finding{
-				Subject: Subject{Partition: &id}, Says: says, Together: together, Observed: observed, Expected: "copies that are ready on all their nodes", Why: why, At: at,
-				Steps: []Step{listPartitions},
+			f := lint.Finding{
+				Subject: lint.Subject{Partition: &id}, Phrase: says, PluralPhrase: together, Observed: observed, Expected: "copies that are ready on all their nodes", Why: why, At: at,
+				Steps: []lint.Step{listPartitions},
 			}
 			if node != 0 {
 				f.Subject.Node = new(node)
 				f.Steps = append(f.Steps, readLog(node, say("It says why the copy does not start.")))
-				pass.logged(&f, node, &id)
+				addLogEvidence(pass, &f, node, &id)
 			}
 			pass.Report(f)
 		}
@@ -42,7 +43,7 @@ var _ = register(Rule{
 			id := epoch.Partition
 			if modern && (!named(epoch) || len(epoch.Current.ReplicaSet) == 0 && epoch.PlacementFreeze == nil) {
 				report(id, 0, "has no nodes in the metadata", "have no nodes in the metadata", "no replica set",
-					"The cluster has to choose them anew. A node of Restate 1.3 or older may have dropped them.", wholeDocument(epoch.Document))
+					"The cluster has to choose them anew. A node of Restate 1.3 or older may have dropped them.", lint.WholeDocument(epoch.Document))
 			}
 			if next := epoch.Next; next != nil && !next.ModifiedAt.IsZero() && now.Sub(next.ModifiedAt) > patience {
 				waited := fmt.Sprintf(" waited %s for new copies", wording.Count(int(now.Sub(next.ModifiedAt).Minutes()), "minute"))
@@ -64,7 +65,7 @@ var _ = register(Rule{
 				state := string(p.ReplayStatus)
 				if p.Broken != "" {
 					state = "parked: " + p.Broken
-				} else if late, known := worlds.IsLate(s, id, p.Node.ID); !starting(p) || known && !late {
+				} else if late, known := sim.IsLate(s, id, p.Node.ID); !starting(p) || known && !late {
 					continue
 				}
 				report(id, p.Node.ID, fmt.Sprintf("has a copy on %v that does not get ready", p.Node.ID), fmt.Sprintf("have copies on %v that do not get ready", p.Node.ID), state,

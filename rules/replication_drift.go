@@ -3,20 +3,21 @@ package rules
 import (
 	"fmt"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "replication-drift",
-	Severity: Warning,
-	Category: Logs,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Run: func(pass *Pass) {
-		pass.requires(pass.Snapshot.Logs != nil, snapshots.BifrostConfig)
-		if pass.requires(pass.Snapshot.Partitions != nil, snapshots.PartitionTable) {
+	Severity: lint.Warning,
+	Category: lint.Logs,
+	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Run: func(pass *lint.Pass) {
+		pass.Requires(pass.Snapshot.Logs != nil, snapshots.BifrostConfig)
+		if pass.Requires(pass.Snapshot.Partitions != nil, snapshots.PartitionTable) {
 			pass.Has(snapshots.EpochMetadata)
 		}
 		checkLogDrift(pass)
@@ -26,7 +27,7 @@ var _ = register(Rule{
 })
 
 // checkDeclared reports the setting default-replication if the cluster has less. Restate reads it only when it creates a cluster.
-func checkDeclared(pass *Pass) {
+func checkDeclared(pass *lint.Pass) {
 	configured := defaultReplication(pass)
 	if configured.Copies() < 2 {
 		return
@@ -37,15 +38,15 @@ func checkDeclared(pass *Pass) {
 			return false
 		}
 		argument := replicationArgument(declared)
-		pass.Report(Finding{
-			Subject:  subjectSetting("default-replication"),
+		pass.Report(lint.Finding{
+			Subject:  lint.SubjectSetting("default-replication"),
 			Title:    fmt.Sprintf("The settings ask for replication %v, and the cluster has %v", declared, configured),
 			Observed: "default-replication = " + declared.String(),
 			Expected: "the same replication in the settings and in the cluster",
 			Why:      "Restate reads this setting only when it creates a cluster. New records have fewer copies than somebody relies on.",
 			At:       at,
-			Related:  see(pass.Snapshot.Logs.DefaultProvider.At, "the default log replication is %v", configured),
-			Steps:    []Step{{Command: say("restatectl config set --log-replication {} --partition-replication {}", argument, argument)}},
+			Related:  lint.See(pass.Snapshot.Logs.DefaultProvider.At, "the default log replication is %v", configured),
+			Steps:    []lint.Step{{Command: say("restatectl config set --log-replication {} --partition-replication {}", argument, argument)}},
 		})
 		return true
 	}
@@ -61,7 +62,7 @@ func checkDeclared(pass *Pass) {
 	}
 }
 
-func checkLogDrift(pass *Pass) {
+func checkLogDrift(pass *lint.Pass) {
 	configured := defaultReplication(pass)
 	if !selectNodeset(pass, configured).Possible() {
 		return
@@ -74,7 +75,7 @@ func checkLogDrift(pass *Pass) {
 		switch tail := log.Tail(); {
 		case tail == nil || tail.Placement == nil && !tail.Undecodable():
 		case tail.Placement == nil || tail.Placement.Replication.Copies() == 0:
-			pass.Lacks(snapshots.BifrostConfig)
+			pass.MarkMissing(snapshots.BifrostConfig)
 		case tail.Placement.Replication.Weaker(configured) && (!several || tail.Placement.Replication.Copies() > 1):
 			behind = append(behind, log)
 			observed = append(observed, fmt.Sprintf("log %d with %v", log.ID, tail.Placement.Replication))
@@ -83,19 +84,19 @@ func checkLogDrift(pass *Pass) {
 	if len(observed) == 0 {
 		return
 	}
-	pass.Report(Finding{
-		Subject:  subjectDocument(snapshots.BifrostConfig, ""),
+	pass.Report(lint.Finding{
+		Subject:  lint.SubjectDocument(snapshots.BifrostConfig, ""),
 		Title:    wording.Counted(len(observed), "log", "is", "are") + " replicated less than configured",
 		Observed: wording.And(observed),
 		Expected: "the default replication " + configured.String(),
 		Why:      "New records have fewer copies, or copies in fewer zones, than somebody relies on.",
 		At:       behind[0].ReplicationAt(len(behind[0].Segments) - 1),
-		Related:  see(pass.Snapshot.Logs.DefaultProvider.At, "the default log replication is %v", configured),
-		Steps:    []Step{{Command: reconfigure(logIDs(behind)...)}},
+		Related:  lint.See(pass.Snapshot.Logs.DefaultProvider.At, "the default log replication is %v", configured),
+		Steps:    []lint.Step{{Command: reconfigure(logIDs(behind)...)}},
 	})
 }
 
-func checkPartitionDrift(pass *Pass) {
+func checkPartitionDrift(pass *lint.Pass) {
 	table := pass.Snapshot.Partitions
 	if table == nil || table.Replication.Copies() == 0 || replicasUnsatisfiable(pass, table) {
 		return // not captured, everywhere, not stated, or impossible
@@ -106,8 +107,8 @@ func checkPartitionDrift(pass *Pass) {
 	})
 	for _, epochs := range grouped(behind, func(epoch *snapshots.Epoch) bool { return epoch.PlacementFreeze != nil }) {
 		first, ids := epochs[0], mapped(epochs, func(epoch *snapshots.Epoch) cluster.PartitionID { return epoch.Partition })
-		f := Finding{
-			Subject: subjectDocument(snapshots.PartitionTable, ""),
+		f := lint.Finding{
+			Subject: lint.SubjectDocument(snapshots.PartitionTable, ""),
 			Title:   wording.Counted(len(ids), "partition", "is", "are") + " replicated less than configured",
 			Observed: wording.And(mapped(epochs, func(epoch *snapshots.Epoch) string {
 				return fmt.Sprintf("partition %d with %v", epoch.Partition, epoch.Current.Replication)
@@ -115,16 +116,16 @@ func checkPartitionDrift(pass *Pass) {
 			Expected: "the partition replication " + table.Replication.String(),
 			Why:      "They have fewer copies, or copies in fewer zones, than somebody relies on.",
 			At:       first.Current.ReplicationAt,
-			Related:  see(table.ReplicationAt, "the partition replication is %v", table.Replication),
-			Steps:    []Step{{Do: say("Restate 1.4 to 1.7.2 needs this. Later releases do it by themselves."), Command: say("restatectl partitions reconfigure --id {}", first.Partition)}},
+			Related:  lint.See(table.ReplicationAt, "the partition replication is %v", table.Replication),
+			Steps:    []lint.Step{{Do: say("Restate 1.4 to 1.7.2 needs this. Later releases do it by themselves."), Command: say("restatectl partitions reconfigure --id {}", first.Partition)}},
 		}
 		if first.PlacementFreeze != nil {
 			f.Subject.Part = "frozen"
 			f.Why = "Nothing changes that until somebody unfreezes the placement."
 			for _, epoch := range shown(epochs) {
-				f.see(epoch.PlacementFreeze.At, "partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason)
+				f.AddRelated(epoch.PlacementFreeze.At, "partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason)
 			}
-			f.Steps = pass.steps(condition.UnfreezePlacement, condition.Partitions(ids...))
+			f.Steps = stepsFor(pass, health.UnfreezePlacement, health.Partitions(ids...))
 		}
 		pass.Report(f)
 	}

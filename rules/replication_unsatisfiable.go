@@ -5,39 +5,40 @@ import (
 	"slices"
 	"strconv"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "replication-unsatisfiable",
-	Severity: Error,
-	Category: Logs,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Run: func(pass *Pass) {
-		if pass.Condition.Stray() {
+	Severity: lint.Error,
+	Category: lint.Logs,
+	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Run: func(pass *lint.Pass) {
+		if pass.Condition.SelfProvisioned() {
 			return // more nodes are missing than replication
 		}
-		if pass.requires(pass.Snapshot.Logs != nil, snapshots.BifrostConfig) {
+		if pass.Requires(pass.Snapshot.Logs != nil, snapshots.BifrostConfig) {
 			checkLogReplication(pass)
 		}
-		if pass.requires(pass.Snapshot.Partitions != nil, snapshots.PartitionTable) {
+		if pass.Requires(pass.Snapshot.Partitions != nil, snapshots.PartitionTable) {
 			checkPartitionReplication(pass)
 		}
 	},
 })
 
-func checkLogReplication(pass *Pass) {
+func checkLogReplication(pass *lint.Pass) {
 	logs, replication := pass.Snapshot.Logs, defaultReplication(pass)
 	selection := selectNodeset(pass, replication)
 	if replication.Copies() == 0 || selection.Possible() {
 		return
 	}
 	candidates := writers(pass)
-	f := Finding{
-		Subject:  subjectDocument(snapshots.BifrostConfig, ""),
+	f := lint.Finding{
+		Subject:  lint.SubjectDocument(snapshots.BifrostConfig, ""),
 		Title:    "No log can get a new segment: ",
 		Observed: "log servers in state read-write: " + wording.And(candidates),
 		Expected: "log servers that can hold the default replication " + replication.String(),
@@ -46,22 +47,22 @@ func checkLogReplication(pass *Pass) {
 		Steps:    alternatives(lowerReplication(pass, cluster.RoleLogServer, replication, candidates)...),
 	}
 	soon := pass.Snapshot.Nodes.Candidates(func(node *snapshots.Node) bool {
-		return node.MayTakeSegments() || node.Has(cluster.RoleLogServer) && node.Storage == cluster.StorageProvisioning
+		return node.IsNodesetCandidate() || node.Has(cluster.RoleLogServer) && node.Storage == cluster.StorageProvisioning
 	})
 	if cluster.SelectNodeset(soon, replication, 0).Possible() {
-		f.Severity = Warning
+		f.Severity = lint.Warning
 		f.Observed += "; others are still provisioning and would make up for it"
 	}
 	// The store may not know yet which logs are closed.
-	closed := logsThat(pass.Snapshot.InUse().Logs, func(log *snapshots.Log) bool { return log.Tail() != nil && log.Tail().Kind == snapshots.SealMarker })
+	closed := logsThat(pass.Snapshot.EffectiveMetadata().Logs, func(log *snapshots.Log) bool { return log.Tail() != nil && log.Tail().Kind == snapshots.SealMarker })
 	if n := len(closed); n > 0 {
 		f.Title = "No log can be written: "
-		if n < logs.Len() || !pass.Whole(snapshots.BifrostConfig) {
+		if n < logs.Len() || !pass.IsComplete(snapshots.BifrostConfig) {
 			f.Title = fmt.Sprintf("%d of %s cannot be written: ", n, wording.Count(logs.Len(), "log"))
 		}
 		f.Why = "Restate accepted this setting, then closed the logs."
-		f.see(closed[0].SegmentAt(len(closed[0].Segments)-1), "log %d is closed", closed[0].ID)
-		f.Steps = append(f.Steps, Step{Do: say("Open logs that are still closed then."), Command: reconfigure(logIDs(closed)...)})
+		f.AddRelated(closed[0].SegmentAt(len(closed[0].Segments)-1), "log %d is closed", closed[0].ID)
+		f.Steps = append(f.Steps, lint.Step{Do: say("Open logs that are still closed then."), Command: reconfigure(logIDs(closed)...)})
 	}
 	if len(selection.Missing) > 0 {
 		f.Title += needsMore(selection.Missing)
@@ -69,7 +70,7 @@ func checkLogReplication(pass *Pass) {
 		f.Title += idList(selection.Unlocated) + " has no zone, and the default replication needs one"
 		f.Steps = alternatives(
 			way{"give each node a zone", do("Set the option `location` of {} and restart.", idList(selection.Unlocated))},
-			way{"go on without these nodes", []Step{{Command: condition.NoNewRecords.Command(condition.Nodes(selection.Unlocated...))}}},
+			way{"go on without these nodes", []lint.Step{{Command: health.NoNewRecords.Command(health.Nodes(selection.Unlocated...))}}},
 		)
 	}
 	pass.Report(f)
@@ -84,7 +85,7 @@ func needsMore(missing []cluster.Shortfall) string {
 	return "each needs " + want + ", and there " + wording.Agree(missing[0].Have, "is ", "are ") + have
 }
 
-func checkPartitionReplication(pass *Pass) {
+func checkPartitionReplication(pass *lint.Pass) {
 	table := pass.Snapshot.Partitions
 	if !replicasUnsatisfiable(pass, table) {
 		return
@@ -96,8 +97,8 @@ func checkPartitionReplication(pass *Pass) {
 	})
 	left := pass.Snapshot.Nodes.Registered(workerLeaves)
 	selection := cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(takes), table.Replication)
-	f := Finding{
-		Subject:  subjectDocument(snapshots.PartitionTable, ""),
+	f := lint.Finding{
+		Subject:  lint.SubjectDocument(snapshots.PartitionTable, ""),
 		Title:    "No partition can get new copies: " + needsMore(selection.Missing),
 		Observed: "workers in state active: " + wording.And(candidates),
 		Expected: "workers that can hold the partition replication " + table.Replication.String(),
@@ -107,25 +108,25 @@ func checkPartitionReplication(pass *Pass) {
 	f.Observed += ifAny(selection.Unlocated, "; without the zone that the replication needs: "+idList(selection.Unlocated))
 	ways := lowerReplication(pass, cluster.RoleWorker, table.Replication, candidates)
 	if cluster.SelectReplicas(pass.Snapshot.Nodes.Members(idsOf(slices.Concat(candidates, left))), table.Replication).Possible() {
-		ways = append([]way{{"take the workers back", []Step{{Command: condition.KeepWorker.Command(condition.Nodes(idsOf(left)...))}}}}, ways...)
+		ways = append([]way{{"take the workers back", []lint.Step{{Command: health.KeepWorker.Command(health.Nodes(idsOf(left)...))}}}}, ways...)
 	}
 	f.Steps = alternatives(ways...)
 	if cluster.SelectReplicas(soon, table.Replication).Possible() {
-		f.Severity = Warning
+		f.Severity = lint.Warning
 		f.Observed += "; others are still provisioning and would make up for it"
 	}
 	pass.Report(f)
 }
 
 // replicasUnsatisfiable reports whether the workers in service cannot meet the partition replication.
-func replicasUnsatisfiable(pass *Pass, table *snapshots.Partitions) bool {
+func replicasUnsatisfiable(pass *lint.Pass, table *snapshots.Partitions) bool {
 	return table.Replication.Copies() > 0 && workerStatesRecorded(pass) &&
 		!cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(pass.Snapshot.Nodes.TakesPartitions()), table.Replication).Possible()
 }
 
 // lowerReplication are the ways to a replication that the candidates meet: one that asks for less, and, where it is about
 // zones or regions, more of those.
-func lowerReplication(pass *Pass, role cluster.Role, replication cluster.Replication, candidates []*snapshots.Node) (ways []way) {
+func lowerReplication(pass *lint.Pass, role cluster.Role, replication cluster.Replication, candidates []*snapshots.Node) (ways []way) {
 	server, what := "log servers", "log"
 	lowered := cluster.LowerForLogs
 	if role == cluster.RoleWorker {
@@ -139,9 +140,9 @@ func lowerReplication(pass *Pass, role cluster.Role, replication cluster.Replica
 		}
 		command := say("restatectl config set --{}-replication {}", what, replicationArgument(lower))
 		if role == cluster.RoleLogServer && lower.Zone+lower.Region > 0 { // as the plan has it
-			command = condition.LowerReplication.Command(condition.About{Text: lower.String()})
+			command = health.LowerReplication.Command(health.Args{Text: lower.String()})
 		}
-		ways = append(ways, way{when, []Step{{Command: command}}})
+		ways = append(ways, way{when, []lint.Step{{Command: command}}})
 	}
 	if replication.Zone == 0 && replication.Region == 0 {
 		if len(ways) == 0 {
@@ -149,7 +150,7 @@ func lowerReplication(pass *Pass, role cluster.Role, replication cluster.Replica
 		}
 		return ways
 	}
-	return append(ways, way{"have more " + server, []Step{
+	return append(ways, way{"have more " + server, []lint.Step{
 		{Do: say("Add {} where there are none yet: there {} in {} and {}.", server, wording.Agree(len(candidates), "is ", "are ")+wording.Count(len(candidates), "node"), domainList(candidates, cluster.ZoneScope), domainList(candidates, cluster.RegionScope))},
 	}})
 }

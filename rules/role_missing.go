@@ -4,25 +4,26 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "role-missing",
-	Severity: Error,
-	Category: Nodes,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Run: func(pass *Pass) {
-		nodes := pass.nodes()
+	Severity: lint.Error,
+	Category: lint.Nodes,
+	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Run: func(pass *lint.Pass) {
+		nodes := registeredNodes(pass)
 		if len(nodes) == 0 {
 			return
 		}
 		if inMigration(nodes) {
-			pass.Report(Finding{
-				Severity: Warning,
-				Subject:  subjectDocument(snapshots.NodesConfig, "migration"),
+			pass.Report(lint.Finding{
+				Severity: lint.Warning,
+				Subject:  lint.SubjectDocument(snapshots.NodesConfig, "migration"),
 				Title:    "The metadata store is being migrated: no request is processed",
 				Observed: "only the roles admin and metadata-server on " + wording.And(nodes),
 				Expected: "workers and log servers",
@@ -32,7 +33,7 @@ var _ = register(Rule{
 			})
 			return
 		}
-		pass.requires(pass.Snapshot.Logs != nil, snapshots.BifrostConfig)
+		pass.Requires(pass.Snapshot.Logs != nil, snapshots.BifrostConfig)
 		newest := slices.MaxFunc(nodes, func(a, b *snapshots.Node) int { return a.Release.Compare(b.Release) }).Release
 		for _, duty := range []struct {
 			role   cluster.Role
@@ -47,8 +48,8 @@ var _ = register(Rule{
 			if !duty.needed || slices.ContainsFunc(nodes, func(node *snapshots.Node) bool { return node.Has(duty.role) }) {
 				continue
 			}
-			pass.Report(Finding{
-				Subject:  subjectDocument(snapshots.NodesConfig, string(duty.role)),
+			pass.Report(lint.Finding{
+				Subject:  lint.SubjectDocument(snapshots.NodesConfig, string(duty.role)),
 				Title:    fmt.Sprintf("No node has the role %s", duty.role),
 				Observed: wording.Count(len(nodes), "node") + " without it",
 				Expected: fmt.Sprintf("nodes with the role %s", duty.role),

@@ -1,36 +1,37 @@
 package rules
 
 import (
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "role-state-mismatch",
-	Severity: Warning,
-	Category: Nodes,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Run: func(pass *Pass) {
-		nodes := pass.nodes()
+	Severity: lint.Warning,
+	Category: lint.Nodes,
+	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Run: func(pass *lint.Pass) {
+		nodes := registeredNodes(pass)
 		if inMigration(nodes) {
 			return
 		}
 		workers := workerStatesRecorded(pass)
 		for _, node := range nodes {
-			report := func(says, observed, why string, at snapshots.Position, remedy condition.Row) {
-				pass.Report(Finding{
+			report := func(says, observed, why string, at snapshots.Position, remedy health.Template) {
+				pass.Report(lint.Finding{
 					Subject:  subjectNode(node),
-					Says:     says,
+					Phrase:   says,
 					Observed: observed,
 					Expected: "roles and states that fit together",
 					Why:      why,
 					At:       at,
-					Related:  see(node.RolesAt, "the roles of %v", node.ID),
+					Related:  lint.See(node.RolesAt, "the roles of %v", node.ID),
 					Steps:    do(remedy, node),
 				})
 			}
-			logServer, read := node.Has(cluster.RoleLogServer), condition.Row("Read the log of {}. It says why the role does not start.")
+			logServer, read := node.Has(cluster.RoleLogServer), health.Template("Read the log of {}. It says why the role does not start.")
 			switch {
 			case logServer && node.Storage == cluster.StorageProvisioning:
 				report("never started as a log server", "storage state provisioning", "It has the role, but no log writes to it.", node.StorageAt, read)

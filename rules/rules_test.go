@@ -19,14 +19,14 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/upgrade"
-	"restate-lint/internal/testrocksdb"
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/wording"
 )
 
 // A testCase is one small capture and what one rule makes of it. It is a txtar archive in testdata/<rule id>: the
@@ -160,11 +160,11 @@ func spaces(t *testing.T, size string) []byte {
 }
 
 // check runs one rule over a capture and prints what the file `want` should hold.
-func check(t *testing.T, rule *rules.Rule, files fstest.MapFS, target cluster.Release, set map[string]int64) (*analyze.Result, []string) {
+func check(t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.Release, set map[string]int64) (*analyze.Result, []string) {
 	t.Helper()
-	snapshot, _ := reading.Read("case", files, fileNames(files)...)
-	result := analyze.Check(snapshot, []*rules.Rule{rule},
-		analyze.Options{Target: target, Settings: map[string]rules.Settings{rule.ID: {Options: set}}})
+	snapshot, _ := load.Read("case", files, fileNames(files)...)
+	result := analyze.Check(snapshot, []*lint.Rule{rule},
+		analyze.Options{Target: target, Settings: map[string]lint.Settings{rule.ID: {Options: set}}})
 	if err := result.Locate(); err != nil {
 		t.Fatal(err)
 	}
@@ -236,8 +236,8 @@ func TestCasesGiveTheFindingsTheyName(t *testing.T) {
 }
 
 // told is everything that a reader gets from a finding.
-func told(f rules.Finding) string {
-	lines := append([]string{f.Message, "expected: " + f.Expected, "at: " + f.At.Pointer}, condition.Lines(f.Steps, "# ")...)
+func told(f lint.Finding) string {
+	lines := append([]string{f.Message, "expected: " + f.Expected, "at: " + f.At.Pointer}, health.Lines(f.Steps, "# ")...)
 	for _, related := range f.Related {
 		lines = append(lines, "see: "+related.Message)
 	}
@@ -245,7 +245,7 @@ func told(f rules.Finding) string {
 }
 
 // complete checks that a finding has everything that a reader needs.
-func complete(t *testing.T, f rules.Finding) {
+func complete(t *testing.T, f lint.Finding) {
 	t.Helper()
 	switch {
 	case f.Title == "" || f.Message == "" || f.Expected == "" && f.Observed == "":
@@ -303,7 +303,7 @@ func TestEveryRuleIsUndecidedWithoutWhatItNeeds(t *testing.T) {
 		if rule == nil || !isFound(c.want) {
 			continue
 		}
-		for _, kind := range rule.Needs {
+		for _, kind := range rule.Requires {
 			t.Run(fmt.Sprintf("%s/%s/without %s", c.rule, c.name, kind), func(t *testing.T) {
 				without := fstest.MapFS{}
 				for name, file := range c.files {
@@ -323,7 +323,7 @@ func TestEveryRuleIsUndecidedWithoutWhatItNeeds(t *testing.T) {
 
 func holds(t *testing.T, name string, file *fstest.MapFile, kind snapshots.Kind) bool {
 	t.Helper()
-	s, _ := reading.Read("", fstest.MapFS{name: file}, name)
+	s, _ := load.Read("", fstest.MapFS{name: file}, name)
 	return s.Document(kind) != nil || s.Remembered(kind) || kind == snapshots.ServerConfigs && s.Captured(kind)
 }
 
@@ -356,7 +356,7 @@ func TestEveryRuleDocumentsItself(t *testing.T) {
 
 func TestNoPageIsWithoutARule(t *testing.T) {
 	pages, err := filepath.Glob("docs/*")
-	if want := len(rules.All()) + len(upgrade.Gates()); err != nil || len(pages) != want {
+	if want := len(rules.All()); err != nil || len(pages) != want {
 		t.Errorf("%d pages for %d rules and gates: %v", len(pages), want, err)
 	}
 }
@@ -377,9 +377,9 @@ func TestNoFolderOfCasesIsWithoutARule(t *testing.T) {
 // not find in the whole of it, but for the rules that are about such captures. And location-inconsistent says itself what
 // replication-unsatisfiable says where the default replication is known.
 func TestUnreadableLogsMakeNoRuleFindMore(t *testing.T) {
-	var selected []*rules.Rule
+	var selected []*lint.Rule
 	for _, rule := range rules.All() {
-		if rule.Category != rules.Capture && rule.ID != "metadata-corrupt" && rule.ID != "location-inconsistent" {
+		if rule.Category != lint.Capture && rule.ID != "metadata-corrupt" && rule.ID != "location-inconsistent" {
 			selected = append(selected, rule)
 		}
 	}
@@ -411,7 +411,7 @@ func TestUnreadableLogsMakeNoRuleFindMore(t *testing.T) {
 	}
 }
 
-func fingerprints(t *testing.T, files fstest.MapFS, selected []*rules.Rule) (list []string) {
+func fingerprints(t *testing.T, files fstest.MapFS, selected []*lint.Rule) (list []string) {
 	t.Helper()
 	for _, f := range analyzed(t, files, selected).Findings {
 		list = append(list, f.Fingerprint)
@@ -421,34 +421,34 @@ func fingerprints(t *testing.T, files fstest.MapFS, selected []*rules.Rule) (lis
 
 // The same goes for all that a rule finds.
 func TestFindingsOfARuleAreCountedBeyondThoseThatAreKept(t *testing.T) {
-	const each = rules.FindingsOfLog / 2
+	const each = lint.FindingsOfLog / 2
 	var logs []string
-	for id := range 2 * rules.FindingsOfRule / each {
+	for id := range 2 * lint.FindingsOfRule / each {
 		logs = append(logs, fmt.Sprintf(`[%d,{"chain":[%s]}]`, id, strings.Repeat(`,[]`, each)[1:]))
 	}
 	text := `{"version":1,"logs":[` + strings.Join(logs, ",") + `]}`
 	small, _ := check(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(text)}}, cluster.Release{}, nil)
-	if most := 2*rules.FindingsOfLog + len(text)/rules.BytesOfFinding; len(small.Findings) != most {
+	if most := 2*lint.FindingsOfLog + len(text)/lint.BytesOfFinding; len(small.Findings) != most {
 		t.Errorf("%d findings are kept of %d bytes, want %d", len(small.Findings), len(text), most)
 	}
-	text += strings.Repeat(" ", rules.FindingsOfRule*rules.BytesOfFinding)
+	text += strings.Repeat(" ", lint.FindingsOfRule*lint.BytesOfFinding)
 	result, _ := check(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(text)}}, cluster.Release{}, nil)
-	if total := result.Outcomes[0].Findings; total != 2*rules.FindingsOfRule || len(result.Findings) != rules.FindingsOfRule {
+	if total := result.Outcomes[0].Findings; total != 2*lint.FindingsOfRule || len(result.Findings) != lint.FindingsOfRule {
 		t.Errorf("%d findings are counted and %d kept", total, len(result.Findings))
 	}
 }
 
 // Of a log that is broken all over, the first findings are kept in their order, and all are counted.
 func TestFindingsOfALogAreCountedBeyondThoseThatAreKept(t *testing.T) {
-	const segments = 3 * rules.FindingsOfLog
+	const segments = 3 * lint.FindingsOfLog
 	chain := strings.Repeat(`,[]`, segments)[1:]
 	logs := fmt.Sprintf(`{"version":1,"logs":[[1,{"chain":[%s]}],[0,{"chain":[%[1]s]}]]}`, chain)
 	result, _ := check(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(logs)}}, cluster.Release{}, nil)
-	if total := result.Outcomes[0].Findings; total != 2*segments || len(result.Findings) != 2*rules.FindingsOfLog {
+	if total := result.Outcomes[0].Findings; total != 2*segments || len(result.Findings) != 2*lint.FindingsOfLog {
 		t.Errorf("%d findings are counted and %d kept", total, len(result.Findings))
 	}
 	for i, f := range result.Findings {
-		if want := fmt.Sprintf("/logs/%d/1/chain/%d", 1-i/rules.FindingsOfLog, i%rules.FindingsOfLog); !strings.HasPrefix(f.At.Pointer, want) {
+		if want := fmt.Sprintf("/logs/%d/1/chain/%d", 1-i/lint.FindingsOfLog, i%lint.FindingsOfLog); !strings.HasPrefix(f.At.Pointer, want) {
 			t.Errorf("finding %d is at %s, not %s", i, f.At.Pointer, want)
 		}
 	}
@@ -461,7 +461,7 @@ func TestStepsOfFindings(t *testing.T) {
 	for _, c := range loadCases(t) {
 		result, _ := check(t, rules.Find(c.rule), c.files, c.target, c.options)
 		for _, f := range result.Findings {
-			steps := strings.Join(condition.Lines(f.Steps, "- "), "\n  ")
+			steps := strings.Join(health.Lines(f.Steps, "- "), "\n  ")
 			if alike := c.rule + numbers.ReplaceAllString(steps, ""); steps != "" && !said[alike] {
 				said[alike] = true
 				fmt.Fprintf(&text, "== %s: %s\n  %s\n", c.rule, f.Title, steps)

@@ -3,28 +3,29 @@ package rules
 import (
 	"fmt"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "schema-unreadable",
-	Severity: Error,
-	Category: Services,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Run: func(pass *Pass) {
+	Severity: lint.Error,
+	Category: lint.Services,
+	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Run: func(pass *lint.Pass) {
 		s, release := pass.Snapshot, effectiveRelease(pass)
-		f := Finding{Subject: subjectDocument(snapshots.SchemaRegistry, ""), At: wholeDocument(s.Nodes.Document)}
+		f := lint.Finding{Subject: lint.SubjectDocument(snapshots.SchemaRegistry, ""), At: lint.WholeDocument(s.Nodes.Document)}
 		if s.Schema != nil {
-			f.At = wholeDocument(s.Schema)
+			f.At = lint.WholeDocument(s.Schema)
 		}
 		blind := s.Nodes.Registered(func(node *snapshots.Node) bool { return !s.ReadsSchema(node.Release) })
 		switch {
 		case s.CompactSchema && !s.ReadsSchema(release) && (!pass.Target.IsZero() || len(blind) > 0):
 			f.Title = fmt.Sprintf("No partition can start: Restate %v cannot read the service registry", release)
 			f.Steps = do("Start all nodes with Restate 1.8.1 or newer again.")
-			if pass.Target.IsZero() && len(blind) < len(pass.nodes()) {
-				f.Severity = Warning
+			if pass.Target.IsZero() && len(blind) < len(registeredNodes(pass)) {
+				f.Severity = lint.Warning
 				f.Steps = do("Start {} with Restate 1.8.1 or newer again.", wording.And(blind))
 				f.Title = fmt.Sprintf("%s cannot start partitions: Restate %v cannot read the service registry", wording.And(blind), release)
 			}
@@ -36,10 +37,10 @@ var _ = register(Rule{
 			f.Why = "It has not changed since."
 			f.Steps = do("Start a node with Restate 1.7 once. It converts the registry.")
 			if !release.AtLeast(1, 8, 0) {
-				f.Severity = Warning
+				f.Severity = lint.Warning
 			}
 		default:
-			pass.requires(s.Registry != nil || s.CompactSchema || s.HasNoSchema(), snapshots.SchemaRegistry)
+			pass.Requires(s.Registry != nil || s.CompactSchema || s.HasNoSchema(), snapshots.SchemaRegistry)
 			return
 		}
 		pass.Report(f)

@@ -4,21 +4,22 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "secrets-in-snapshot",
-	Severity: Warning,
-	Category: Capture,
-	Needs:    []snapshots.Kind{snapshots.SchemaRegistry},
-	Run: func(pass *Pass) {
+	Severity: lint.Warning,
+	Category: lint.Capture,
+	Requires: []snapshots.Kind{snapshots.SchemaRegistry},
+	Run: func(pass *lint.Pass) {
 		registry := pass.Snapshot.Registry
-		report := func(subject Subject, of string, secrets []schema.Secret) {
+		report := func(subject lint.Subject, of string, secrets []schema.Secret) {
 			places := slices.Compact(mapped(secrets, func(secret schema.Secret) string { return secret.What }))
-			pass.Report(Finding{
+			pass.Report(lint.Finding{
 				Subject:  subject,
 				Title:    fmt.Sprintf("The capture seems to contain a secret of %s: %s", of, wording.And(places)),
 				Observed: wording.And(places) + " (the value is not shown)",
@@ -30,11 +31,11 @@ var _ = register(Rule{
 		}
 		for i := range registry.Deployments {
 			if d := &registry.Deployments[i]; len(d.Secrets) > 0 {
-				report(Subject{Deployment: d.ID.String()}, "deployment "+d.ID.String(), d.Secrets)
+				report(lint.Subject{Deployment: d.ID.String()}, "deployment "+d.ID.String(), d.Secrets)
 			}
 		}
 		for _, secrets := range grouped(registry.Secrets, func(secret schema.Secret) string { return secret.Of }) {
-			report(subjectDocument(snapshots.SchemaRegistry, partName(secrets[0].Of)), secrets[0].Of, secrets)
+			report(lint.SubjectDocument(snapshots.SchemaRegistry, partName(secrets[0].Of)), secrets[0].Of, secrets)
 		}
 	},
 })

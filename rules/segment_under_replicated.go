@@ -4,22 +4,23 @@ import (
 	"fmt"
 	"slices"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "segment-under-replicated",
-	Severity: Warning,
-	Category: Logs,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
-	Run: func(pass *Pass) {
+	Severity: lint.Warning,
+	Category: lint.Logs,
+	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
+	Run: func(pass *lint.Pass) {
 		for log, i := range segments(pass) {
 			placement := log.Segments[i].Placement
-			if copies := placement.Replication.Copies(); !pass.requires(copies > 0, snapshots.BifrostConfig) || placement.Count.Distinct < copies {
+			if copies := placement.Replication.Copies(); !pass.Requires(copies > 0, snapshots.BifrostConfig) || placement.Count.Distinct < copies {
 				continue // it never had enough nodes: metadata-corrupt says so
 			}
-			if placement.Count.Lost == 0 || pass.Enough(log, 1) {
+			if placement.Count.Lost == 0 || pass.SkipIfAtLimit(log, 1) {
 				continue
 			}
 			members := pass.Snapshot.Nodes.Members(placement.Nodeset)
@@ -29,9 +30,9 @@ var _ = register(Rule{
 				continue
 			}
 			have, want := shortfalls(missing)
-			f := Finding{
+			f := lint.Finding{
 				Subject:  subjectSegment(log, i),
-				Says:     "has too few copies left",
+				Phrase:   "has too few copies left",
 				Nodeset:  cluster.Describe(members),
 				Observed: have + " with its records",
 				Expected: "at least " + want,
@@ -41,8 +42,8 @@ var _ = register(Rule{
 				Steps:    segmentSteps(pass, log, i),
 			}
 			if len(left) == 0 {
-				f.Severity = Error
-				f.Says = "has no usable copy left"
+				f.Severity = lint.Error
+				f.Phrase = "has no usable copy left"
 				f.Why = "Its records are lost, unless its partition has processed all of them."
 			}
 			reportSegment(pass, log, i, f)

@@ -6,27 +6,28 @@ import (
 	"strings"
 	"time"
 
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/serverlog"
 )
 
 // repairs are what to do about the reasons that servers log.
-var repairs = map[serverlog.Reason]Step{
+var repairs = map[serverlog.Reason]lint.Step{
 	serverlog.DiskFull:      {Do: say("Free space on its disk, then restart the server.")},
 	serverlog.NewerMetadata: {Do: say("Start the newer release on all nodes again.")},
 }
 
 // readLog is the step to read the log of a node.
-func readLog(node fmt.Stringer, says condition.Text) Step {
-	return Step{Need: condition.ReadNodeLog, Do: slices.Concat(say("Read the log of {}.", node), says)}
+func readLog(node fmt.Stringer, says health.Message) lint.Step {
+	return lint.Step{Need: health.ReadNodeLog, Do: slices.Concat(say("Read the log of {}.", node), says)}
 }
 
 // logged adds to a finding what a server log says about a node, or about a partition on any node: why it does not work, and since when. Nobody
 // has to read that log any more.
-func (p *Pass) logged(f *Finding, node cluster.NodeID, partition *cluster.PartitionID) {
-	i := slices.IndexFunc(p.Snapshot.Troubles, func(t serverlog.Message) bool {
+func addLogEvidence(p *lint.Pass, f *lint.Finding, node cluster.NodeID, partition *cluster.PartitionID) {
+	i := slices.IndexFunc(p.Snapshot.UnresolvedErrors, func(t serverlog.Message) bool {
 		if partition != nil {
 			return t.Kind == serverlog.ProcessorFailed && t.ID == uint32(*partition) && (node == 0 || t.By.Node.ID == node)
 		}
@@ -35,24 +36,24 @@ func (p *Pass) logged(f *Finding, node cluster.NodeID, partition *cluster.Partit
 	if i < 0 {
 		return
 	}
-	t := &p.Snapshot.Troubles[i]
+	t := &p.Snapshot.UnresolvedErrors[i]
 	f.Why = strings.TrimSpace(fmt.Sprintf("The log of %v says why, since %s UTC: %v. %s", t.By.Node.ID, t.At.UTC().Format(time.DateTime), t.Reason, f.Why))
-	f.see(t.Source.At(t.Offset, ""), "the log says why")
-	f.Steps = slices.DeleteFunc(slices.Clone(f.Steps), func(s Step) bool { return s.Need == condition.ReadNodeLog })
+	f.AddRelated(t.Source.At(t.Offset, ""), "the log says why")
+	f.Steps = slices.DeleteFunc(slices.Clone(f.Steps), func(s lint.Step) bool { return s.Need == health.ReadNodeLog })
 	if t.Reason == serverlog.ForeignSnapshots {
-		f.Steps = append(p.steps(condition.TheirSnapshots, condition.About{}), f.Steps...)
+		f.Steps = append(stepsFor(p, health.TheirSnapshots, health.Args{}), f.Steps...)
 	}
 	if t.About != "" {
-		f.Steps = p.steps(condition.EndInvocation, condition.About{Partitions: []cluster.PartitionID{*partition}, Text: t.About})
+		f.Steps = stepsFor(p, health.EndInvocation, health.Args{Partitions: []cluster.PartitionID{*partition}, Text: t.About})
 	}
 	if remedy, known := repairs[t.Reason]; known {
-		f.Steps = append([]Step{remedy}, f.Steps...)
+		f.Steps = append([]lint.Step{remedy}, f.Steps...)
 	}
 }
 
 // blamesOther reports whether a server logs why it does not start a partition, and the reason is not the missing log.
-func (p *Pass) blamesOther(partition *snapshots.Partition) bool {
-	return slices.ContainsFunc(p.Snapshot.Troubles, func(t serverlog.Message) bool {
+func blamesOther(p *lint.Pass, partition *snapshots.Partition) bool {
+	return slices.ContainsFunc(p.Snapshot.UnresolvedErrors, func(t serverlog.Message) bool {
 		return t.Kind == serverlog.ProcessorFailed && t.ID == uint32(partition.ID)
 	})
 }

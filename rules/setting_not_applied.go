@@ -7,19 +7,20 @@ import (
 	"strconv"
 	"strings"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/settings"
+	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "setting-not-applied",
-	Severity: Warning,
-	Category: Nodes,
-	Needs:    []snapshots.Kind{snapshots.ServerConfigs, snapshots.LiveConfig},
-	Run: func(pass *Pass) {
+	Severity: lint.Warning,
+	Category: lint.Nodes,
+	Requires: []snapshots.Kind{snapshots.ServerConfigs, snapshots.LiveConfig},
+	Run: func(pass *lint.Pass) {
 		live := pass.Snapshot.Live
 		for _, config := range pass.Snapshot.Configs {
 			if config.Container != nil {
@@ -53,16 +54,16 @@ var _ = register(Rule{
 				if file := readsFile(pass.Snapshot, id); file != "" {
 					sentence = say("{} reads {}. If that is this file, restart it. If not, change that one. If nothing changes then, a variable or flag sets the value.", id, file)
 				}
-				pass.Report(Finding{
-					Subject:  Subject{Node: &id, NodeName: config.NodeName},
-					Says:     "runs without the new " + wording.And(settings) + " of restate.toml",
-					Together: "run without the new " + wording.And(settings) + " of restate.toml",
-					Observed: id.String() + " has another value of " + wording.And(settings),
-					Expected: "the values of " + config.Source.Name.String(),
-					Why:      "The server did not take over the file, or reads another one.",
-					At:       config.At(settings[0]),
-					Related:  see(settingOf(pass, id, settings[0]).At(), "what %v runs with", id),
-					Steps:    []Step{restart(pass, sentence, pass.Snapshot.Nodes.Get(id))},
+				pass.Report(lint.Finding{
+					Subject:      lint.Subject{Node: &id, NodeName: config.NodeName},
+					Phrase:       "runs without the new " + wording.And(settings) + " of restate.toml",
+					PluralPhrase: "run without the new " + wording.And(settings) + " of restate.toml",
+					Observed:     id.String() + " has another value of " + wording.And(settings),
+					Expected:     "the values of " + config.Source.Name.String(),
+					Why:          "The server did not take over the file, or reads another one.",
+					At:           config.At(settings[0]),
+					Related:      lint.See(settingOf(pass, id, settings[0]).At(), "what %v runs with", id),
+					Steps:        []lint.Step{restart(pass, sentence, pass.Snapshot.Nodes.Get(id))},
 				})
 			}
 		}
@@ -72,14 +73,14 @@ var _ = register(Rule{
 // runsAs reports whether a node runs with the value that a file has: sizes and durations have many spellings. known is false for values that
 // cannot be compared.
 func runsAs(running *snapshots.Setting, value any) (same, known bool) {
-	if running.Is(settings.Redacted) {
+	if running.Is(serverconfig.Redacted) {
 		return false, false
 	}
 	switch value := value.(type) {
 	case bool:
 		return running.Is(strconv.FormatBool(value)), true
 	case int64:
-		return running.Is(strconv.FormatInt(value, 10)) || value >= 0 && running.Is(settings.FormatSize(uint64(value))), true
+		return running.Is(strconv.FormatInt(value, 10)) || value >= 0 && running.Is(serverconfig.FormatSize(uint64(value))), true
 	case []any:
 		known = running.Key == snapshots.MetadataAddresses
 		return known && maps.Equal(endpointSet(value), endpointSet(running.Texts())), known
@@ -88,10 +89,10 @@ func runsAs(running *snapshots.Setting, value any) (same, known bool) {
 			return true, true
 		}
 		forms := []string{value} // 5m may be five minutes or five megabytes
-		if bytes, ok := settings.ParseSize(value); ok {
-			forms = append(forms, settings.FormatSize(bytes))
+		if bytes, ok := serverconfig.ParseSize(value); ok {
+			forms = append(forms, serverconfig.FormatSize(bytes))
 		}
-		if duration, ok := settings.ParseDuration(value); ok {
+		if duration, ok := serverconfig.ParseDuration(value); ok {
 			forms = append(forms, text.FormatDuration(duration))
 		}
 		if slices.Contains(comparedTexts, running.Key) {
@@ -131,11 +132,11 @@ var ofANode = []string{"node-name", "cluster-name", "force-node-id", "location",
 	"advertised-address", "advertised-host", "log-filter", "log-format", "log-disable-ansi-codes"}
 
 // runsWith reports whether a configuration is that of a node. One without a name is that of all.
-func runsWith(live *snapshots.Live, config *settings.Server, id cluster.NodeID) bool {
+func runsWith(live *snapshots.Live, config *serverconfig.Server, id cluster.NodeID) bool {
 	return config.NodeName == "" || slices.ContainsFunc(live.SettingsOf("node-name"), func(s *snapshots.Setting) bool { return s.Node == id && s.Is(string(config.NodeName)) })
 }
 
 // overridden reports whether a variable, or a captured compose file or manifest, sets something besides the files.
 func overridden(s *snapshots.Snapshot, setting string) bool {
-	return slices.Contains(s.Overridden, setting) || slices.ContainsFunc(s.Configs, func(c *settings.Server) bool { return c.Container != nil && c.Has(setting) })
+	return slices.Contains(s.Overridden, setting) || slices.ContainsFunc(s.Configs, func(c *serverconfig.Server) bool { return c.Container != nil && c.Has(setting) })
 }

@@ -10,17 +10,18 @@ import (
 	"strconv"
 	"strings"
 
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/settings"
+	"restate-lint/snapshots/serverconfig"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "settings-contradictory",
-	Severity: Error,
-	Category: Nodes,
-	Run: func(pass *Pass) {
+	Severity: lint.Error,
+	Category: lint.Nodes,
+	Run: func(pass *lint.Pass) {
 		if !pass.Snapshot.OnlySettings() {
 			return // running nodes know better
 		}
@@ -33,7 +34,7 @@ var _ = register(Rule{
 	},
 })
 
-func checkRelations(pass *Pass, config *settings.Server) {
+func checkRelations(pass *lint.Pass, config *serverconfig.Server) {
 	special := []contradiction{{
 		setting: sharedPort(config), says: "has a port that the server uses already", expected: "three different ports",
 		do: say("Choose another port: 5122 is for nodes, 9070 for the admin API, 8080 for requests."),
@@ -43,7 +44,7 @@ func checkRelations(pass *Pass, config *settings.Server) {
 	}}
 	for _, c := range slices.Concat(special, contradictions) {
 		if c.setting != "" && config.Has(c.setting) && c.in(config) {
-			reportSetting(pass, config, c.setting, Finding{Severity: c.severity, Says: c.says, Expected: c.expected, Why: cmp.Or(c.why, stops), Steps: []Step{{Do: c.do}}})
+			reportSetting(pass, config, c.setting, lint.Finding{Severity: c.severity, Phrase: c.says, Expected: c.expected, Why: cmp.Or(c.why, stops), Steps: []lint.Step{{Do: c.do}}})
 		}
 	}
 }
@@ -52,15 +53,15 @@ func checkRelations(pass *Pass, config *settings.Server) {
 type contradiction struct {
 	setting, is         string
 	while               values
-	severity            Severity
+	severity            lint.Severity
 	says, expected, why string
-	do                  condition.Text
+	do                  health.Message
 }
 
 // values are patterns by settings or variables, as fits takes them. What nobody set is "none".
 type values map[string]string
 
-func (c contradiction) in(config *settings.Server) bool {
+func (c contradiction) in(config *serverconfig.Server) bool {
 	for other, pattern := range c.while {
 		if !fits(config, other, pattern) {
 			return false
@@ -70,7 +71,7 @@ func (c contradiction) in(config *settings.Server) bool {
 }
 
 // fits reports whether the value of a setting is known and matches a pattern, or does not match one that begins with "!".
-func fits(config *settings.Server, setting, pattern string) bool {
+func fits(config *serverconfig.Server, setting, pattern string) bool {
 	value, wanted := "none", true
 	switch {
 	case config.Refused(setting):
@@ -81,13 +82,13 @@ func fits(config *settings.Server, setting, pattern string) bool {
 		value = "true"
 	case config.Has(setting) || config.Reads(setting) || config.Container != nil && config.Container.Open:
 		return false // it comes from elsewhere
-	case config.Container == nil && settings.Find(setting) == nil:
+	case config.Container == nil && serverconfig.Find(setting) == nil:
 		return false // a file does not tell of variables
 	}
 	if rest, ok := strings.CutPrefix(pattern, "!"); ok {
 		pattern, wanted = rest, false
 	}
-	return !settings.Placeholder.MatchString(value) && regexp.MustCompile(pattern).MatchString(value) == wanted
+	return !serverconfig.Placeholder.MatchString(value) && regexp.MustCompile(pattern).MatchString(value) == wanted
 }
 
 const (
@@ -115,7 +116,7 @@ func ofS3(table string, used values) []contradiction {
 		setting: table + "aws-access-key-id", while: while(values{table + "aws-secret-access-key": unset}),
 		says: "has no aws-secret-access-key beside it", expected: "both, or none of them", do: say("Set {}aws-secret-access-key as well.", table),
 	}, {
-		setting: table + "aws-endpoint-url", severity: Warning,
+		setting: table + "aws-endpoint-url", severity: lint.Warning,
 		while: while(values{table + "aws-region": unset, table + "aws-profile": unset, "AWS_REGION": unset, "AWS_DEFAULT_REGION": unset, "AWS_PROFILE": unset}),
 		says:  "has no aws-region beside it", expected: "a region", why: "The server ends at the start, unless it runs in AWS.", do: say("Set {}aws-region as well.", table),
 	}}
@@ -195,7 +196,7 @@ type listener struct {
 var listeners = []listener{{"", "5122", "", "/health"}, {"admin.", "9070", "admin", "/health"}, {"ingress.", "8080", "http-ingress", "/restate/health"}}
 
 // at returns where a part listens, and the setting that says so; no setting where that is the default. Without a host, it listens at all addresses.
-func (l listener) at(config *settings.Server) (setting, host, port string) {
+func (l listener) at(config *serverconfig.Server) (setting, host, port string) {
 	for _, own := range []string{"bind-address", "bind-port"} {
 		setting = l.table + own
 		if !config.Has(setting) {
@@ -214,7 +215,7 @@ func (l listener) at(config *settings.Server) (setting, host, port string) {
 }
 
 // sharedPort returns a setting with a port at which another part of the server listens; empty if there is none.
-func sharedPort(config *settings.Server) string {
+func sharedPort(config *serverconfig.Server) string {
 	if config.Has("use-random-ports") || config.Has("listen-mode") {
 		return ""
 	}
@@ -245,7 +246,7 @@ func (l listener) answers(path string, release cluster.Release) bool {
 }
 
 // checkProbes looks whether the server answers those who ask whether it is well.
-func checkProbes(pass *Pass, config *settings.Server) {
+func checkProbes(pass *lint.Pass, config *serverconfig.Server) {
 	if config.Container == nil {
 		return
 	}
@@ -255,7 +256,7 @@ func checkProbes(pass *Pass, config *settings.Server) {
 			if _, _, port := l.at(config); port != probe.Port || l.answers(probe.Path, release) {
 				continue
 			}
-			pass.Report(Finding{
+			pass.Report(lint.Finding{
 				Subject:  subjectServer(config, "health"),
 				Title:    fmt.Sprintf("%s does not answer %s at port %s", serverName(config), snapshots.Untrusted(probe.Path), probe.Port),
 				Observed: fmt.Sprintf("Restate %v does not know the path there", release),
@@ -269,7 +270,7 @@ func checkProbes(pass *Pass, config *settings.Server) {
 }
 
 // slowHeartbeat returns a setting with which leaders of the metadata store are given up before they say that they live; empty if all is well.
-func slowHeartbeat(config *settings.Server) string {
+func slowHeartbeat(config *serverconfig.Server) string {
 	const election, heartbeat = "metadata-server.raft-election-tick", "metadata-server.raft-heartbeat-tick"
 	ticks := map[string]int64{election: 10, heartbeat: 2}
 	setting := ""

@@ -7,17 +7,18 @@ import (
 	"strconv"
 	"strings"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/settings"
+	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "settings-differ",
-	Severity: Warning,
-	Category: Nodes,
-	Run: func(pass *Pass) {
+	Severity: lint.Warning,
+	Category: lint.Nodes,
+	Run: func(pass *lint.Pass) {
 		if pass.Snapshot.OnlySettings() {
 			for _, together := range plannedClusters(pass) {
 				compareSettings(pass, settingsOfFiles(together))
@@ -28,30 +29,30 @@ var _ = register(Rule{
 			return
 		}
 		nodes := settingsOfNodes(pass)
-		pass.requires(len(nodes) > 0, snapshots.LiveConfig)
+		pass.Requires(len(nodes) > 0, snapshots.LiveConfig)
 		compareSettings(pass, nodes)
 	},
 })
 
-func compareSettings(pass *Pass, nodes []nodeSettings) {
+func compareSettings(pass *lint.Pass, nodes []nodeSettings) {
 	var keys []string
 	for _, node := range nodes {
 		keys = slices.AppendSeq(keys, maps.Keys(node.values))
 	}
-	minors := grouped(pass.nodes(), func(n *snapshots.Node) [2]int { return [2]int{n.Release.Major, n.Release.Minor} })
+	minors := grouped(registeredNodes(pass), func(n *snapshots.Node) [2]int { return [2]int{n.Release.Major, n.Release.Minor} })
 	for _, key := range ascending(keys) {
 		groups := alike(nodes, key)
 		if key == autoProvision {
 			checkProvision(pass, nodes)
 		} else if len(groups) > 1 && len(minors) < 2 {
-			pass.Report(Finding{
-				Subject:  subjectSetting(key),
+			pass.Report(lint.Finding{
+				Subject:  lint.SubjectSetting(key),
 				Title:    "The nodes have different values of " + key,
 				Observed: "one value on " + strings.Join(mapped(groups, nodeNames), ", another one on "),
 				Expected: "one value on all nodes",
 				Why:      "Nodes that must work in the same way do not.",
 				At:       groups[len(groups)-1][0].at(key), // the last value is not empty
-				Steps:    []Step{restart(pass, say("Set {} to the same value on all nodes, and restart them one after the other.", key))},
+				Steps:    []lint.Step{restart(pass, say("Set {} to the same value on all nodes, and restart them one after the other.", key))},
 			})
 		}
 	}
@@ -65,7 +66,7 @@ func alike(nodes []nodeSettings, key string) [][]nodeSettings {
 }
 
 // checkProvision reports several nodes that may make a cluster.
-func checkProvision(pass *Pass, nodes []nodeSettings) {
+func checkProvision(pass *lint.Pass, nodes []nodeSettings) {
 	several := those(nodes, func(n nodeSettings) bool { return n.values[autoProvision] == "true" })
 	if len(several) == 0 || len(several) == 1 && !several[0].several {
 		return
@@ -74,8 +75,8 @@ func checkProvision(pass *Pass, nodes []nodeSettings) {
 		return // nodes with the same etcd or bucket make one cluster, whichever starts first
 	}
 	written := cmp.Or(several[0].provisions, autoProvision)
-	f := Finding{
-		Subject:  subjectSetting(autoProvision),
+	f := lint.Finding{
+		Subject:  lint.SubjectSetting(autoProvision),
 		Title:    nodeNames(several) + " may each start a cluster of their own",
 		Observed: "auto-provision = true on each",
 		Expected: "auto-provision on one node at most",
@@ -84,10 +85,10 @@ func checkProvision(pass *Pass, nodes []nodeSettings) {
 		Steps:    do("Set {} = false on all nodes but one.", written),
 	}
 	if several[0].several {
-		f.Steps = []Step{{Do: say("Set {} = false.", written)}, {Do: say("Once all nodes run, make the cluster."), Command: say("restatectl provision")}}
+		f.Steps = []lint.Step{{Do: say("Set {} = false.", written)}, {Do: say("Once all nodes run, make the cluster."), Command: say("restatectl provision")}}
 	}
-	if pass.Snapshot.OnlySettings() && len(pass.Snapshot.Manifests) > 0 {
-		f.Severity = Error
+	if pass.Snapshot.OnlySettings() && len(pass.Snapshot.DeploymentFiles) > 0 {
+		f.Severity = lint.Error
 	}
 	pass.Report(f)
 }
@@ -118,10 +119,10 @@ func isCompared(key string) bool {
 }
 
 // settingsOfNodes has what the nodes say of their settings. They know best; else their files count.
-func settingsOfNodes(pass *Pass) (nodes []nodeSettings) {
+func settingsOfNodes(pass *lint.Pass) (nodes []nodeSettings) {
 	s := pass.Snapshot
 	if !s.Captured(snapshots.LiveConfig) {
-		return settingsOfFiles(those(s.Configs, func(c *settings.Server) bool { return c.NodeName != "" }))
+		return settingsOfFiles(those(s.Configs, func(c *serverconfig.Server) bool { return c.NodeName != "" }))
 	}
 	places := make(map[cluster.NodeID]int)
 	for i := range s.Live.Settings {
@@ -141,7 +142,7 @@ func settingsOfNodes(pass *Pass) (nodes []nodeSettings) {
 }
 
 // settingsOfFiles has what stands in the configuration of each server.
-func settingsOfFiles(configs []*settings.Server) (nodes []nodeSettings) {
+func settingsOfFiles(configs []*serverconfig.Server) (nodes []nodeSettings) {
 	for _, config := range configs {
 		name, several := servers(config)
 		node := nodeSettings{name, make(map[string]string), config.At, several, config.Written(autoProvision)}

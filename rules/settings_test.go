@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/snapshots/settings"
+	"restate-lint/snapshots/serverconfig"
 )
 
 // Only the table says which settings there are. A rule that names another one would never find anything.
@@ -16,7 +16,7 @@ func TestRulesNameOnlySettingsThatServersKnow(t *testing.T) {
 		names = slices.AppendSeq(append(names, c.setting), maps.Keys(c.while))
 	}
 	for _, name := range names {
-		if isVariable := name == strings.ToUpper(name); settings.Find(name) == nil && !isVariable {
+		if isVariable := name == strings.ToUpper(name); serverconfig.Find(name) == nil && !isVariable {
 			t.Errorf("no server knows %s", name)
 		}
 	}

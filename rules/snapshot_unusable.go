@@ -3,108 +3,109 @@ package rules
 import (
 	"fmt"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/repository"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "snapshot-unusable",
-	Severity: Error,
-	Category: Partitions,
-	Needs:    []snapshots.Kind{snapshots.SnapshotRepository},
-	Run: func(pass *Pass) {
+	Severity: lint.Error,
+	Category: lint.Partitions,
+	Requires: []snapshots.Kind{snapshots.SnapshotRepository},
+	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot
 		for _, kind := range []snapshots.Kind{snapshots.NodesConfig, snapshots.PartitionTable, snapshots.BifrostConfig} {
-			pass.requires(s.Document(kind) != nil, kind)
+			pass.Requires(s.Document(kind) != nil, kind)
 		}
 		foreign := make(map[cluster.PartitionID]bool)
-		belongs := func(o *repository.Origin, more func() Finding) {
+		belongs := func(o *repository.Origin, more func() lint.Finding) {
 			f := foreignOrigin(pass, o)
-			if f.Says == "" {
+			if f.Phrase == "" {
 				f = more()
 			}
-			if id := o.Partition; f.Says != "" && !foreign[id] {
+			if id := o.Partition; f.Phrase != "" && !foreign[id] {
 				foreign[id] = true
 				if o.Under {
 					id = o.Labelled
 				}
-				f.Subject = Subject{Partition: &id}
+				f.Subject = lint.Subject{Partition: &id}
 				f.Why = "No new copy can start from it, or it starts with wrong data."
-				f.Steps = []Step{{Do: say("Check worker.snapshots.destination: each cluster needs a prefix of its own.")}, {Command: createSnapshot(id)}}
+				f.Steps = []lint.Step{{Do: say("Check worker.snapshots.destination: each cluster needs a prefix of its own.")}, {Command: createSnapshot(id)}}
 				if name, fingerprint := s.Foreign(o); name || fingerprint {
-					f.Steps[0] = Step{Do: say("Give this cluster a worker.snapshots.destination of its own, and restart its nodes."), Danger: say("Delete no snapshot: the other cluster needs them.")}
+					f.Steps[0] = lint.Step{Do: say("Give this cluster a worker.snapshots.destination of its own, and restart its nodes."), Warning: say("Delete no snapshot: the other cluster needs them.")}
 				}
 				pass.Report(f)
 			}
 		}
 		for _, latest := range s.Repository.Latest {
-			belongs(&latest.Origin, func() Finding { return aheadOfTail(pass, latest) })
+			belongs(&latest.Origin, func() lint.Finding { return aheadOfTail(pass, latest) })
 			missingFolders(pass, latest)
 			wrongOrder(pass, latest)
 		}
 		for _, stored := range s.Repository.Stored {
-			belongs(&stored.Origin, func() Finding { return otherKeys(pass, stored) })
+			belongs(&stored.Origin, func() lint.Finding { return otherKeys(pass, stored) })
 		}
 	},
 })
 
 // foreignOrigin says why a file of the repository is not one of its partition of this cluster. The finding is empty if it is.
-func foreignOrigin(pass *Pass, o *repository.Origin) (f Finding) {
+func foreignOrigin(pass *lint.Pass, o *repository.Origin) (f lint.Finding) {
 	nodes, partition := pass.Snapshot.Nodes, pass.Snapshot.Partitions.Get(o.Partition)
 	switch name, fingerprint := pass.Snapshot.Foreign(o); {
 	case name:
-		return Finding{
-			Says:     fmt.Sprintf("has snapshots of cluster %s, not %s", o.ClusterName, nodes.ClusterName),
-			Together: fmt.Sprintf("have snapshots of cluster %s, not %s", o.ClusterName, nodes.ClusterName),
-			Observed: fmt.Sprintf("cluster name %q", o.ClusterName),
-			Expected: fmt.Sprintf("cluster name %q", nodes.ClusterName),
-			At:       o.ClusterAt,
+		return lint.Finding{
+			Phrase:       fmt.Sprintf("has snapshots of cluster %s, not %s", o.ClusterName, nodes.ClusterName),
+			PluralPhrase: fmt.Sprintf("have snapshots of cluster %s, not %s", o.ClusterName, nodes.ClusterName),
+			Observed:     fmt.Sprintf("cluster name %q", o.ClusterName),
+			Expected:     fmt.Sprintf("cluster name %q", nodes.ClusterName),
+			At:           o.ClusterAt,
 		}
 	case fingerprint:
-		return Finding{
-			Says:     "has snapshots of another cluster",
-			Together: "have snapshots of another cluster",
-			Observed: fmt.Sprintf("fingerprint %v", o.Fingerprint),
-			Expected: fmt.Sprintf("fingerprint %v", nodes.Fingerprint),
-			At:       o.FingerprintAt,
-			Related:  see(nodes.FingerprintAt, "the cluster has the fingerprint %v", nodes.Fingerprint),
+		return lint.Finding{
+			Phrase:       "has snapshots of another cluster",
+			PluralPhrase: "have snapshots of another cluster",
+			Observed:     fmt.Sprintf("fingerprint %v", o.Fingerprint),
+			Expected:     fmt.Sprintf("fingerprint %v", nodes.Fingerprint),
+			At:           o.FingerprintAt,
+			Related:      lint.See(nodes.FingerprintAt, "the cluster has the fingerprint %v", nodes.Fingerprint),
 		}
 	case o.Under && o.Labelled != o.Partition:
-		return Finding{
-			Says:     fmt.Sprintf("has a snapshot of partition %d", o.Partition),
+		return lint.Finding{
+			Phrase:   fmt.Sprintf("has a snapshot of partition %d", o.Partition),
 			Observed: fmt.Sprintf("partition %d", o.Partition),
 			Expected: fmt.Sprintf("partition %d", o.Labelled),
-			At:       wholeDocument(o.Document),
+			At:       lint.WholeDocument(o.Document),
 		}
 	case partition != nil && o.HasLog && partition.Log != o.Log:
-		return Finding{
-			Says:     fmt.Sprintf("has a snapshot that goes on with log %d, not %d", o.Log, partition.Log),
+		return lint.Finding{
+			Phrase:   fmt.Sprintf("has a snapshot that goes on with log %d, not %d", o.Log, partition.Log),
 			Observed: fmt.Sprintf("log %d", o.Log),
 			Expected: fmt.Sprintf("log %d", partition.Log),
 			At:       o.LogAt,
-			Related:  see(partition.At, "the partition in the table"),
+			Related:  lint.See(partition.At, "the partition in the table"),
 		}
 	}
 	return f
 }
 
-func otherKeys(pass *Pass, stored *repository.StoredSnapshot) (f Finding) {
+func otherKeys(pass *lint.Pass, stored *repository.StoredSnapshot) (f lint.Finding) {
 	partition := pass.Snapshot.Partitions.Get(stored.Partition)
 	if partition == nil || !stored.HasRange || partition.Start == stored.Start && partition.End == stored.End ||
 		pass.Snapshot.Inexact(stored.Document) || pass.Snapshot.Inexact(pass.Snapshot.Partitions.Document) {
 		return f
 	}
-	return Finding{
-		Says:     "has a snapshot with other keys",
+	return lint.Finding{
+		Phrase:   "has a snapshot with other keys",
 		Observed: fmt.Sprintf("keys %d to %d", stored.Start, stored.End),
 		Expected: fmt.Sprintf("keys %d to %d", partition.Start, partition.End),
 		At:       stored.RangeAt,
-		Related:  see(partition.At, "the partition in the table"),
+		Related:  lint.See(partition.At, "the partition in the table"),
 	}
 }
 
-func aheadOfTail(pass *Pass, latest *repository.LatestSnapshot) (f Finding) {
+func aheadOfTail(pass *lint.Pass, latest *repository.LatestSnapshot) (f lint.Finding) {
 	id := cluster.LogID(latest.Partition) // by default both have the same number
 	if partition := pass.Snapshot.Partitions.Get(latest.Partition); partition != nil {
 		id = partition.Log
@@ -114,32 +115,32 @@ func aheadOfTail(pass *Pass, latest *repository.LatestSnapshot) (f Finding) {
 		return f
 	}
 	end := log.Tail().BaseLSN
-	return Finding{
-		Says:     "has a snapshot with more records than its log",
+	return lint.Finding{
+		Phrase:   "has a snapshot with more records than its log",
 		Observed: fmt.Sprintf("min_applied_lsn %d", latest.MinAppliedLSN),
 		Expected: fmt.Sprintf("an LSN below %d", end),
 		At:       latest.At,
-		Related:  see(log.SegmentAt(len(log.Segments)-1), "log %d is sealed at LSN %d", log.ID, end),
+		Related:  lint.See(log.SegmentAt(len(log.Segments)-1), "log %d is sealed at LSN %d", log.ID, end),
 	}
 }
 
 // missingFolders looks for the snapshots that a latest.json names.
-func missingFolders(pass *Pass, latest *repository.LatestSnapshot) {
+func missingFolders(pass *lint.Pass, latest *repository.LatestSnapshot) {
 	kept := pass.Snapshot.Repository
 	missing := func(s *repository.PartitionSnapshot) bool {
 		folder, known := kept.Folder(latest, s.Path)
-		return s.Path != "" && pass.requires(known, snapshots.SnapshotRepository) && !folder.Metadata && pass.Snapshot.Captured(snapshots.SnapshotRepository)
+		return s.Path != "" && pass.Requires(known, snapshots.SnapshotRepository) && !folder.Metadata && pass.Snapshot.Captured(snapshots.SnapshotRepository)
 	}
-	finding := func(which, says, together string, s *repository.PartitionSnapshot) Finding {
-		return Finding{
-			Subject:  Subject{Partition: &latest.Partition, Part: which},
-			Says:     says,
-			Together: together,
-			Observed: fmt.Sprintf("partition %d: no %s/metadata.json", latest.Partition, s.Path),
-			Expected: "the folder of the snapshot, with its metadata.json",
-			Why:      "No new copy of the partition can start from it.",
-			At:       s.At,
-			Steps:    []Step{{Do: say("Create a snapshot while a node that holds the partition runs."), Command: createSnapshot(latest.Partition)}, listPartitions},
+	finding := func(which, says, together string, s *repository.PartitionSnapshot) lint.Finding {
+		return lint.Finding{
+			Subject:      lint.Subject{Partition: &latest.Partition, Part: which},
+			Phrase:       says,
+			PluralPhrase: together,
+			Observed:     fmt.Sprintf("partition %d: no %s/metadata.json", latest.Partition, s.Path),
+			Expected:     "the folder of the snapshot, with its metadata.json",
+			Why:          "No new copy of the partition can start from it.",
+			At:           s.At,
+			Steps:        []lint.Step{{Do: say("Create a snapshot while a node that holds the partition runs."), Command: createSnapshot(latest.Partition)}, listPartitions},
 		}
 	}
 	if missing(&latest.PartitionSnapshot) {
@@ -150,13 +151,13 @@ func missingFolders(pass *Pass, latest *repository.LatestSnapshot) {
 		if size == 0 {
 			f.Observed = fmt.Sprintf("%s is missing or empty", file.Name)
 		}
-		f.see(of.FilesAt, "the files of the snapshot")
+		f.AddRelated(of.FilesAt, "the files of the snapshot")
 		pass.Report(f)
 	}
 	for i := range latest.Retained {
 		if s := &latest.Retained[i]; s.Path != latest.Path && missing(s) {
 			f := finding("retained", "is without an older snapshot", "are without older snapshots", s)
-			f.Severity = Warning
+			f.Severity = lint.Warning
 			f.Why = "The log is not trimmed beyond it, and nobody can go back to it."
 			pass.Report(f)
 			return
@@ -164,20 +165,20 @@ func missingFolders(pass *Pass, latest *repository.LatestSnapshot) {
 	}
 }
 
-func wrongOrder(pass *Pass, latest *repository.LatestSnapshot) {
+func wrongOrder(pass *lint.Pass, latest *repository.LatestSnapshot) {
 	for i, s := range latest.Retained {
 		if i == 0 && s.ID == latest.ID || i > 0 && s.MinAppliedLSN <= latest.Retained[i-1].MinAppliedLSN {
 			continue
 		}
-		pass.Report(Finding{
-			Severity: Warning,
-			Subject:  Subject{Partition: &latest.Partition, Part: "order"},
-			Says:     "has its snapshots listed in the wrong order",
+		pass.Report(lint.Finding{
+			Severity: lint.Warning,
+			Subject:  lint.Subject{Partition: &latest.Partition, Part: "order"},
+			Phrase:   "has its snapshots listed in the wrong order",
 			Observed: fmt.Sprintf("snapshot %s, up to LSN %d, in place %d", s.ID, s.MinAppliedLSN, i+1),
 			Expected: "the latest snapshot first, and then older ones",
 			Why:      "Somebody edited latest.json, or two clusters write it.",
 			At:       s.At,
-			Steps:    []Step{{Command: createSnapshot(latest.Partition)}},
+			Steps:    []lint.Step{{Command: createSnapshot(latest.Partition)}},
 		})
 		return
 	}

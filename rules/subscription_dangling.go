@@ -3,16 +3,17 @@ package rules
 import (
 	"fmt"
 
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/schema"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "subscription-dangling",
-	Severity: Warning,
-	Category: Services,
-	Needs:    []snapshots.Kind{snapshots.SchemaRegistry},
-	Run: func(pass *Pass) {
+	Severity: lint.Warning,
+	Category: lint.Services,
+	Requires: []snapshots.Kind{snapshots.SchemaRegistry},
+	Run: func(pass *lint.Pass) {
 		registry := pass.Snapshot.Registry
 		services := make(map[snapshots.Untrusted]*schema.ServiceRevision)
 		for _, list := range registry.Serving() {
@@ -24,7 +25,7 @@ var _ = register(Rule{
 			subscription := &registry.Subscriptions[i]
 			service, missing := services[subscription.Service], "service "+subscription.Service.String()
 			switch {
-			case !pass.requires(subscription.Service != "", snapshots.SchemaRegistry):
+			case !pass.Requires(subscription.Service != "", snapshots.SchemaRegistry):
 				continue
 			case service == nil:
 			case subscription.Handler != "" && len(service.Handlers) > 0 && !service.Has(subscription.Handler):
@@ -32,14 +33,14 @@ var _ = register(Rule{
 			default:
 				continue
 			}
-			pass.Report(Finding{
-				Subject:  subjectDocument(snapshots.SchemaRegistry, subscription.ID.String()),
+			pass.Report(lint.Finding{
+				Subject:  lint.SubjectDocument(snapshots.SchemaRegistry, subscription.ID.String()),
 				Title:    fmt.Sprintf("Kafka subscription %s delivers to the %s, which does not exist", subscription.ID, missing),
 				Observed: "no " + missing,
 				Expected: "a service and handler that are registered",
 				Why:      "The records of the topic are not delivered.",
 				At:       subscription.At,
-				Steps:    []Step{{Command: say("restate subscriptions list")}},
+				Steps:    []lint.Step{{Command: say("restate subscriptions list")}},
 			})
 		}
 	},

@@ -5,19 +5,20 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
 )
 
-var _ = register(Rule{
+var _ = register(lint.Rule{
 	ID:       "version-skew",
-	Severity: Error,
-	Category: Nodes,
-	Needs:    []snapshots.Kind{snapshots.NodesConfig},
-	Run: func(pass *Pass) {
+	Severity: lint.Error,
+	Category: lint.Nodes,
+	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes
-		running := those(pass.nodes(), func(n *snapshots.Node) bool { return !pass.Condition.IsSilent(n.ID) })
+		running := those(registeredNodes(pass), func(n *snapshots.Node) bool { return !pass.Condition.IsSilent(n.ID) })
 		silent := those(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
 		running = slices.DeleteFunc(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
 		if len(running) == 0 {
@@ -29,32 +30,32 @@ var _ = register(Rule{
 		oldest, newest := first.Release, last.Release
 		behind := slices.Concat(releases[:len(releases)-1]...)
 		runs := mapped(shown(releases), func(of []*snapshots.Node) string { return fmt.Sprint(wording.Say(of, "runs ", "run "), of[0].Release) })
-		f := Finding{
-			Subject:  subjectDocument(snapshots.NodesConfig, "releases"),
+		f := lint.Finding{
+			Subject:  lint.SubjectDocument(snapshots.NodesConfig, "releases"),
 			Title:    strings.Join(runs, "; "),
 			Observed: wording.Count(len(releases), "release"),
 			Expected: "one release on all nodes",
 			At:       first.ReleaseAt,
-			Related:  see(last.ReleaseAt, "%v runs %v", last.ID, newest),
-			Steps:    []Step{restart(pass, say("Upgrade {} to {}{}.", wording.And(behind), newest, inTurn(behind)), behind...)},
+			Related:  lint.See(last.ReleaseAt, "%v runs %v", last.ID, newest),
+			Steps:    []lint.Step{restart(pass, say("Upgrade {} to {}{}.", wording.And(behind), newest, inTurn(behind)), behind...)},
 		}
 		switch apart := newest.Minor - oldest.Minor; {
 		case len(nodes.Features) > 0 && oldest.Major == 1 && oldest.Minor < 7:
 			f.Why = fmt.Sprintf("Restate %v deletes the feature %s when it writes metadata. Requests that ran once can then run again.", oldest, strings.Join(nodes.Features, ", "))
-			f.see(nodes.FeaturesAt, "the features of the cluster")
+			f.AddRelated(nodes.FeaturesAt, "the features of the cluster")
 			old := releases[0]
-			f.Steps = []Step{restart(pass, say("Restart {} with Restate 1.7 or later{}.", wording.And(old), inTurn(old)), old...)}
+			f.Steps = []lint.Step{restart(pass, say("Restart {} with Restate 1.7 or later{}.", wording.And(old), inTurn(old)), old...)}
 		case newest.Major != oldest.Major || apart > 1:
 			f.Why = "They may not understand each other. Older nodes can delete settings of the cluster."
 		case apart == 1:
-			f.Severity = Warning
+			f.Severity = lint.Warning
 			f.Why = "That is fine during an upgrade, but not for long."
 		case len(silent) > 0:
-			f.Severity = Note
+			f.Severity = lint.Note
 			f.Title = fmt.Sprintf("%s no release; others run %v", wording.Say(silent, "states", "state"), newest)
 			f.Why = "Such a node runs 1.5 or older, or a node of 1.5 wrote the nodes configuration last."
 			f.At = silent[0].ReleaseAt
-			f.Steps = []Step{{Do: say("On each of these nodes, see which release it runs."), Command: say("restate-server --version")}}
+			f.Steps = []lint.Step{{Do: say("On each of these nodes, see which release it runs."), Command: say("restate-server --version")}}
 		default:
 			return
 		}

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
 )
 
 // idList names nodes in ascending order, whatever order they are given in.

@@ -11,7 +11,7 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// Emptied returns the log servers whose older records are gone although nobody says so, each with the sealed segments that lost
+// WipedLogServers returns the log servers whose older records are gone although nobody says so, each with the sealed segments that lost
 // a copy. Such a server runs, with a log store that somebody emptied. Away are servers without records of some segments that may just have been down while
 // others wrote them: that is legal, and nothing in the capture tells it from a lost disk.
 //
@@ -20,7 +20,7 @@ import (
 // behind the missing ones do not clear a server: it may have got them since it was emptied.
 //
 // A server that lacks records which it sequenced itself, in an earlier run, had confirmed them: its disk was restored from an older copy.
-func (s *Snapshot) Emptied() (emptied, away map[cluster.NodeID][]cluster.LogletID) {
+func (s *Snapshot) WipedLogServers() (emptied, away map[cluster.NodeID][]cluster.LogletID) {
 	emptied, away = make(map[cluster.NodeID][]cluster.LogletID), make(map[cluster.NodeID][]cluster.LogletID)
 	if s.Live == nil || len(s.Live.Loglets) == 0 {
 		return emptied, away
@@ -72,7 +72,7 @@ const fewRecords = 16
 
 // restored reports whether a log server lacks records that it sequenced in an earlier run.
 func (w *LogletWorker) restored() bool {
-	return w.Sequencer.ID == w.Node.ID && w.Sequencer.Generation < w.Node.Generation && !w.Closed && w.GlobalTail > w.LocalTail+fewRecords
+	return w.Sequencer.ID == w.Node.ID && w.Sequencer.Generation < w.Node.Generation && !w.RejectsWrites && w.GlobalTail > w.LocalTail+fewRecords
 }
 
 // Restored reports whether the disk of a node was restored from an older copy.
@@ -86,9 +86,9 @@ type Contradiction struct {
 	Stored, Said Position
 }
 
-// TwoClusters returns why the captured nodes configuration cannot be of the cluster whose nodes answered; nil if it can be. A node changes its
+// ClusterMismatch returns why the captured nodes configuration cannot be of the cluster whose nodes answered; nil if it can be. A node changes its
 // name and address only when it starts, and its generation only grows.
-func (s *Snapshot) TwoClusters() *Contradiction {
+func (s *Snapshot) ClusterMismatch() *Contradiction {
 	if s.Nodes == nil || s.Live == nil || s.Remembered(NodesConfig) {
 		return nil
 	}

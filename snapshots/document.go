@@ -64,9 +64,9 @@ const (
 	InvalidValue     = text.InvalidValue
 )
 
-// An Oddity is a value of a document that is not as Restate writes it.
-type Oddity struct {
-	text.Oddity
+// An Anomaly is a value of a document that is not as Restate writes it.
+type Anomaly struct {
+	text.Anomaly
 	Document *Document
 }
 

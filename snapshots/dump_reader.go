@@ -10,7 +10,7 @@ import (
 
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
-	"restate-lint/snapshots/stores/wire"
+	"restate-lint/snapshots/internal/wire"
 	"restate-lint/snapshots/text"
 )
 
@@ -18,10 +18,10 @@ import (
 type dump struct {
 	documents []*draft
 	manifest  Manifest
-	sights    []Sight
+	sights    []Observation
 	gaps      []Gap
 
-	w       *text.Window
+	w       *text.Scanner
 	source  *Source
 	tables  *resultReader
 	sampled *resultReader // has each table from the first sample that has it
@@ -31,7 +31,7 @@ type dump struct {
 const mostSamples = 16
 
 // startsDump reports whether the object that comes next is a dump. Its fields may come in any order.
-func startsDump(w *text.Window) bool {
+func startsDump(w *text.Scanner) bool {
 	return hasField(w, "written_by", "idents", "dialed", "nodes_probed")
 }
 
@@ -137,7 +137,7 @@ func decoded(v gjson.Result) []byte {
 // ident takes over the own report of a node: an IdentResponse, in protobuf.
 func (d *dump) ident(id cluster.NodeID, v gjson.Result, at row) {
 	said := wire.Protobuf(decoded(v))
-	sight := Sight{row: at, Of: cluster.GenerationalNodeID{ID: id, Generation: uint32(said.Message(2).Number(2))}, State: Alive, Asked: true, Outside: true}
+	sight := Observation{row: at, Target: cluster.GenerationalNodeID{ID: id, Generation: uint32(said.Message(2).Number(2))}, State: Alive, Direct: true, FromClient: true}
 	if said.Number(1) == 3 {
 		sight.State = FailingOver
 	}
@@ -187,7 +187,7 @@ func (d *dump) sample(n int) error {
 		now.tails[worker.Loglet] = max(now.tails[worker.Loglet], worker.GlobalTail)
 	}
 	for _, p := range sample.live.Processors {
-		now.applied[replica{p.Partition, p.Node.ID}] = p.Applied
+		now.applied[replica{p.Partition, p.Node.ID}] = p.LastAppliedLSN
 	}
 	d.tables.live.moments = append(d.tables.live.moments, now)
 	d.sampled.adopt(sample)
@@ -206,7 +206,7 @@ func (r *resultReader) clusterState(encoded []byte, at int64) {
 	state := wire.Protobuf(encoded)
 	for _, entry := range state.Messages(4) {
 		of, known := r.result(tableOfKind(LiveNodes), at), entry.Message(2)
-		alive, node := known.Message(1), LiveNode{row: row{document: of.Document, offset: at}, ID: cluster.NodeID(entry.Number(1))}
+		alive, node := known.Message(1), NodeStatus{row: row{document: of.Document, offset: at}, ID: cluster.NodeID(entry.Number(1))}
 		if r.live.rows() >= maxRows {
 			of.damage("the cluster state has too many nodes")
 			break
@@ -224,17 +224,17 @@ func (r *resultReader) clusterState(encoded []byte, at int64) {
 				of.damage("the cluster state has too many partitions")
 				break
 			}
-			r.live.Processors = append(r.live.Processors, Processor{
-				row:          row{document: of.Document, offset: at},
-				Partition:    cluster.PartitionID(entry.Number(1)),
-				Node:         cluster.GenerationalNodeID{ID: node.ID, Generation: node.Generation},
-				Effective:    runModes[said.Number(3)],
-				ReplayStatus: replayStates[said.Number(9)],
-				LeaderEpoch:  cluster.LeaderEpoch(said.Message(4).Number(1)),
-				Applied:      cluster.LSN(said.Message(6).Number(1)),
-				Archived:     cluster.LSN(said.Message(12).Number(1)),
-				Reported:     timestamp(said.Message(1)),
-				Idle:         r.live.idle(timestamp(said.Message(1)), timestamp(said.Message(7))),
+			r.live.Processors = append(r.live.Processors, ProcessorStatus{
+				row:            row{document: of.Document, offset: at},
+				Partition:      cluster.PartitionID(entry.Number(1)),
+				Node:           cluster.GenerationalNodeID{ID: node.ID, Generation: node.Generation},
+				Effective:      runModes[said.Number(3)],
+				ReplayStatus:   replayStates[said.Number(9)],
+				LeaderEpoch:    cluster.LeaderEpoch(said.Message(4).Number(1)),
+				LastAppliedLSN: cluster.LSN(said.Message(6).Number(1)),
+				ArchivedLSN:    cluster.LSN(said.Message(12).Number(1)),
+				Reported:       timestamp(said.Message(1)),
+				Idle:           r.live.idle(timestamp(said.Message(1)), timestamp(said.Message(7))),
 			})
 		}
 	}

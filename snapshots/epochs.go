@@ -74,7 +74,7 @@ type PartitionConfiguration struct {
 
 // decodeEpoch makes the epoch metadata of a document. It is nil if the partition is unknown: before a leader was chosen, only the key or the
 // file name tells it.
-func decodeEpoch(d *documents.Draft) *Epoch {
+func decodeEpoch(d *documents.RawDocument) *Epoch {
 	stored, isStored := documents.EpochKey(d.StoreKey)
 	named, isNamed := documents.EpochKey(documents.KeyOf(string(d.Source.Name)))
 	if isStored {

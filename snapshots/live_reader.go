@@ -36,7 +36,7 @@ func (of *result) damage(reason string) {
 
 // A resultReader reads the results of `restatectl sql` in one source: arrays of rows, or a row on each line.
 type resultReader struct {
-	w       *text.Window
+	w       *text.Scanner
 	source  *Source
 	live    *Live
 	results []*result
@@ -51,7 +51,7 @@ type resultReader struct {
 const rowHead = 4 << 10
 
 // hasField reports whether the object that comes next has one of the fields in its head.
-func hasField(w *text.Window, names ...string) bool {
+func hasField(w *text.Scanner, names ...string) bool {
 	c, _ := w.Peek()
 	head := w.Ahead(rowHead)
 	head = head[:min(len(head), rowHead)]
@@ -62,7 +62,7 @@ func hasField(w *text.Window, names ...string) bool {
 
 // startsRow reports whether the object that comes next is a row: it says which partition, log or node it is about, and is no document of a
 // repository, which does so too.
-func startsRow(w *text.Window) bool {
+func startsRow(w *text.Scanner) bool {
 	return !hasField(w, "version", "cluster_name") && hasField(w, "plain_node_id", "partition_id", "log_id")
 }
 

@@ -97,22 +97,22 @@ func (l *Live) addProcessor(c *cells) bool {
 		return false
 	}
 	reported := c.time("updated_at")
-	l.Processors = append(l.Processors, Processor{
-		row:          c.row,
-		Partition:    partition,
-		Node:         node,
-		Effective:    cluster.Mode(c.Cell("effective_mode").Word()),
-		ReplayStatus: cluster.ReplayStatus(c.Cell("replay_status").Word()),
-		Broken:       c.Cell("broken_reason").Word(),
-		Features:     c.words("enabled_features"),
-		LeaderEpoch:  leaderEpoch(c.Cell("leader_epoch")),
-		Applied:      text.Uint[cluster.LSN](c.Cell("applied_log_lsn")),
-		Durable:      text.Uint[cluster.LSN](c.Cell("durable_log_lsn")),
-		Archived:     text.Uint[cluster.LSN](c.Cell("archived_log_lsn")),
-		Reported:     reported,
-		Idle:         l.idle(reported, c.time("last_record_applied_at")),
-		Rules:        text.Uint[cluster.Version](c.Cell("applied_rule_book_version")),
-		Services:     text.Uint[cluster.Version](c.Cell("applied_schema_version")),
+	l.Processors = append(l.Processors, ProcessorStatus{
+		row:            c.row,
+		Partition:      partition,
+		Node:           node,
+		Effective:      cluster.Mode(c.Cell("effective_mode").Word()),
+		ReplayStatus:   cluster.ReplayStatus(c.Cell("replay_status").Word()),
+		Broken:         c.Cell("broken_reason").Word(),
+		Features:       c.words("enabled_features"),
+		LeaderEpoch:    leaderEpoch(c.Cell("leader_epoch")),
+		LastAppliedLSN: text.Uint[cluster.LSN](c.Cell("applied_log_lsn")),
+		Durable:        text.Uint[cluster.LSN](c.Cell("durable_log_lsn")),
+		ArchivedLSN:    text.Uint[cluster.LSN](c.Cell("archived_log_lsn")),
+		Reported:       reported,
+		Idle:           l.idle(reported, c.time("last_record_applied_at")),
+		Rules:          text.Uint[cluster.Version](c.Cell("applied_rule_book_version")),
+		Services:       text.Uint[cluster.Version](c.Cell("applied_schema_version")),
 	})
 	return true
 }
@@ -125,22 +125,22 @@ func (l *Live) addLogletWorker(c *cells) bool {
 	}
 	sequencer, _ := generationalNodeID(c.Cell("sequencer"))
 	l.Loglets = append(l.Loglets, LogletWorker{
-		row:         c.row,
-		Loglet:      id,
-		Node:        node,
-		LocalTail:   text.Uint[LogletOffset](c.Cell("local_tail")),
-		GlobalTail:  text.Uint[LogletOffset](c.Cell("known_global_tail")),
-		TrimPoint:   text.Uint[LogletOffset](c.Cell("trim_point")),
-		Sealed:      c.Cell("is_sealed").Flag(),
-		Closed:      c.has("accepting_writes") && !c.Cell("accepting_writes").Flag(),
-		Sequencer:   sequencer,
-		LastRequest: c.time("last_request_at"),
+		row:           c.row,
+		Loglet:        id,
+		Node:          node,
+		LocalTail:     text.Uint[LogletOffset](c.Cell("local_tail")),
+		GlobalTail:    text.Uint[LogletOffset](c.Cell("known_global_tail")),
+		TrimPoint:     text.Uint[LogletOffset](c.Cell("trim_point")),
+		Sealed:        c.Cell("is_sealed").Flag(),
+		RejectsWrites: c.has("accepting_writes") && !c.Cell("accepting_writes").Flag(),
+		Sequencer:     sequencer,
+		LastRequest:   c.time("last_request_at"),
 	})
 	return true
 }
 
 // loginOrQuery matches what may be secret in URLs, also in a list of them.
-var loginOrQuery = text.Pattern(`((?:^|")(?:[\w+.-]+://)?)[^"\s?]*@|\?[^"\s]*`)
+var loginOrQuery = text.LazyRegexp(`((?:^|")(?:[\w+.-]+://)?)[^"\s?]*@|\?[^"\s]*`)
 
 // WithoutLogin removes the user, the password and the query from URLs.
 func WithoutLogin(urls string) string {
@@ -199,15 +199,15 @@ func (l *Live) addNode(c *cells) bool {
 	if !ok {
 		return false
 	}
-	state := Liveness(cmp.Or(c.Cell("state").Word(), c.Cell("status").Word())) // status in node_state of Restate 1.3
+	state := NodeState(cmp.Or(c.Cell("state").Word(), c.Cell("status").Word())) // status in node_state of Restate 1.3
 	if c.has(seenBy) {
 		by, err := cluster.ParseNodeID(c.Cell(seenBy).Str)
-		l.sights = append(l.sights, Sight{row: c.row, By: by, Of: id, State: state})
+		l.sights = append(l.sights, Observation{row: c.row, Observer: by, Target: id, State: state})
 		return err == nil
 	}
 	version := c.version("nodes_configuration_version")
 	l.addView(NodesConfig, c, version)
-	l.Nodes = append(l.Nodes, LiveNode{row: c.row, ID: id.ID, Generation: id.Generation, State: state, version: version})
+	l.Nodes = append(l.Nodes, NodeStatus{row: c.row, ID: id.ID, Generation: id.Generation, State: state, version: version})
 	if c.has("has_worker_role") { // node_state has nothing of the metadata
 		node := newNode(id.ID, c.At())
 		node.decode(&c.Object)

@@ -93,7 +93,7 @@ func BenchmarkLongNodesets(b *testing.B) {
 			params := `{"loglet_id":0,"sequencer":"N1:1","replication":{"node":2},"nodeset":[` + strings.Join(ids, ",") + `]}`
 			chain = append(chain, fmt.Sprintf(`[%d,{"kind":"replicated","params":%q}]`, i+1, params))
 		}
-		source := text.Held("bifrost_config.json", []byte(`{"version":1,"logs":[[0,{"chain":[`+strings.Join(chain, ",")+`]}]]}`))
+		source := text.FromBytes("bifrost_config.json", []byte(`{"version":1,"logs":[[0,{"chain":[`+strings.Join(chain, ",")+`]}]]}`))
 		start, r := time.Now(), NewReader("")
 		r.File(source, "", true)
 		if got := r.Snapshot().Logs.Get(0).Tail().Placement.Count.Distinct; got != 100_000/nodesets {

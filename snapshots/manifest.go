@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"restate-lint/internal/wording"
+	"github.com/tidwall/gjson"
+
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
-
-	"github.com/tidwall/gjson"
+	"restate-lint/snapshots/wording"
 )
 
 // A Manifest says how a capture was taken. `restate-lint capture` writes it; one made by hand may say no more than when.
@@ -29,12 +29,12 @@ type Manifest struct {
 	// NoSnapshots is true when the place for partition snapshots was asked for its files, and has none.
 	NoSnapshots bool
 
-	why      map[cluster.NodeID]Reason // nodes did not answer
-	slow     bool                      // a request to the metadata store took long
-	empty    bool                      // some answer had no content, and so has its file
-	answered bool                      // some request was
+	why      map[cluster.NodeID]FailureReason // nodes did not answer
+	slow     bool                             // a request to the metadata store took long
+	empty    bool                             // some answer had no content, and so has its file
+	answered bool                             // some request was
 	relayed  []cluster.NodeID
-	failures map[Reason]bool
+	failures map[FailureReason]bool
 }
 
 // A Request asked for one document.
@@ -66,23 +66,23 @@ func isManifest(head []byte) bool {
 }
 
 // absent is what restatectl says of a key or a table that does not exist. Before Restate 1.8 it printed null for a key.
-var absent = text.Pattern(`(?i)\b(key|table)\b.*\b(not found|not exist|no value)\b`)
+var absent = text.LazyRegexp(`(?i)\b(key|table)\b.*\b(not found|not exist|no value)\b`)
 
 // storedKey is the document that the metadata store was asked for.
-var storedKey = text.Pattern(`^restatectl (?:.* )?metadata get --key (\S+)$`)
+var storedKey = text.LazyRegexp(`^restatectl (?:.* )?metadata get --key (\S+)$`)
 
 // askedNode is the node that a query was for. `restate-lint capture` asks each one which nodes it sees, and then something that it has to ask all others for.
-var askedNode = text.Pattern(`SELECT '(N\d+)' AS (` + seenBy + `|reached_by)`)
+var askedNode = text.LazyRegexp(`SELECT '(N\d+)' AS (` + seenBy + `|reached_by)`)
 
 // CutLength is how much of a complaint was kept, in bytes, by captures that do not say how long each answer took.
 const CutLength = 250
 
 // parseManifest returns nil for a text that is no manifest. The sights are of nodes that were asked.
-func parseManifest(source *Source, manifest []byte) (m *Manifest, sights []Sight) {
+func parseManifest(source *Source, manifest []byte) (m *Manifest, sights []Observation) {
 	if !gjson.ValidBytes(manifest) || !gjson.GetBytes(manifest, "captured_at").Exists() {
 		return nil, nil
 	}
-	m = &Manifest{why: make(map[cluster.NodeID]Reason), failures: make(map[Reason]bool)}
+	m = &Manifest{why: make(map[cluster.NodeID]FailureReason), failures: make(map[FailureReason]bool)}
 	for address := range strings.SplitSeq(text.Shorten(gjson.GetBytes(manifest, "address").String(), 300), ",") {
 		if address != "" {
 			m.Addresses = append(m.Addresses, Untrusted(address))
@@ -146,15 +146,15 @@ func parseManifest(source *Source, manifest []byte) (m *Manifest, sights []Sight
 
 // see returns what an answer tells of nodes, and notes those that did not answer the request. After a failed attempt Restate says for some seconds only
 // that it does not try again: that is no reason.
-func (m *Manifest) see(request *Request, answer gjson.Result, looked *Document) []Sight {
+func (m *Manifest) see(request *Request, answer gjson.Result, looked *Document) []Observation {
 	problem := answer.Get("error").String()
 	at := row{document: looked, offset: int64(answer.Get("error").Index)}
 	sights := warned(looked.Source, at.offset, problem)
 	for _, sight := range sights {
 		if sight.State != Alive {
-			request.unreached = append(request.unreached, sight.Of.ID)
-			if m.why[sight.Of.ID] == "" && sight.Reason != Throttled {
-				m.why[sight.Of.ID] = sight.Reason
+			request.unreached = append(request.unreached, sight.Target.ID)
+			if m.why[sight.Target.ID] == "" && sight.Reason != Throttled {
+				m.why[sight.Target.ID] = sight.Reason
 			}
 		}
 	}
@@ -164,14 +164,14 @@ func (m *Manifest) see(request *Request, answer gjson.Result, looked *Document) 
 	}
 	id, _ := cluster.ParseNodeID(node[1])
 	for i := range sights {
-		sights[i].document, sights[i].By = looked, id
+		sights[i].document, sights[i].Observer = looked, id
 	}
 	if request.Failed && node[2] == seenBy && id > 0 {
 		sights = append(sights, asked(at, id, problem))
 	} else if !request.Failed && node[2] != seenBy {
 		all := len(problem) < CutLength || answer.Get("seconds").Exists() // else it may name more nodes than were kept
 		all = all && (problem == "" || len(sights) > 0)                   // or name them in another way
-		sights = append(sights, Sight{row: at, By: id, Of: cluster.GenerationalNodeID{ID: id}, State: Alive, Asked: all})
+		sights = append(sights, Observation{row: at, Observer: id, Target: cluster.GenerationalNodeID{ID: id}, State: Alive, Direct: all})
 	}
 	return sights
 }
@@ -230,8 +230,8 @@ func (m *Manifest) AskedStore(id cluster.NodeID) bool {
 
 func (a StoreAnswer) atOnce() bool { return a.Answered && a.Took < slowAnswer }
 
-// StoreSilent reports whether the metadata store was asked for its documents and gave none. It may be called on nil.
-func (m *Manifest) StoreSilent() bool {
+// MetadataStoreUnresponsive reports whether the metadata store was asked for its documents and gave none. It may be called on nil.
+func (m *Manifest) MetadataStoreUnresponsive() bool {
 	return m != nil && !m.StoreAnswered() && (len(m.Store) > 0 || slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind.Stored() }))
 }
 
@@ -244,7 +244,7 @@ func (m *Manifest) StoreAnswered() bool {
 // gaps say why documents that were asked for are not there. Details that differ from one capture to the next, such as addresses,
 // stay in the manifest.
 func (m *Manifest) gaps(source Untrusted) (gaps []Gap) {
-	silent := m.StoreSilent()
+	silent := m.MetadataStoreUnresponsive()
 	for _, request := range m.Requests {
 		gap := Gap{Key: request.Key, Kind: request.Kind, Source: source}
 		switch {

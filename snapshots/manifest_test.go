@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // asked is a manifest with the answers to some commands: an exit code and what restatectl complained of.
@@ -68,7 +68,7 @@ func TestManifestSaysWhyDocumentsAreMissing(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			files := fstest.MapFS{"capture.json": test.manifest, "nodes.json": {Data: []byte(`[{"plain_node_id":"N1","state":"alive"}]`)}}
-			s, err := reading.Read("c", files, "capture.json", "nodes.json")
+			s, err := load.Read("c", files, "capture.json", "nodes.json")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -96,7 +96,7 @@ func TestNodesTellWhetherTheyReachTheMetadataStore(t *testing.T) {
 	slow := get("N2", 3, 1, "Error: http://10.0.0.1:5122/: The operation was cancelled: Timeout expired")
 	minority := get("N3", 0, 1, "Error: http://10.0.0.1:5122/: The service is currently unavailable: other error: [retryable] [http://10.0.0.3:5122/] The service is currently unavailable: not leader")
 	for silent, answers := range map[bool][]string{false: {get("N1", 0, 0, ""), slow, minority}, true: {slow, minority}} {
-		s, err := reading.Read("c", fstest.MapFS{"capture.json": asked(answers...), "nodes.json": {Data: []byte(`[{"plain_node_id":"N1","state":"alive"}]`)}}, "capture.json", "nodes.json")
+		s, err := load.Read("c", fstest.MapFS{"capture.json": asked(answers...), "nodes.json": {Data: []byte(`[{"plain_node_id":"N1","state":"alive"}]`)}}, "capture.json", "nodes.json")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -104,8 +104,8 @@ func TestNodesTellWhetherTheyReachTheMetadataStore(t *testing.T) {
 		if !silent {
 			want = append([]snapshots.StoreAnswer{{Node: 1, Answered: true}}, want...)
 		}
-		if !slices.Equal(s.Manifest.Store, want) || s.Manifest.StoreSilent() != silent {
-			t.Errorf("the store is silent: %v, %+v, not %+v", s.Manifest.StoreSilent(), s.Manifest.Store, want)
+		if !slices.Equal(s.Manifest.Store, want) || s.Manifest.MetadataStoreUnresponsive() != silent {
+			t.Errorf("the store is silent: %v, %+v, not %+v", s.Manifest.MetadataStoreUnresponsive(), s.Manifest.Store, want)
 		}
 	}
 }
@@ -114,6 +114,6 @@ func FuzzCaptureManifest(f *testing.F) {
 	f.Add(asked(answer("metadata get --key pp_epoch_7", 1, "unavailable"), answer("sql --json SELECT * FROM nodes", 0, "")).Data)
 	f.Add([]byte(`{"captured_at": 1e999, "asked": {"a": null}}`))
 	f.Fuzz(func(_ *testing.T, text []byte) {
-		_, _ = reading.Read("c", fstest.MapFS{"capture.json": {Data: text}}, "capture.json")
+		_, _ = load.Read("c", fstest.MapFS{"capture.json": {Data: text}}, "capture.json")
 	})
 }

@@ -32,10 +32,10 @@ func (m *memory) document(version cluster.Version) *Document {
 	return &d
 }
 
-// A Memory is the metadata as the answering node remembered it, which is what it worked with. A part is nil where its table was not captured. It
+// A CachedMetadata is the metadata as the answering node remembered it, which is what it worked with. A part is nil where its table was not captured. It
 // lacks what no table has, such as the provider of new segments.
-type Memory struct {
-	Nodes      *Nodes
+type CachedMetadata struct {
+	Nodes      *NodesConfiguration
 	Logs       *Logs
 	Partitions *Partitions
 	Epochs     []*Epoch
@@ -43,7 +43,7 @@ type Memory struct {
 
 // recall makes the model of what the answering node remembered. Of several results of a table the one with the most rows counts, then the
 // newest: the view logs_tail_segments has only the last segments.
-func recall(memories map[*Document]*memory) (known Memory) {
+func recall(memories map[*Document]*memory) (known CachedMetadata) {
 	for _, m := range slices.SortedFunc(maps.Values(memories), func(a, b *memory) int {
 		return cmp.Or(cmp.Compare(a.rows(), b.rows()), cmp.Compare(a.version, b.version), cmp.Compare(b.table.Source.Name, a.table.Source.Name))
 	}) {
@@ -51,7 +51,7 @@ func recall(memories map[*Document]*memory) (known Memory) {
 		at := d.At(d.Offset, "")
 		switch d.Kind {
 		case LiveNodes:
-			known.Nodes = &Nodes{Document: d, FingerprintAt: at, FeaturesAt: at, listed: d.Complete}
+			known.Nodes = &NodesConfiguration{Document: d, FingerprintAt: at, FeaturesAt: at, listed: d.Complete}
 			known.Nodes.nodes = once(m.nodes, byID)
 			for _, node := range known.Nodes.nodes {
 				known.Nodes.NameLookup = append(known.Nodes.NameLookup, NameLookup{Name: node.Name, Node: node.ID, At: node.At})
@@ -85,7 +85,7 @@ func recall(memories map[*Document]*memory) (known Memory) {
 
 // addRemoved adds a removed node for each id that only nodesets name: the table nodes leaves removed nodes out. Such a node may also never
 // have been registered.
-func (n *Nodes) addRemoved(all ...*Logs) {
+func (n *NodesConfiguration) addRemoved(all ...*Logs) {
 	if !n.listed {
 		return // it may be in the part that cannot be read
 	}
@@ -109,7 +109,7 @@ func (n *Nodes) addRemoved(all ...*Logs) {
 }
 
 // join adds the nodes that joined the cluster after the document was captured, as a newer list has them.
-func (n *Nodes) join(newer *Nodes) {
+func (n *NodesConfiguration) join(newer *NodesConfiguration) {
 	for _, node := range newer.Registered(func(node *Node) bool { return n.Get(node.ID) == nil }) {
 		n.nodes, n.NameLookup = append(n.nodes, node), append(n.NameLookup, NameLookup{Name: node.Name, Node: node.ID, At: node.At})
 	}

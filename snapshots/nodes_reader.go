@@ -11,8 +11,8 @@ import (
 )
 
 // decodeNodes makes the nodes configuration of a document.
-func decodeNodes(d *documents.Draft) *Nodes {
-	n := &Nodes{Document: d.Document, FingerprintAt: d.Fields.At(), FeaturesAt: d.Fields.At()}
+func decodeNodes(d *documents.RawDocument) *NodesConfiguration {
+	n := &NodesConfiguration{Document: d.Document, FingerprintAt: d.Fields.At(), FeaturesAt: d.Fields.At()}
 	if !d.HasList("nodes") {
 		d.Lacks("list of nodes")
 	}
@@ -47,7 +47,7 @@ func decodeNodes(d *documents.Draft) *Nodes {
 
 // sort orders the nodes by their ids. Of several entries with one id the first stays; Restate prints the entries in any order, so
 // their places must not decide unless nothing else does.
-func (n *Nodes) sort(fields *text.Object) {
+func (n *NodesConfiguration) sort(fields *text.Object) {
 	rank := func(node *Node) int {
 		return map[cluster.Class]int{cluster.Active: 2, cluster.Removed: 1}[node.class()]
 	}
@@ -56,7 +56,7 @@ func (n *Nodes) sort(fields *text.Object) {
 			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address), cmp.Compare(a.Storage, b.Storage), cmp.Compare(a.Worker, b.Worker),
 			cmp.Compare(a.Metadata, b.Metadata), a.Location.Compare(b.Location), cmp.Compare(a.At.Offset, b.At.Offset))
 	}, func(_ **Node, other *Node) {
-		fields.Add(text.Oddity{Kind: InvalidValue, At: other.At, What: "node id " + other.ID.String(), Value: "registered twice", Want: "one entry for each node id"})
+		fields.Add(text.Anomaly{Kind: InvalidValue, At: other.At, What: "node id " + other.ID.String(), Value: "registered twice", Want: "one entry for each node id"})
 	})
 }
 

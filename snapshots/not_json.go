@@ -10,7 +10,7 @@ import (
 
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/repository"
-	"restate-lint/snapshots/settings"
+	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/text"
 )
 
@@ -32,7 +32,7 @@ func notADocument(f *file) string {
 	case printed().Match(terminalColours().ReplaceAll(start, nil)):
 		return partOfPrinted + captureInstead
 	case path.Ext(base) == ".toml" && f.Size <= maxCompanion:
-		return settings.Problem(f.Source.Head(maxCompanion))
+		return serverconfig.Problem(f.Source.Head(maxCompanion))
 	case kind != "" && path.Ext(base) == "" && !utf8.Valid(start):
 		return fmt.Sprintf("neither JSON nor a value as Restate keeps it: it starts with % x", start[:min(len(start), 8)])
 	case kind == "" && path.Ext(base) != ".json":
@@ -45,7 +45,7 @@ func notADocument(f *file) string {
 const captureInstead = ". A capture has the rest: restate-lint capture | sh > capture.tar"
 
 // printed begins the tables that restatectl prints for people; a prompt and colours may stand before it.
-var printed = text.Pattern(`Node [Cc]onfiguration \(?v|Logs v\d|Log Id: \d|Alive partition processors|Cluster Configuration|Metadata service\n`)
+var printed = text.LazyRegexp(`Node [Cc]onfiguration \(?v|Logs v\d|Log Id: \d|Alive partition processors|Cluster Configuration|Metadata service\n`)
 
 // notJSON is what is wrong with a file that does not even begin like a document.
 const notJSON = "not JSON"

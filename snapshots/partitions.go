@@ -89,7 +89,7 @@ func (p *Partitions) ids() (ids []cluster.PartitionID) {
 }
 
 // decodePartitions makes the partition table of a document, whose entries are [id, {"key_range": …, "log_id": …}]. Restate 1.0 listed none.
-func decodePartitions(d *documents.Draft) *Partitions {
+func decodePartitions(d *documents.RawDocument) *Partitions {
 	p := &Partitions{Document: d.Document, ReplicationAt: d.Fields.At()}
 	var ends []text.Value // a start may be a power of two, which says nothing about rounding
 	d.Each("partitions", func(entry text.Value) bool {

@@ -17,10 +17,10 @@ import (
 	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/repository"
+	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/serverlog"
-	"restate-lint/snapshots/settings"
 	"restate-lint/snapshots/stores"
-	"restate-lint/snapshots/stores/restatectl"
+	"restate-lint/snapshots/stores/valuejson"
 	"restate-lint/snapshots/text"
 )
 
@@ -28,7 +28,7 @@ import (
 type Reader struct {
 	snapshot *Snapshot
 	live     *Live // is that of the snapshot once it has a row
-	window   text.Window
+	window   text.Scanner
 }
 
 // NewReader begins a snapshot.
@@ -54,7 +54,7 @@ func (r *Reader) Snapshot() *Snapshot {
 func (r *Reader) Mounted() (names []string) {
 	for _, config := range r.snapshot.Configs {
 		for _, name := range config.Mounts() {
-			read := slices.ContainsFunc(r.snapshot.Configs, func(c *settings.Server) bool { return string(c.Source.Name) == name })
+			read := slices.ContainsFunc(r.snapshot.Configs, func(c *serverconfig.Server) bool { return string(c.Source.Name) == name })
 			if fs.ValidPath(name) && !read && !slices.Contains(names, name) {
 				names = append(names, name)
 			}
@@ -89,7 +89,7 @@ func (r *Reader) File(source *Source, key string, alone bool) {
 	if isManifest(w.Ahead(manifestHead)) && source.Size <= maxCompanion {
 		if m, sights := parseManifest(source, w.Ahead(int(source.Size))); m != nil {
 			r.snapshot.Manifest = m
-			r.snapshot.Sights = append(r.snapshot.Sights, sights...)
+			r.snapshot.Observations = append(r.snapshot.Observations, sights...)
 			r.snapshot.Gaps = append(r.snapshot.Gaps, m.gaps(source.Name)...)
 			return
 		} else if path.Base(string(source.Name)) == "capture.json" && !gjson.ValidBytes(w.Ahead(int(source.Size))) {
@@ -175,7 +175,7 @@ func (r *Reader) documents(f *file) {
 				return
 			}
 			if foreign >= 0 && f.documents > 0 {
-				s.Oddities = append(s.Oddities, Oddity{text.Oddity{Kind: ForeignText, At: d.At(foreign, ""), What: "the text before " + d.Key()}, d.Document})
+				s.Oddities = append(s.Oddities, Anomaly{text.Anomaly{Kind: ForeignText, At: d.At(foreign, ""), What: "the text before " + d.Key()}, d.Document})
 				foreign = -1
 			}
 		case c == '[':
@@ -227,7 +227,7 @@ func (r *Reader) dump(f *file, results *resultReader) error {
 		f.others++
 	}
 	s.Manifest = cmp.Or(s.Manifest, &d.manifest)
-	s.Sights = append(s.Sights, d.sights...)
+	s.Observations = append(s.Observations, d.sights...)
 	s.Gaps = append(s.Gaps, d.gaps...)
 	if err != nil {
 		r.Gap(Gap{Key: string(nodeTables), Kind: nodeTables, Source: f.Name, Reason: err.Error()})
@@ -276,7 +276,7 @@ func isNull(next []byte) bool {
 }
 
 // skipForeign moves behind the line that comes next and all that follow it until one starts with a brace.
-func skipForeign(w *text.Window) {
+func skipForeign(w *text.Scanner) {
 	for {
 		if w.Line(); len(w.Ahead(1)) == 0 || w.Ahead(1)[0] == '{' {
 			return
@@ -334,17 +334,17 @@ func (r *Reader) other(f *file) bool {
 	}
 	found := false
 	if f.Size <= maxCompanion {
-		if config := settings.ReadFile(f.Source, whole); config != nil {
+		if config := serverconfig.ReadFile(f.Source, whole); config != nil {
 			f.Secret = documents.SeemsSecret(string(whole)) || bytes.Contains(whole, []byte("@")) // a URL may have a password
 			s.Configs = append(s.Configs, config)
 			return true
 		}
-		if names := settings.ReadNames(whole); names != nil {
+		if names := serverconfig.ReadNames(whole); names != nil {
 			s.Overridden = append(s.Overridden, names...)
 			return true
 		}
 		if sights := decodeStatus(f.Source, whole); len(sights) > 0 || sights != nil && printedKind(string(f.Name)) == nodeTables {
-			s.Sights = append(s.Sights, sights...)
+			s.Observations = append(s.Observations, sights...)
 			return true
 		}
 		if listing := disks.ReadListing(f.Source, whole); listing != nil {
@@ -374,16 +374,16 @@ func (r *Reader) containers(f *file, alone bool) bool {
 		return false
 	}
 	whole := w.Ahead(int(f.Size))
-	configs, err := settings.ReadManifest(f.Source, whole)
+	configs, err := serverconfig.ReadManifest(f.Source, whole)
 	isManifest := err == nil && (len(configs) > 0 || c != '{')
 	switch {
 	case isManifest:
-		s.Manifests = append(s.Manifests, f.Source)
-	case alone && c != '{' && err != settings.ErrOther: //nolint:errorlint // it is never wrapped
+		s.DeploymentFiles = append(s.DeploymentFiles, f.Source)
+	case alone && c != '{' && err != serverconfig.ErrOther: //nolint:errorlint // it is never wrapped
 		r.fileGap(f, err.Error())
 		return true
 	case (alone || mounted) && c != '{':
-		configs = settings.ReadVariables(f.Source, whole, mounted)
+		configs = serverconfig.ReadVariables(f.Source, whole, mounted)
 		f.Secret = f.Secret || len(configs) > 0
 	}
 	s.Configs = append(s.Configs, configs...)
@@ -422,9 +422,9 @@ func (r *Reader) keyGap(key string, source Untrusted, reason string) {
 func (r *Reader) values(store *stores.Store) {
 	for _, value := range store.Values {
 		name := cmp.Or(value.File, r.snapshot.nameIn(store, value.Key))
-		printed, err := restatectl.New(value.Key, value.Payload)
+		printed, err := valuejson.New(value.Key, value.Payload)
 		if err == nil {
-			source := text.Held(name, printed.Text)
+			source := text.FromBytes(name, printed.Text)
 			r.snapshot.values[source] = store
 			r.Value(source, value.Key, cluster.Version(value.Version))
 			err = printed.Err
@@ -440,7 +440,7 @@ func (r *Reader) loglets() {
 	s := r.snapshot
 	for _, store := range s.Stores {
 		if l := store.LogServer; l != nil && l.NodeID != 0 && len(l.Loglets) > 0 {
-			source := text.Held(s.nameIn(store, "loglet_workers"), logletWorkers(l))
+			source := text.FromBytes(s.nameIn(store, "loglet_workers"), logletWorkers(l))
 			s.values[source] = store
 			r.File(source, "", true)
 		}
@@ -475,7 +475,7 @@ func (r *Reader) Value(source *Source, key string, kept cluster.Version) {
 		r.keyGap(key, source.Name, "the value is a "+d.Key())
 	}
 	if stated := d.Version; kept != 0 && kept != stated && len(s.Oddities) < text.MaxOddities {
-		s.Oddities = append(s.Oddities, Oddity{text.Oddity{
+		s.Oddities = append(s.Oddities, Anomaly{text.Anomaly{
 			Kind: InvalidValue, At: d.At(d.Offset, "").Inside("version", ""), What: "version that the store keeps beside the value",
 			Value: strconv.FormatUint(uint64(kept), 10), Want: fmt.Sprintf("%d, which is the version in the value", stated),
 		}, d})

@@ -2,70 +2,70 @@ package snapshots
 
 import "strings"
 
-// Liveness is what a node thinks of another, or of itself.
-type Liveness string
+// NodeState is what a node thinks of another, or of itself.
+type NodeState string
 
 // The values of liveness. A spelling that is not among them is kept; it is empty where nothing was said.
 const (
-	Alive Liveness = "alive"
+	Alive NodeState = "alive"
 	// Dead is also what a server says of all others until it has heard of them, shortly after its start.
-	Dead Liveness = "dead"
+	Dead NodeState = "dead"
 	// FailingOver means that the node is shutting down; it still answers.
-	FailingOver Liveness = "failing-over"
+	FailingOver NodeState = "failing-over"
 	// Offline means that the node was asked and nobody answered. It may live all the same: its address may be wrong, or the network cut.
-	Offline Liveness = "offline"
+	Offline NodeState = "offline"
 	// NoMetadata is what restatectl says of a node whose metadata server did not answer. The node itself may have answered.
-	NoMetadata Liveness = "no-metadata"
+	NoMetadata NodeState = "no-metadata"
 )
 
 // Lives reports whether the node was found running.
-func (l Liveness) Lives() bool { return l == Alive || l == FailingOver }
+func (l NodeState) Lives() bool { return l == Alive || l == FailingOver }
 
-// A Reason is why a node did not answer, as whoever asked it was told.
-type Reason string
+// A FailureReason is why a node did not answer, as whoever asked it was told.
+type FailureReason string
 
 // The reasons that restatectl 1.7 and 1.8 print. Only the first two mean that the process ended.
 const (
 	// ShutDown means that the process ended in order: stopped by hand, or because it gave up.
-	ShutDown Reason = "shut down"
+	ShutDown FailureReason = "shut down"
 	// Refused means that the machine answered, and nobody listens at the address.
-	Refused Reason = "connection refused"
+	Refused FailureReason = "connection refused"
 	// Unreachable means that nothing came back, or that no way leads there: the machine is down, or the network is cut.
-	Unreachable Reason = "not reachable"
+	Unreachable FailureReason = "not reachable"
 	// Unconnected means that no connection came about. Nodes do not tell of each other whether it was refused.
-	Unconnected Reason = "no connection"
+	Unconnected FailureReason = "no connection"
 	// TimedOut means that the node took the connection and did not answer in time: it hangs, or the network loses some packets.
-	TimedOut Reason = "timeout"
+	TimedOut FailureReason = "timeout"
 	// GivenUp means that the capture did not wait any longer. Nothing tells whether a connection came about.
-	GivenUp Reason = "waited in vain"
+	GivenUp FailureReason = "waited in vain"
 	// Closed means that the connection ended before the answer.
-	Closed Reason = "connection closed"
+	Closed FailureReason = "connection closed"
 	// NotReady is an answer: the process runs, and does not serve yet.
-	NotReady Reason = "not ready"
+	NotReady FailureReason = "not ready"
 	// NoLeader is what metadata servers answer that have no majority, or do not reach it.
-	NoLeader Reason = "no leader"
+	NoLeader FailureReason = "no leader"
 	// Throttled means that an attempt failed some seconds ago, and the next one is not due.
-	Throttled Reason = "throttled"
+	Throttled FailureReason = "throttled"
 	// UnknownHost means that the name in the address is not known where the capture was made.
-	UnknownHost Reason = "no such host"
+	UnknownHost FailureReason = "no such host"
 	// TLS means that the server speaks it, and this restatectl does not.
-	TLS Reason = "TLS"
+	TLS FailureReason = "TLS"
 	// OtherPort means that something else answers at the address, such as the ingress of a node.
-	OtherPort Reason = "no node"
+	OtherPort FailureReason = "no node"
 	// Unprovisioned is a server that has never been in a cluster. Joining is one that has, or that keeps no metadata, and finds too few of the others.
-	Unprovisioned Reason = "not provisioned"
-	Joining       Reason = "joining"
-	// Headless means that some nodes answer, and none that can tell of the cluster: no metadata server, and no node with the role admin.
-	Headless Reason = "headless"
+	Unprovisioned FailureReason = "not provisioned"
+	Joining       FailureReason = "joining"
+	// NoControlPlane means that some nodes answer, and none that can tell of the cluster: no metadata server, and no node with the role admin.
+	NoControlPlane FailureReason = "headless"
 	// OtherReason is that of a text that is not known. It tells neither that the node runs, nor that it does not.
-	OtherReason Reason = "unknown reason"
+	OtherReason FailureReason = "unknown reason"
 )
 
 // answers are parts of what restatectl prints if a node does not give what it was asked for, in lower case. The first one that fits counts.
 var answers = []struct {
 	part   string
-	state  Liveness
-	reason Reason
+	state  NodeState
+	reason FailureReason
 }{
 	{"was shut down or removed", Offline, ShutDown},
 	{"without tls enabled", "", TLS}, {"frame_size_error", "", TLS},
@@ -85,7 +85,7 @@ var answers = []struct {
 }
 
 // Said is a part of what restatectl says for a reason; empty if the reason is not known.
-func (r Reason) Said() string {
+func (r FailureReason) Said() string {
 	for _, known := range answers {
 		if known.reason == r && r != "" {
 			return known.part
@@ -95,7 +95,7 @@ func (r Reason) Said() string {
 }
 
 // complained is what a complaint tells of the node that was asked.
-func complained(problem string) (Liveness, Reason) {
+func complained(problem string) (NodeState, FailureReason) {
 	problem = strings.ToLower(problem)
 	for _, known := range answers {
 		if strings.Contains(problem, known.part) {

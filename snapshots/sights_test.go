@@ -8,10 +8,10 @@ import (
 	"testing/fstest"
 	"time"
 
+	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // sights reads files and tells who saw whom, in a line for each sight.
@@ -23,12 +23,12 @@ func sights(t testing.TB, files map[string]string) (s *snapshots.Snapshot, lines
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	s, err := reading.Read("c", held, names...)
+	s, err := load.Read("c", held, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, sight := range s.Sights {
-		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%v: %v %s %s", sight.By, sight.Of, sight.State, sight.Reason)))
+	for _, sight := range s.Observations {
+		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%v: %v %s %s", sight.Observer, sight.Target, sight.State, sight.Reason)))
 	}
 	return s, lines
 }
@@ -68,7 +68,7 @@ func TestStatusTellsUptimes(t *testing.T) {
 		t.Errorf("there are %d sights:\n%s", len(got), strings.Join(got, "\n"))
 	}
 	for id, want := range map[cluster.NodeID]time.Duration{1: time.Hour + 2*time.Minute + 3*time.Second, 2: 0, 3: 0, 4: 0} {
-		if uptime := s.Sights.Uptime(id); uptime != want {
+		if uptime := s.Observations.Uptime(id); uptime != want {
 			t.Errorf("%v is up for %v, not %v", id, uptime, want)
 		}
 	}
@@ -100,8 +100,8 @@ func TestPastedTablesNameNodesThatAreDown(t *testing.T) {
 		strings.ReplaceAll(status, "offline", "now"):                                                                                        "restatectl says that N1 and N3 answered",
 		"Alive partition processors (nodes config v30)\n ID  NODE  MODE\n 0   N1:2  Leader\n\n☠️ Dead nodes\n NODE  LAST-SEEN\n N3    33 seconds ago\n": down,
 	} {
-		s, err := reading.Read("c", fstest.MapFS{"status.txt": {Data: []byte(pasted)}}, "status.txt")
-		if said := s.Nothing(true, condition.Glimpse(s.Sights)); err == nil || !strings.Contains(said.Error(), want) {
+		s, err := load.Read("c", fstest.MapFS{"status.txt": {Data: []byte(pasted)}}, "status.txt")
+		if said := s.NoDocumentsError(true, health.Glimpse(s.Observations)); err == nil || !strings.Contains(said.Error(), want) {
 			t.Errorf("%v, not %q, for\n%s", said, want, pasted)
 		}
 	}
@@ -129,8 +129,8 @@ func TestNodesThatWereAskedAreWitnesses(t *testing.T) {
 	if slices.Sort(got); !slices.Equal(got, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
-	if !s.Sights.Restarted(2) || s.Sights.Restarted(1) {
-		t.Errorf("N2 restarted: %v, N1: %v", s.Sights.Restarted(2), s.Sights.Restarted(1))
+	if !s.Observations.Restarted(2) || s.Observations.Restarted(1) {
+		t.Errorf("N2 restarted: %v, N1: %v", s.Observations.Restarted(2), s.Observations.Restarted(1))
 	}
 }
 
@@ -194,7 +194,7 @@ func TestMetadataServersTellTheMembers(t *testing.T) {
 			t.Errorf("%q is missing from\n%s", want, strings.Join(got, "\n"))
 		}
 	}
-	if members := s.Sights.Members(); !slices.Equal(members, []cluster.NodeID{1, 2, 7}) {
+	if members := s.Observations.Members(); !slices.Equal(members, []cluster.NodeID{1, 2, 7}) {
 		t.Errorf("the members are %v", members)
 	}
 }
@@ -208,9 +208,9 @@ func TestComplaintsThatWereCutProveNothing(t *testing.T) {
 		asked(strings.Replace(answer(reaches, 0, complaint[:250]), "{", `{"seconds": 1, `, 1)): true,
 	} {
 		s, _ := sights(t, map[string]string{"capture.json": string(asked.Data), "nodes.json": linkCut})
-		for _, sight := range s.Sights.Of(1) {
-			if sight.By == 1 && sight.Of.Generation == 0 && sight.Asked != want {
-				t.Errorf("N1 was asked for all nodes: %v, not %v", sight.Asked, want)
+		for _, sight := range s.Observations.Of(1) {
+			if sight.Observer == 1 && sight.Target.Generation == 0 && sight.Direct != want {
+				t.Errorf("N1 was asked for all nodes: %v, not %v", sight.Direct, want)
 			}
 		}
 	}
@@ -220,12 +220,12 @@ func FuzzStatus(f *testing.F) {
 	f.Add(" NODE  GEN  NAME  UPTIME  STATUS\n N1    2    n1    a minute  Alive\n N2    1    n2    N/A     Unknown\n")
 	f.Add("WARNING (partial results):\n  N4: External error: node N4:1 was shut down or removed\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		s, _ := reading.Read("c", fstest.MapFS{"status.txt": {Data: []byte(text)}}, "status.txt")
+		s, _ := load.Read("c", fstest.MapFS{"status.txt": {Data: []byte(text)}}, "status.txt")
 		if s == nil {
 			return
 		}
-		for _, sight := range s.Sights {
-			if sight.Uptime < 0 || sight.Of.ID == 0 {
+		for _, sight := range s.Observations {
+			if sight.Uptime < 0 || sight.Target.ID == 0 {
 				t.Errorf("%+v", sight)
 			}
 		}

@@ -10,16 +10,16 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/serverlog"
-	"restate-lint/snapshots/settings"
 	"restate-lint/snapshots/stores"
-	"restate-lint/snapshots/stores/restatectl"
+	"restate-lint/snapshots/stores/valuejson"
+	"restate-lint/snapshots/wording"
 )
 
 // A Snapshot is the captured state of one cluster at one moment: some documents, possibly incomplete. Whatever was
@@ -33,11 +33,11 @@ type Snapshot struct {
 	// Gaps are what is missing or could not be read.
 	Gaps []Gap
 	// Oddities are the values that are not as Restate writes them; those of logs are in Log.Oddities.
-	Oddities []Oddity
+	Oddities []Anomaly
 	// Rivals are documents that were captured twice; only the newer one is used.
-	Rivals []Rival
+	Rivals []DuplicateDocument
 
-	Nodes      *Nodes
+	Nodes      *NodesConfiguration
 	Logs       *Logs
 	Partitions *Partitions
 	// Epochs are in ascending order of partitions.
@@ -49,12 +49,12 @@ type Snapshot struct {
 	Markers []*disks.Marker
 	// Configs are the servers' configuration files, and Listings those of data directories; neither are documents of the
 	// metadata. Both are in the order in which the sources were read.
-	Configs  []*settings.Server
+	Configs  []*serverconfig.Server
 	Listings []*disks.Listing
 	// Overridden are settings that variables set besides the files, as far as the capture tells.
 	Overridden []string
-	// Manifests are the compose files and Kubernetes manifests that were read. One may start no Restate server.
-	Manifests []*Source
+	// DeploymentFiles are the compose files and Kubernetes manifests that were read. One may start no Restate server.
+	DeploymentFiles []*Source
 	// Stores are the stores of metadata that documents were read from, or should have been.
 	Stores []*stores.Store
 	// Registry is what the schema registry says of deployments and services.
@@ -63,14 +63,14 @@ type Snapshot struct {
 	Repository *repository.Repository
 	// Live is what running servers said; nil when no result of `restatectl sql` was captured.
 	Live *Live
-	// Sights say who sees whom, from all evidence.
-	Sights Sights
+	// Observations say who sees whom, from all evidence.
+	Observations Observations
 	// Manifest says how the capture was taken; nil where nothing does.
 	Manifest *Manifest
 	// ServerLogs are what servers wrote into their logs, as far as it tells something.
 	ServerLogs []*serverlog.Log
-	// Troubles say why something does not work when these logs end.
-	Troubles []serverlog.Message
+	// UnresolvedErrors say why something does not work when these logs end.
+	UnresolvedErrors []serverlog.Message
 
 	epochs map[cluster.PartitionID]*Epoch
 	kept   map[string]*Document      // by their metadata keys
@@ -83,8 +83,8 @@ type Snapshot struct {
 	dumped     bool // a dump was read
 }
 
-// A Rival is a second document of the same key.
-type Rival struct {
+// A DuplicateDocument is a second document of the same key.
+type DuplicateDocument struct {
 	Kept, Other *Document
 	// ClusterNames are those of the two documents, where they state one.
 	ClusterNames [2]Untrusted
@@ -113,18 +113,18 @@ func (s *Snapshot) settle() {
 	slices.SortFunc(s.Markers, func(a, b *disks.Marker) int {
 		return cmp.Or(cmp.Compare(a.Document.Source.Name, b.Document.Source.Name), cmp.Compare(a.Document.Offset, b.Document.Offset))
 	})
-	s.Configs = settings.Mount(s.Configs)
-	s.ServerLogs = serverlog.Join(s.ServerLogs)
-	s.Troubles = serverlog.Troubles(s.ServerLogs)
+	s.Configs = serverconfig.Mount(s.Configs)
+	s.ServerLogs = serverlog.Merge(s.ServerLogs)
+	s.UnresolvedErrors = serverlog.Troubles(s.ServerLogs)
 	var answering cluster.NodeID
 	if s.Manifest != nil {
 		answering = s.Manifest.Node
 	}
 	if s.Live != nil {
-		s.Sights = append(s.Sights, s.Live.see()...)
+		s.Observations = append(s.Observations, s.Live.see()...)
 		s.Live.settle()
 	}
-	s.Sights.settle(answering)
+	s.Observations.settle(answering)
 	if s.Manifest != nil && s.Manifest.NoSnapshots {
 		s.repository() // an empty one
 	}
@@ -152,7 +152,7 @@ func (s *Snapshot) explainGaps() {
 	}
 	for _, store := range s.Stores {
 		s.CompactSchema = s.CompactSchema || slices.ContainsFunc(store.Values, func(v stores.Value) bool {
-			return bytes.HasPrefix(v.Payload, []byte{restatectl.CodecSchema}) // nothing else is kept in it
+			return bytes.HasPrefix(v.Payload, []byte{valuejson.CodecSchema}) // nothing else is kept in it
 		})
 	}
 	s.forgiveSilence()
@@ -230,9 +230,9 @@ func (s *Snapshot) remember() {
 	}
 }
 
-// InUse returns the metadata that the nodes worked with. That is what they remembered, where it is of another version than the
+// EffectiveMetadata returns the metadata that the nodes worked with. That is what they remembered, where it is of another version than the
 // documents of the store: these were captured at another time, or no node can read them.
-func (s *Snapshot) InUse() (used Memory) {
+func (s *Snapshot) EffectiveMetadata() (used CachedMetadata) {
 	if s.Live != nil {
 		used = s.Live.Memory
 	}
@@ -257,7 +257,7 @@ func (s *Snapshot) Unreadable(kind Kind) bool {
 	if d == nil || view != nil && view.Version >= d.Version {
 		return false
 	}
-	odd := func(o Oddity) bool { // a newer release may write what only looks odd: that is a fault where the nodes did not take it over
+	odd := func(o Anomaly) bool { // a newer release may write what only looks odd: that is a fault where the nodes did not take it over
 		return view != nil && o.Document == d && (o.Kind == InvalidValue || o.Kind == UnknownValue)
 	}
 	found := slices.ContainsFunc(s.Oddities, odd)
@@ -273,7 +273,7 @@ func (s *Snapshot) Unreadable(kind Kind) bool {
 		}
 	}
 	// Rounded numbers are the fault of the capture, and make neighbours overlap.
-	return found && !slices.ContainsFunc(s.Oddities, func(o Oddity) bool { return o.Document == d && o.Kind == RoundedNumber })
+	return found && !slices.ContainsFunc(s.Oddities, func(o Anomaly) bool { return o.Document == d && o.Kind == RoundedNumber })
 }
 
 // Damaged reports whether something was captured and cannot be read as a whole.
@@ -283,22 +283,22 @@ func (s *Snapshot) Damaged() bool {
 
 // Inexact reports whether numbers of a document were rounded or cannot be read: they are no evidence.
 func (s *Snapshot) Inexact(document *Document) bool {
-	return slices.ContainsFunc(s.Oddities, func(o Oddity) bool {
+	return slices.ContainsFunc(s.Oddities, func(o Anomaly) bool {
 		return o.Document == document && (o.Kind == RoundedNumber || o.Kind == InvalidValue)
 	})
 }
 
 // whys are the reasons why nothing answered, from the one that says most.
-var whys = []Reason{Unprovisioned, Joining, NotReady, TLS, OtherPort, TimedOut, Closed, Refused, ShutDown, Unreachable, Unconnected, UnknownHost, OtherReason}
+var whys = []FailureReason{Unprovisioned, Joining, NotReady, TLS, OtherPort, TimedOut, Closed, Refused, ShutDown, Unreachable, Unconnected, UnknownHost, OtherReason}
 
 // Unanswered is why no node told anything of its cluster; empty if one did, or if none was asked.
-func (s *Snapshot) Unanswered() Reason {
+func (s *Snapshot) Unanswered() FailureReason {
 	if s.Nodes != nil || slices.ContainsFunc(s.Documents, func(d *Document) bool { return d.Kind.Stored() || d.Kind.Live() }) {
 		return ""
 	}
-	said := make(map[Reason]bool)
-	for i := range s.Sights {
-		said[s.Sights[i].Reason] = s.Sights[i].Of.ID == 0 // it has no id yet
+	said := make(map[FailureReason]bool)
+	for i := range s.Observations {
+		said[s.Observations[i].Reason] = s.Observations[i].Target.ID == 0 // it has no id yet
 	}
 	if s.Manifest != nil && !s.Manifest.answered {
 		maps.Copy(said, s.Manifest.failures)
@@ -308,15 +308,15 @@ func (s *Snapshot) Unanswered() Reason {
 			return reason
 		}
 	}
-	if s.Manifest.StoreSilent() && !slices.ContainsFunc(s.Manifest.Requests, func(r Request) bool { return !r.Failed }) {
-		return Headless
+	if s.Manifest.MetadataStoreUnresponsive() && !slices.ContainsFunc(s.Manifest.Requests, func(r Request) bool { return !r.Failed }) {
+		return NoControlPlane
 	}
 	return ""
 }
 
 // OnlySettings reports whether there is nothing but configurations of servers: these can be checked before there is a cluster.
 func (s *Snapshot) OnlySettings() bool {
-	return len(s.Documents)+len(s.ServerLogs)+len(s.Sights)+len(s.Gaps) == 0 && len(s.Configs)+len(s.Manifests) > 0
+	return len(s.Documents)+len(s.ServerLogs)+len(s.Observations)+len(s.Gaps) == 0 && len(s.Configs)+len(s.DeploymentFiles) > 0
 }
 
 // OnlyRepository reports whether there is nothing but snapshots of partitions.
@@ -410,9 +410,9 @@ func (s *Snapshot) ReadsSchema(release cluster.Release) bool {
 	return !s.CompactSchema || release.IsZero() || release.AtLeast(1, 8, 0)
 }
 
-// Nothing says why a snapshot has no document, with every reason once. It repeats neither the name of the snapshot nor that of its only file.
+// NoDocumentsError says why a snapshot has no document, with every reason once. It repeats neither the name of the snapshot nor that of its only file.
 // Glimpse is what somebody concluded from its sights, if anything.
-func (s *Snapshot) Nothing(oneFile bool, glimpse string) error {
+func (s *Snapshot) NoDocumentsError(oneFile bool, glimpse string) error {
 	var reasons []string
 	said := make(map[string]bool)
 	for _, gap := range s.Gaps {
@@ -426,7 +426,7 @@ func (s *Snapshot) Nothing(oneFile bool, glimpse string) error {
 		}
 		said[key] = true
 	}
-	if len(s.Sights) > 0 {
+	if len(s.Observations) > 0 {
 		reasons = append(reasons, cmp.Or(glimpse, partOfPrinted)+captureInstead)
 	}
 	if len(reasons) == 0 && len(s.ServerLogs) > 0 {

@@ -11,10 +11,12 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/statediff"
+	"restate-lint/analyze/whatif"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // An answer is one of the commands that answer a question about a capture. It fails where the snapshot lacks what the
@@ -27,36 +29,36 @@ type answer struct {
 
 var answers = []answer{
 	{"whatif", "whatif.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
-		a, err := analyze.NewWhatIf("1.2.3", s, []string{"N1"})
+		a, err := whatif.NewWhatIf("1.2.3", s, rules.All(), []string{"N1"})
 		if err != nil {
 			return err
 		}
 		return format.EncodeJSON(w, a)
 	}},
 	{"survey", "survey.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
-		a, err := analyze.NewSurvey("1.2.3", s, nil)
+		a, err := whatif.NewSurvey("1.2.3", s, rules.All(), nil)
 		if err != nil {
 			return err
 		}
 		return format.EncodeJSON(w, a)
 	}},
 	{"replication", "replication.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
-		a, err := analyze.NewReplicationAnswer("1.2.3", s, cluster.Replication{Node: 2, Zone: 2}, []string{"N1"})
+		a, err := whatif.NewReplicationAnswer("1.2.3", s, cluster.Replication{Node: 2, Zone: 2}, []string{"N1"})
 		if err != nil {
 			return err
 		}
 		return format.EncodeJSON(w, a)
 	}},
 	{"diff", "diff.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
-		before, err := reading.Open("../../snapshots/testdata/captures/removed-node-1.7.12/0-before")
+		before, err := load.Open("../../snapshots/testdata/captures/removed-node-1.7.12/0-before")
 		if err != nil {
 			return err
 		}
 		check := func(s *snapshots.Snapshot) *analyze.Result { return analyze.Check(s, rules.All(), analyze.Options{}) }
-		return format.EncodeJSON(w, analyze.NewDiff("1.2.3", check(before), check(s)))
+		return format.EncodeJSON(w, statediff.NewDiff("1.2.3", check(before), check(s)))
 	}},
 	{"removable", "removable.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
-		a, err := analyze.NewRemovable("1.2.3", s, nil)
+		a, err := whatif.NewRemovable("1.2.3", s, nil)
 		if err != nil {
 			return err
 		}
@@ -67,7 +69,7 @@ var answers = []answer{
 		if s.Nodes.Get(2) != nil {
 			words = append(words, "N2")
 		}
-		a, err := analyze.NewRemovable("1.2.3", s, words)
+		a, err := whatif.NewRemovable("1.2.3", s, words)
 		if err != nil {
 			return err
 		}
@@ -109,7 +111,7 @@ func TestAnswersThatLackEvidenceFollowTheirSchemas(t *testing.T) {
 				files["bifrost_config.json"] = &fstest.MapFile{Data: []byte(texts[1])}
 				names = append(names, "bifrost_config.json")
 			}
-			s, _ := reading.Read("case", files, names...)
+			s, _ := load.Read("case", files, names...)
 			a.follows(t, schema, s)
 		}
 	}

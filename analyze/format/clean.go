@@ -56,7 +56,7 @@ func Clean(text string) string {
 const legacyCommand = "##["
 
 // workflowCommand finds "::name" where a line may start: a long text is broken at its spaces.
-var workflowCommand = text.Pattern(`(^|\s)::([A-Za-z])`)
+var workflowCommand = text.LazyRegexp(`(^|\s)::([A-Za-z])`)
 
 func isCommand(text string) bool {
 	return strings.Count(text, "::") > 1 && workflowCommand().MatchString(text) || strings.Contains(text, legacyCommand)

@@ -6,61 +6,61 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
-	"restate-lint/snapshots/condition"
+	"restate-lint/analyze/health"
+	"restate-lint/snapshots/wording"
 )
 
 // verdict is a condition in two words: "WORKING", "DEGRADED, DATA AT RISK".
-func verdict(c *condition.Condition) string { return spelled(c, strings.ToUpper) }
+func verdict(c *health.Status) string { return spelled(c, strings.ToUpper) }
 
 // spelled is the verdict with its own words in some case. The id of a node stays as it is.
-func spelled(c *condition.Condition, spell func(string) string) string {
+func spelled(c *health.Status, spell func(string) string) string {
 	text := string(c.Service)
 	switch {
-	case c.Basis == condition.Settings:
+	case c.Basis == health.Settings:
 		text = "settings"
-	case c.Service == condition.Working && c.Topic == condition.OnlyDisks:
+	case c.Service == health.Working && c.Topic == health.OnlyDisks:
 		text = "not seen running"
-	case c.Service == condition.Working && c.Basis == condition.Configuration:
+	case c.Service == health.Working && c.Basis == health.Configuration:
 		text = "configuration is fine"
-	case c.Service == condition.Outage && c.Partitions.Total > 0 && len(c.Logs.Stopped)+len(c.Partitions.Stopped)+len(c.Partitions.Undecided) == 0:
+	case c.Service == health.Outage && c.Partitions.Total > 0 && len(c.Logs.Stopped)+len(c.Partitions.Stopped)+len(c.Partitions.Undecided) == 0:
 		text = "metadata outage"
 	}
 	return spell(text) + when(c.Witness != 0, " as "+c.Witness.String()+" sees it") + spell(dataWarnings[c.Data])
 }
 
 // dataWarnings follow a verdict if something shows that records are lost or at risk.
-var dataWarnings = map[condition.Data]string{condition.AtRisk: ", data at risk", condition.Lost: ", data lost"}
+var dataWarnings = map[health.Data]string{health.AtRisk: ", data at risk", health.Lost: ", data lost"}
 
 // Line says in one line how a cluster is.
 func Line(r *analyze.Result) string {
 	return Clean(r.Name.String() + ": " + conditionText(r.Condition))
 }
 
-func conditionText(c *condition.Condition) string { return verdict(c) + after(c) }
+func conditionText(c *health.Status) string { return verdict(c) + after(c) }
 
 // after is the headline as it follows the verdict: ": No log can be written.", or ", but N1 is the only metadata server."
-func after(c *condition.Condition) string {
+func after(c *health.Status) string {
 	switch {
-	case c.Service != condition.Working || dataWarnings[c.Data] != "" || c.Topic == condition.AnyNode:
+	case c.Service != health.Working || dataWarnings[c.Data] != "" || c.Topic == health.AnyNode:
 		return ": " + c.Headline.String()
-	case c.Basis == condition.Configuration:
+	case c.Basis == health.Configuration:
 		return ". " + c.Headline.String()
-	case c.Topic == condition.SingleNode:
+	case c.Topic == health.SingleNode:
 		return " on its only node."
-	case c.Topic == condition.SomeNodes:
+	case c.Topic == health.SomeNodes:
 		return ", but " + c.Headline.String()
-	case c.Topic == condition.Other:
+	case c.Topic == health.Other:
 		return ", but " + wording.Clause(c.Headline.String())
 	}
 	return ". " + c.Headline.String() // an older report does not say how it begins
 }
 
 // badness is 0 for a cluster that works and has its data, and at most 3.
-func badness(c *condition.Condition) int {
-	service := map[condition.Service]int{condition.UndecidedService: 1, condition.Degraded: 2, condition.Outage: 3}
-	data := map[condition.Data]int{condition.UndecidedData: 1, condition.AtRisk: 2, condition.Lost: 3}
-	if c.Basis == condition.Settings {
+func badness(c *health.Status) int {
+	service := map[health.Service]int{health.UndecidedService: 1, health.Degraded: 2, health.Outage: 3}
+	data := map[health.Data]int{health.UndecidedData: 1, health.AtRisk: 2, health.Lost: 3}
+	if c.Basis == health.Settings {
 		return 0 // nothing is known of a cluster, and nothing is missing
 	} else if c.Sound() {
 		return service[c.Service]
@@ -70,23 +70,23 @@ func badness(c *condition.Condition) int {
 
 var badnessStyles = [...]style{green, boldMagenta, boldMagenta, boldRed}
 
-func coloured(c *condition.Condition) span { return badnessStyles[badness(c)].of(verdict(c)) }
+func coloured(c *health.Status) span { return badnessStyles[badness(c)].of(verdict(c)) }
 
 // verdict is "Without N3: OUTAGE, DATA AT RISK. 2 of 4 logs cannot be written. …".
-func (p *page) verdict(label string, c *condition.Condition) *block {
+func (p *page) verdict(label string, c *health.Status) *block {
 	return p.labelled(0, label+":", coloured(c), ". ", c.Headline.String())
 }
 
 // condition prints the verdict. Unless the cluster is healthy, or nothing is known of it, the facts follow. What to do is never left out.
-func (p *page) condition(c *condition.Condition) {
+func (p *page) condition(c *health.Status) {
 	p.say(coloured(c), after(c))
 	if badness(c) > 0 && c.Logs.Total+c.Partitions.Total != 0 {
 		p.facts(factsNow(c))
 	}
 	p.steps("What to do", c.Steps)
-	if unknown := c.Snapshots.Unknown; badness(c) == 0 && len(unknown) > 0 {
+	if unknown := c.SnapshotCoverage.Unknown; badness(c) == 0 && len(unknown) > 0 {
 		p.say("Not known: whether there are usable snapshots of "+wording.Numbered("partition", unknown)+". To be sure: ",
-			code.of("restatectl snapshots create"+condition.Arguments(" ", unknown)))
+			code.of("restatectl snapshots create"+health.Arguments(" ", unknown)))
 	}
 }
 
@@ -96,15 +96,15 @@ func (p *page) facts(list []fact) {
 }
 
 // factsNow says how each part of a cluster is. Where nobody saw it, only its size is known.
-func factsNow(c *condition.Condition) []fact {
-	facts := factsOf(&condition.Condition{}, c)
+func factsNow(c *health.Status) []fact {
+	facts := factsOf(&health.Status{}, c)
 	for i, configured := range []int{c.Metadata.Members, c.Logs.Total, c.Partitions.Total} {
 		unseen := i == 2 && c.Unseen && len(c.Partitions.Stopped) == 0
-		if c.Basis != condition.Configuration && !unseen || configured == 0 {
+		if c.Basis != health.Configuration && !unseen || configured == 0 {
 			continue
 		}
 		facts[i].State = fmt.Sprint(configured, " configured")
-		if facts[i].Worst == condition.Works {
+		if facts[i].Worst == health.Works {
 			facts[i].Detail = "not seen"
 		}
 	}
@@ -112,7 +112,7 @@ func factsNow(c *condition.Condition) []fact {
 }
 
 // factsOf says what the metadata store, the logs and the partitions can do, and tells what stopped from what had before.
-func factsOf(before, c *condition.Condition) []fact {
+func factsOf(before, c *health.Status) []fact {
 	state, detail := metadataFact(c)
 	return []fact{
 		{"metadata", state, detail, c.Metadata.State},
@@ -121,32 +121,32 @@ func factsOf(before, c *condition.Condition) []fact {
 	}
 }
 
-func dataFact(c *condition.Condition) fact {
+func dataFact(c *health.Status) fact {
 	switch {
-	case c.Data == condition.AtRisk:
-		return fact{Name: "data", State: "at risk", Worst: condition.NoReserve}
-	case c.Data == condition.Lost:
-		return fact{Name: "data", State: "records lost", Worst: condition.Stopped}
+	case c.Data == health.AtRisk:
+		return fact{Name: "data", State: "at risk", Worst: health.NoRedundancy}
+	case c.Data == health.Lost:
+		return fact{Name: "data", State: "records lost", Worst: health.Stopped}
 	case !c.Sound():
 		return fact{Name: "data", State: "not known"}
 	}
-	return fact{Name: "data", State: "no sign of loss", Detail: when(len(c.Silent) > 0, "if the disks of "+wording.And(c.Silent)+" are intact")}
+	return fact{Name: "data", State: "no sign of loss", Detail: when(len(c.Unresponsive) > 0, "if the disks of "+wording.And(c.Unresponsive)+" are intact")}
 }
 
-func metadataFact(c *condition.Condition) (state, detail string) {
-	m, alive := &c.Metadata, when(c.Basis != condition.Configuration, " alive")
+func metadataFact(c *health.Status) (state, detail string) {
+	m, alive := &c.Metadata, when(c.Basis != health.Configuration, " alive")
 	if m.Members > 0 {
 		detail = fmt.Sprintf("%d of %s%s, %d needed", m.Alive, wording.Count(m.Members, "server"), alive, m.Needed)
 	}
 	switch m.State {
-	case condition.Works:
-		if c.Basis == condition.Configuration && m.Members == 0 {
+	case health.Works:
+		if c.Basis == health.Configuration && m.Members == 0 {
 			return "not seen", ""
 		}
 		return "works", detail
-	case condition.NoReserve:
+	case health.NoRedundancy:
 		return "works", detail + ": no reserve"
-	case condition.Stopped:
+	case health.Stopped:
 		if m.Members == 0 {
 			return "no answer", "nothing can be changed"
 		}
@@ -156,15 +156,15 @@ func metadataFact(c *condition.Condition) (state, detail string) {
 }
 
 // groupFact says how many logs or partitions are fine, and what is wrong with the others.
-func groupFact[ID ~uint32](name, fine string, before, g *condition.Group[ID]) fact {
-	f := fact{Name: name, State: "not known", Worst: condition.Works}
+func groupFact[ID ~uint32](name, fine string, before, g *health.Group[ID]) fact {
+	f := fact{Name: name, State: "not known", Worst: health.Works}
 	switch {
 	case len(g.Stopped) > 0:
-		f.Worst = condition.Stopped
+		f.Worst = health.Stopped
 	case len(g.Undecided) > 0:
-		f.Worst = condition.Undecided
+		f.Worst = health.Undecided
 	case len(g.NoReserve) > 0:
-		f.Worst = condition.NoReserve
+		f.Worst = health.NoRedundancy
 	}
 	if len(g.Undecided) != g.Total {
 		stopped := slices.DeleteFunc(slices.Clone(g.Stopped), func(id ID) bool { return slices.Contains(before.Stopped, id) })

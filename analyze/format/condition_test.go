@@ -9,12 +9,12 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/format"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // What nobody saw is never said to work or to be dead, and what hurts users most comes first.
 func TestReportsSayNoMoreThanWasSeen(t *testing.T) {
-	const gray = "../../snapshots/condition/testdata/gray/"
+	const gray = "../health/testdata/gray/"
 	for _, test := range []struct{ capture, text, never, page string }{
 		{"data directories", "NOT SEEN RUNNING. These are data directories.", "FINE|can be lost", ">3 configured</b><span>Not seen</span>"},
 		{"one of the data directories", "metadata    3 configured      not seen\n  logs        1 configured      not seen\n", "alive|writable", ">1 configured</b>"},
@@ -39,12 +39,12 @@ func TestReportsSayNoMoreThanWasSeen(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		s, err := reading.Open(folder)
+		s, err := load.Open(folder)
 		if err != nil {
 			t.Fatal(err)
 		}
 		report := report(t, s)
-		report.Captures[0].Arrange()
+		report.Captures[0].FillLayout()
 		text := string(printedOf(t, format.Formats()[0], report))
 		if !strings.Contains(text, test.text) {
 			t.Errorf("%s: want %q in\n%s", test.capture, test.text, text)

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
 )
 
 // Describe shows what was captured. Big clusters are cut unless Text.All is set.

@@ -12,7 +12,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 var everything = analyze.View{Nodes: true, Logs: true, Partitions: true}
@@ -39,7 +39,7 @@ func open(t *testing.T, capture string) *snapshots.Snapshot {
 	if filepath.Ext(capture) != ".json" {
 		capture += "/metadata"
 	}
-	s, err := reading.Open(filepath.FromSlash(captures + capture))
+	s, err := load.Open(filepath.FromSlash(captures + capture))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ const sequencers = `{"version": 3, "logs": [[0, {"chain": [
 `
 
 func TestDescribeOfEverySequencerAndKind(t *testing.T) {
-	s, err := reading.Read("small", fstest.MapFS{"n": {Data: []byte(nodesConfig)}, "b": {Data: []byte(sequencers)}}, "n", "b")
+	s, err := load.Read("small", fstest.MapFS{"n": {Data: []byte(nodesConfig)}, "b": {Data: []byte(sequencers)}}, "n", "b")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,7 +108,7 @@ func TestDescribeOfEverySequencerAndKind(t *testing.T) {
 }
 
 func TestDescribeWithoutANodesConfigurationJudgesNobody(t *testing.T) {
-	s, err := reading.Read("small", fstest.MapFS{"b": {Data: []byte(sequencers)}}, "b")
+	s, err := load.Read("small", fstest.MapFS{"b": {Data: []byte(sequencers)}}, "b")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +130,7 @@ func TestDescribeOfABigClusterIsCut(t *testing.T) {
 		b.WriteString(`]}]`)
 	}
 	b.WriteString(`]}`)
-	s, err := reading.Read("big", fstest.MapFS{"n": {Data: []byte(nodesConfig)}, "b": {Data: []byte(b.String())}}, "n", "b")
+	s, err := load.Read("big", fstest.MapFS{"n": {Data: []byte(nodesConfig)}, "b": {Data: []byte(b.String())}}, "n", "b")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -211,8 +211,8 @@ func TestDescriptionOfEveryCaptureFollowsItsSchema(t *testing.T) {
 
 func TestDescriptionOfStoresFollowsItsSchema(t *testing.T) {
 	schema := schema(t, "description.schema.json")
-	for _, store := range []string{"datadir/testdata/killed-cluster", "rocksdb/testdata/log-server-killed", "rocksdb/testdata/raft-crash", "etcd/testdata/killed.tar.gz", "objects/testdata/bucket"} {
-		s, err := reading.Open("../../snapshots/stores/" + store)
+	for _, store := range []string{"stores/datadir/testdata/killed-cluster", "internal/rocksdb/testdata/log-server-killed", "internal/rocksdb/testdata/raft-crash", "internal/etcd/testdata/killed.tar.gz", "internal/objectstore/testdata/bucket"} {
+		s, err := load.Open("../../snapshots/" + store)
 		if s == nil {
 			t.Fatal(store, err)
 		}

@@ -6,20 +6,21 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
-	"restate-lint/rules"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/wording"
 )
 
 // Diff says what happened to a cluster between two captures.
-func Diff(d *analyze.Diff) Answer {
+func Diff(d *statediff.Diff) Answer {
 	a := answer(d, (*page).diff)
 	a.noNews = !d.Any()
 	return a
 }
 
-func (p *page) diff(d *analyze.Diff) {
+func (p *page) diff(d *statediff.Diff) {
 	p.inventory(d.ClusterName, &d.Inventory)
 	p.blank()
 	p.anotherCluster(d.Difference)
@@ -32,10 +33,12 @@ func (p *page) diff(d *analyze.Diff) {
 	different := d.Any()
 	for i := range d.Events {
 		if e := &d.Events[i]; e.Fact == "run" { // a node that restarted may be dead again
-			e.Entities = slices.DeleteFunc(e.Entities, func(node *analyze.FactChange) bool { return slices.Contains(d.After.Silent, cluster.NodeID(node.ID)) })
+			e.Entities = slices.DeleteFunc(e.Entities, func(node *statediff.FactChange) bool {
+				return slices.Contains(d.After.Unresponsive, cluster.NodeID(node.ID))
+			})
 		}
 	}
-	d.Events = slices.DeleteFunc(d.Events, func(e analyze.Event) bool { return e.Kind == "condition" || len(e.Entities) == 0 }) // was said
+	d.Events = slices.DeleteFunc(d.Events, func(e statediff.Event) bool { return e.Kind == "condition" || len(e.Entities) == 0 }) // was said
 	p.difference(d.Difference)
 	if !different {
 		same := "No difference."
@@ -46,7 +49,7 @@ func (p *page) diff(d *analyze.Diff) {
 		}
 		p.paragraph(same).Main = true
 	}
-	if !slices.ContainsFunc(d.Events, func(e analyze.Event) bool { return e.Kind == "service" }) {
+	if !slices.ContainsFunc(d.Events, func(e statediff.Event) bool { return e.Kind == "service" }) {
 		p.stillServed(d.Services)
 	}
 }
@@ -69,42 +72,42 @@ func (p *page) stillServed(services []analyze.ServiceDescription) {
 }
 
 // Difference says what happened to a cluster, and which problems differ.
-func Difference(d *analyze.Difference) Answer { return answer(d, (*page).differenceAlone) }
+func Difference(d *statediff.Difference) Answer { return answer(d, (*page).differenceAlone) }
 
-func (p *page) differenceAlone(d *analyze.Difference) {
+func (p *page) differenceAlone(d *statediff.Difference) {
 	p.anotherCluster(d)
 	p.difference(d)
 }
 
-func (p *page) anotherCluster(d *analyze.Difference) {
+func (p *page) anotherCluster(d *statediff.Difference) {
 	if d.Headline != "" {
 		p.say(boldRed.of(d.Headline)).Main = true
 	}
 }
 
-func (p *page) change(label string, c *condition.Condition) *block {
+func (p *page) change(label string, c *health.Status) *block {
 	return p.add(block{Kind: paragraphBlock, width: len("Before:"), Name: phrase(label), Words: phrase(coloured(c), after(c))})
 }
 
-var changeTitles = map[analyze.ChangeKind]string{
-	analyze.New:    "New problems",
-	analyze.Graver: "Worse than before",
-	analyze.Seen:   "Found now, but the evidence was not captured before",
-	analyze.Milder: "Better than before",
-	analyze.Unseen: "Not found any more, but the evidence was not captured",
-	analyze.Gone:   "Solved",
+var changeTitles = map[statediff.ChangeKind]string{
+	statediff.New:    "New problems",
+	statediff.Graver: "Worse than before",
+	statediff.Seen:   "Found now, but the evidence was not captured before",
+	statediff.Milder: "Better than before",
+	statediff.Unseen: "Not found any more, but the evidence was not captured",
+	statediff.Gone:   "Solved",
 }
 
-func (p *page) difference(d *analyze.Difference) {
+func (p *page) difference(d *statediff.Difference) {
 	var rows [][2]string
 	for i := range d.Events {
-		if e := &d.Events[i]; e.Weight != analyze.Growth {
+		if e := &d.Events[i]; e.Weight != statediff.Growth {
 			who, what := happened(e)
 			rows = append(rows, [2]string{who, what})
 		}
 	}
 	p.pairs("What happened", rows)
-	for _, kind := range analyze.ChangeKinds {
+	for _, kind := range statediff.ChangeKinds {
 		p.changed(kind, d.Of(kind))
 	}
 	if len(d.Unseen) > 0 {
@@ -114,13 +117,13 @@ func (p *page) difference(d *analyze.Difference) {
 }
 
 // changed prints the problems that differ in one way. Those that are solved need neither places nor steps.
-func (p *page) changed(kind analyze.ChangeKind, findings []rules.Finding) {
+func (p *page) changed(kind statediff.ChangeKind, findings []lint.Finding) {
 	if len(findings) == 0 {
 		return
 	}
 	p.title(changeTitles[kind])
 	r := &analyze.Result{Findings: findings}
-	if kind != analyze.Gone {
+	if kind != statediff.Gone {
 		p.problemsOf(r.Problems(), Text{ShowSuppressed: true}.suppressed(r))
 		return
 	}
@@ -133,7 +136,7 @@ func (p *page) changed(kind analyze.ChangeKind, findings []rules.Finding) {
 const namesShown = 6
 
 // happened is an event in two parts: "N4", "partitions 0-2, 7" or "312 of 512 partitions", and what happened to them.
-func happened(e *analyze.Event) (who, what string) {
+func happened(e *statediff.Event) (who, what string) {
 	var names []string
 	var numbers []uint32
 	for _, changed := range e.Entities {

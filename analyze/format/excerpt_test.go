@@ -8,14 +8,14 @@ import (
 	"testing/fstest"
 
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // lineAt reads a text and returns the line at the first place of a needle, as a finding's excerpt starts from.
 func lineAt(t *testing.T, text, needle string) snapshots.Line {
 	t.Helper()
 	document := `{"version":1,"logs":[]}` + "\n"
-	s, err := reading.Read("x", fstest.MapFS{"f": {Data: []byte(document + text)}}, "f")
+	s, err := load.Read("x", fstest.MapFS{"f": {Data: []byte(document + text)}}, "f")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,25 +6,25 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
-	"restate-lint/rules"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/wording"
 )
 
 // Finding is one finding in full, behind an empty line. One without a location has no excerpt.
-func Finding(f *rules.Finding) Answer {
-	return answer(f, func(p *page, f *rules.Finding) { p.inFull([]*rules.Finding{f}) })
+func Finding(f *lint.Finding) Answer {
+	return answer(f, func(p *page, f *lint.Finding) { p.inFull([]*lint.Finding{f}) })
 }
 
 // inFull prints each finding once, with all that it says.
-func (p *page) inFull(findings []*rules.Finding) {
+func (p *page) inFull(findings []*lint.Finding) {
 	var lines map[snapshots.Position]snapshots.Line
 	if !p.comment {
 		lines = linesOf(findings)
 	}
-	told := make(map[*rules.Finding]bool)
+	told := make(map[*lint.Finding]bool)
 	for _, f := range findings {
 		if !told[f] {
 			p.finding(f, lines)
@@ -34,7 +34,7 @@ func (p *page) inFull(findings []*rules.Finding) {
 }
 
 // linesOf finds the places of findings in their sources, and returns their lines. What cannot be read has none.
-func linesOf(findings []*rules.Finding) map[snapshots.Position]snapshots.Line {
+func linesOf(findings []*lint.Finding) map[snapshots.Position]snapshots.Line {
 	lines, _ := analyze.Locate(analyze.Places(findings...))
 	return lines
 }
@@ -48,7 +48,7 @@ func placeText(at *snapshots.Position) string {
 }
 
 // excerpt shows the line of a finding beside a gutter of some width, which has its number.
-func (p *page) excerpt(f *rules.Finding, line snapshots.Line, gutter int) {
+func (p *page) excerpt(f *lint.Finding, line snapshots.Line, gutter int) {
 	text, caret := excerpt(line)
 	if strings.Trim(text, "[]{}, ") == "" { // a lone bracket shows nothing
 		return
@@ -62,7 +62,7 @@ func (p *page) excerpt(f *rules.Finding, line snapshots.Line, gutter int) {
 	p.below(gutter+1, bar, padded("", caret+1), severityStyles[f.Severity].of(mark)).whole = true
 }
 
-func (p *page) finding(f *rules.Finding, lines map[snapshots.Position]snapshots.Line) {
+func (p *page) finding(f *lint.Finding, lines map[snapshots.Position]snapshots.Line) {
 	p.blank()
 	p.heading(3, severityStyles[f.Severity].of(f.Severity.String()+"["+f.Rule+"]"), faint.of(when(f.Suppressed != nil, " (suppressed)")), ": ", bold.of(f.Title))
 	gutter := max(len(fmt.Sprint(lines[f.At].At.Line)), 3)
@@ -82,19 +82,19 @@ func (p *page) finding(f *rules.Finding, lines map[snapshots.Position]snapshots.
 		p.item(gutter+1, width, named(detail[0]), detail[1])
 	}
 	name := named("fix")
-	for _, line := range condition.Lines(f.Steps, "# ") {
+	for _, line := range health.Lines(f.Steps, "# ") {
 		p.item(gutter+1, width, name, boldCode.of(line)).whole = true // it is there to be copied
 		name = phrase(" ")
 	}
 }
 
 // suppression is "by configuration: being drained (storage team, until 2027-01-31)".
-func suppression(s *rules.Suppression) string {
+func suppression(s *lint.Suppression) string {
 	return "by " + string(s.By) + ": " + s.Reason + bracketed(listed(", ", s.Owner, when(s.Expires != "", "until "+s.Expires)))
 }
 
 // details are what a finding says below its title, each with its name.
-func details(f *rules.Finding) (list [][2]string) {
+func details(f *lint.Finding) (list [][2]string) {
 	add := func(name, text string) {
 		if text != "" {
 			list = append(list, [2]string{name, text})
@@ -111,7 +111,7 @@ func details(f *rules.Finding) (list [][2]string) {
 	}
 	add("why", f.Why)
 	add("caused by", strings.Join(f.CausedBy, ", "))
-	for _, step := range condition.Lines(f.Steps, "# ") {
+	for _, step := range health.Lines(f.Steps, "# ") {
 		add("fix", step)
 	}
 	return list
@@ -148,9 +148,9 @@ func excerpt(line snapshots.Line) (text string, caret int) {
 const shownOfGroup = 3
 
 // byRule puts the findings of each rule together, in the order in which the rules come first.
-func byRule(findings []*rules.Finding) (groups [][]*rules.Finding) {
+func byRule(findings []*lint.Finding) (groups [][]*lint.Finding) {
 	for _, f := range findings {
-		i := slices.IndexFunc(groups, func(group []*rules.Finding) bool { return group[0].Rule == f.Rule })
+		i := slices.IndexFunc(groups, func(group []*lint.Finding) bool { return group[0].Rule == f.Rule })
 		if i < 0 {
 			i, groups = len(groups), append(groups, nil)
 		}
@@ -168,14 +168,14 @@ func consequences(problem *analyze.Problem) (lines []string) {
 }
 
 // together is one title for findings of a rule, "N3 and N5 are dead", or the titles of a few, or the first of many.
-func together(findings []*rules.Finding) string {
+func together(findings []*lint.Finding) string {
 	first := findings[0]
-	numbered := func(f *rules.Finding) bool { return f.Subject.Log != nil || f.Subject.Partition != nil }
+	numbered := func(f *lint.Finding) bool { return f.Subject.Log != nil || f.Subject.Partition != nil }
 	switch {
 	case len(findings) == 1:
 		return first.Title
-	case first.Together != "" && !slices.ContainsFunc(findings, func(f *rules.Finding) bool { return f.Together != first.Together }):
-		return wording.Sentence(entities(findings)) + " " + first.Together
+	case first.PluralPhrase != "" && !slices.ContainsFunc(findings, func(f *lint.Finding) bool { return f.PluralPhrase != first.PluralPhrase }):
+		return wording.Sentence(entities(findings)) + " " + first.PluralPhrase
 	case len(findings) > shownOfGroup || slices.ContainsFunc(findings, numbered):
 		return first.Title + ", and " + wording.Thousands(len(findings)-1) + " more: " + entities(findings[1:])
 	}
@@ -187,7 +187,7 @@ func together(findings []*rules.Finding) string {
 }
 
 // entities says shortly what findings are about: "logs 0-2, 7", "partition 3", "N4 (restate-3) and N5".
-func entities(findings []*rules.Finding) string {
+func entities(findings []*lint.Finding) string {
 	var logs []cluster.LogID
 	var partitions []cluster.PartitionID
 	var others []string

@@ -23,11 +23,12 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // everyKind is a report with two captures, of which one is a real capture, in which there is some of everything: findings
@@ -35,26 +36,26 @@ import (
 // gaps and failures.
 func everyKind(t testing.TB) *analyze.Report {
 	t.Helper()
-	s, err := reading.Open(filepath.FromSlash(captures + "removed-node-1.7.12/4-tombstone"))
+	s, err := load.Open(filepath.FromSlash(captures + "removed-node-1.7.12/4-tombstone"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	captured := analyze.Check(s, chosenRules(), analyze.Options{})
-	captured.Suppress(func(f *rules.Finding) *rules.Suppression {
+	captured.Suppress(func(f *lint.Finding) *lint.Suppression {
 		if f.Subject.Log == nil || *f.Subject.Log != 3 {
 			return nil
 		}
-		return &rules.Suppression{By: rules.ByConfiguration, Reason: "log 3 is being trimmed", Owner: "storage", Expires: "2027-01-31"}
+		return &lint.Suppression{By: lint.ByConfiguration, Reason: "log 3 is being trimmed", Owner: "storage", Expires: "2027-01-31"}
 	})
 	small := smallResult(t)
 	note := smallFinding(small, 1, 0)
-	note.Rule, note.Severity, note.At, note.Subject = "role-missing", rules.Note, snapshots.Position{}, rules.Subject{}
+	note.Rule, note.Severity, note.At, note.Subject = "role-missing", lint.Note, snapshots.Position{}, lint.Subject{}
 	note.Fingerprint = "role-missing@cluster"
 	add(small, smallFinding(small, 0, 0), note)
 	small.Outcomes = append(small.Outcomes,
-		analyze.Outcome{Rule: "metadata-corrupt", Severity: rules.Error, State: analyze.Crashed, Crash: "index out of range [3] with length 3"},
-		analyze.Outcome{Rule: "deployment-address-local", Severity: rules.Note, State: analyze.Undecided, Missing: []snapshots.Kind{"schema_registry"}},
-		analyze.Outcome{Rule: "node-dead", Severity: rules.Warning, State: analyze.NotApplicable},
+		analyze.Outcome{Rule: "metadata-corrupt", Severity: lint.Error, State: analyze.Crashed, Crash: "index out of range [3] with length 3"},
+		analyze.Outcome{Rule: "deployment-address-local", Severity: lint.Note, State: analyze.Undecided, Missing: []snapshots.Kind{"schema_registry"}},
+		analyze.Outcome{Rule: "node-dead", Severity: lint.Warning, State: analyze.NotApplicable},
 	)
 	small.Gaps = append(small.Gaps, analyze.Gap{Kind: "partition_table", Source: "metadata/partition_table.json", Reason: "not JSON", Damaged: true})
 	for _, r := range []*analyze.Result{captured, small} {
@@ -79,7 +80,7 @@ func everyKind(t testing.TB) *analyze.Report {
 
 // chosenRules find something of every severity in the capture, or are in another state. There are always the same: a new rule
 // changes no golden.
-func chosenRules() (some []*rules.Rule) {
+func chosenRules() (some []*lint.Rule) {
 	for _, id := range []string{
 		"advertised-address-unreachable", "metadata-corrupt", "nodeset-removed-node", "no-snapshot-repository", "removed-too-early",
 		"role-missing", "secrets-in-snapshot", "snapshot-unusable", "trim-gap",
@@ -95,7 +96,7 @@ var suffixes = map[string]string{
 }
 
 // few are the rules that SARIF describes in these tests. That of all rules is validated elsewhere.
-var few = []*rules.Rule{rules.Find("metadata-corrupt"), rules.Find("removed-too-early")}
+var few = []*lint.Rule{rules.Find("metadata-corrupt"), rules.Find("removed-too-early")}
 
 func TestEveryFormatOfEverything(t *testing.T) {
 	report := everyKind(t)
@@ -105,7 +106,10 @@ func TestEveryFormatOfEverything(t *testing.T) {
 		}
 		var first, second bytes.Buffer
 		for _, out := range []*bytes.Buffer{&first, &second} {
-			options := format.Options{Tool: report.Tool, Rules: few, FailOn: func(*analyze.Result) rules.Severity { return rules.Warning }, Text: format.Text{Named: true}}
+			options := format.Options{Tool: report.Tool, Rules: few, FailOn: func(*analyze.Result) lint.Severity { return lint.Warning }, Text: format.Text{Named: true}}
+			if f.Name == "html" {
+				options.Rules = rules.All() // the page documents the rule of each finding
+			}
 			if err := printAll(f.New(out, options), report); err != nil {
 				t.Fatal(err)
 			}
@@ -144,20 +148,20 @@ func hostileReport(t testing.TB, text string) *analyze.Report {
 	r.Gaps = append(r.Gaps, analyze.Gap{Kind: text, Source: snapshots.Untrusted(text), Reason: text, Damaged: true}, analyze.Gap{Kind: text, Reason: text})
 	for i := range 5 {
 		f := smallFinding(r, i, 0)
-		f.Subject = rules.Subject{Node: new(cluster.NodeID), NodeName: snapshots.Untrusted(text), Document: text, Deployment: text, Part: fmt.Sprint(i)}
+		f.Subject = lint.Subject{Node: new(cluster.NodeID), NodeName: snapshots.Untrusted(text), Document: text, Deployment: text, Part: fmt.Sprint(i)}
 		f.Fingerprint = f.Rule + "@" + f.Subject.Entity()
 		f.Title, f.Nodeset, f.Observed, f.Expected, f.Why = named, text, text, text, text
 		f.At = snapshots.Position{File: snapshots.Untrusted(text), Line: 3, Column: 7, Pointer: "/" + text}
-		f.Related = []rules.Related{{Message: text, At: f.At}, {Message: text}}
-		f.Steps = []rules.Step{{Do: condition.Verbatim(text), Command: condition.Verbatim(text), Danger: condition.Verbatim(text)}}
+		f.Related = []lint.Related{{Message: text, At: f.At}, {Message: text}}
+		f.Steps = []lint.Step{{Do: health.Verbatim(text), Command: health.Verbatim(text), Warning: health.Verbatim(text)}}
 		if i == 4 {
-			f.Suppressed = &rules.Suppression{By: rules.ByConfiguration, Reason: named, Owner: text, Expires: "2027-01-31"}
+			f.Suppressed = &lint.Suppression{By: lint.ByConfiguration, Reason: named, Owner: text, Expires: "2027-01-31"}
 		}
 		add(r, f)
 	}
 	r.Outcomes = append(r.Outcomes,
-		analyze.Outcome{Rule: "metadata-corrupt", Severity: rules.Error, State: analyze.Crashed, Missing: []snapshots.Kind{}, Crash: text},
-		analyze.Outcome{Rule: "node-dead", Severity: rules.Error, State: analyze.Undecided, Missing: []snapshots.Kind{snapshots.Kind(text), "nodes_config"}})
+		analyze.Outcome{Rule: "metadata-corrupt", Severity: lint.Error, State: analyze.Crashed, Missing: []snapshots.Kind{}, Crash: text},
+		analyze.Outcome{Rule: "node-dead", Severity: lint.Error, State: analyze.Undecided, Missing: []snapshots.Kind{snapshots.Kind(text), "nodes_config"}})
 	r.Outcomes[0].Missing = []snapshots.Kind{}
 	rooted := *r
 	rooted.Name, rooted.Path, rooted.Findings = snapshots.Untrusted(named+"2"), text, r.Findings[:1]

@@ -8,17 +8,17 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/wording"
 )
 
 // githubFormat has a workflow command for each problem, the gravest of all captures first: GitHub shows ten of each severity for a step.
 var githubFormat = Format{Name: "github", Usage: "annotations, for the log of a GitHub workflow", print: gathered(githubLines, writeGitHub)}
 
 type githubLine struct {
-	severity rules.Severity // 0 for a line of the log that is no annotation
-	urgency  int            // among those of a severity
+	severity lint.Severity // 0 for a line of the log that is no annotation
+	urgency  int           // among those of a severity
 	text     string
 }
 
@@ -27,7 +27,7 @@ var urgencies = map[check]int{conditionCheck: outageUrgency + 1, unreadableCheck
 
 const outageUrgency = 2
 
-var githubCommands = [...]string{rules.Error: "error", rules.Warning: "warning", rules.Note: "notice"}
+var githubCommands = [...]string{lint.Error: "error", lint.Warning: "warning", lint.Note: "notice"}
 
 // The runner takes a command apart at these characters. Clean texts have no line breaks.
 var (
@@ -41,7 +41,7 @@ func githubCommand(name, place, title string, lines ...string) string {
 }
 
 func githubLines(options Options, r *analyze.Result, notes []note) (all []githubLine) {
-	annotate := func(severity rules.Severity, urgency int, at snapshots.Position, title string, lines ...string) {
+	annotate := func(severity lint.Severity, urgency int, at snapshots.Position, title string, lines ...string) {
 		place := ""
 		if at.File != "" || r.Archive != "" {
 			place = "file=" + githubValues.Replace(filePath(r, at.File)) + ","

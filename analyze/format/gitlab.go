@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 )
 
@@ -31,7 +31,7 @@ type gitlabIssue struct {
 var gitlabSeverities = []string{"info", "minor", "major", "critical", "blocker"}
 
 func gitlabIssues(_ Options, r *analyze.Result, notes []note) (issues []gitlabIssue) {
-	add := func(check, fingerprint string, severity rules.Severity, urgent bool, at snapshots.Position, text string) {
+	add := func(check, fingerprint string, severity lint.Severity, urgent bool, at snapshots.Position, text string) {
 		issue := gitlabIssue{Description: text, Check: check, Fingerprint: fingerprintHash(r.Name, fingerprint), Severity: []string{"info", "info", "major", "critical"}[severity]}
 		if urgent {
 			issue.Severity = "blocker"
@@ -42,7 +42,7 @@ func gitlabIssues(_ Options, r *analyze.Result, notes []note) (issues []gitlabIs
 	}
 	for _, n := range notes {
 		if n.severity > 0 || n.check == undecidedCheck {
-			add(string(n.check), n.fingerprint, n.severity, n.severity == rules.Error, snapshots.Position{File: n.file}, n.text)
+			add(string(n.check), n.fingerprint, n.severity, n.severity == lint.Error, snapshots.Position{File: n.file}, n.text)
 		}
 	}
 	for _, problem := range r.Problems() {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -21,10 +21,10 @@ func TestTitlesOfSeveralFindingsBecomeOne(t *testing.T) {
 		{"0/1 0/2", "Log 0, segment 1 has no copy|Log 0, segment 2 has no copy", "", "Log 0, segment 1 has no copy, and 1 more: log 0"},
 		{strings.Repeat("N1 ", 99), strings.Repeat("N1 is dead|", 99), "", "N1 is dead, and 98 more: N1"},
 	} {
-		var findings []*rules.Finding
+		var findings []*lint.Finding
 		titles, forms := strings.Split(test.titles, "|"), strings.Split(test.together, "|")
 		for i, subject := range subjects(t, test.subjects) {
-			findings = append(findings, &rules.Finding{Title: titles[i], Together: forms[i%len(forms)], Subject: subject})
+			findings = append(findings, &lint.Finding{Title: titles[i], PluralPhrase: forms[i%len(forms)], Subject: subject})
 		}
 		if got := together(findings); got != test.want {
 			t.Errorf("%.60s: got %q, want %q", test.titles, got, test.want)
@@ -33,10 +33,10 @@ func TestTitlesOfSeveralFindingsBecomeOne(t *testing.T) {
 }
 
 // subjects reads "log/segment", "log", "pN" for a partition, "NN" for a node, or any document.
-func subjects(t *testing.T, words string) (list []rules.Subject) {
+func subjects(t *testing.T, words string) (list []lint.Subject) {
 	t.Helper()
 	for _, word := range strings.Fields(words) {
-		var s rules.Subject
+		var s lint.Subject
 		var log, segment, partition, node uint32
 		switch {
 		case scan(word, "N%d", &node):
@@ -77,9 +77,9 @@ func TestEntitiesAreListedCompactly(t *testing.T) {
 		{"0 2 4 6 8 10 12 14 16 18 20 22 24", "logs 0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, …"},
 	}
 	for _, test := range tests {
-		var findings []*rules.Finding
+		var findings []*lint.Finding
 		for _, s := range subjects(t, test.subjects) {
-			findings = append(findings, &rules.Finding{Subject: s})
+			findings = append(findings, &lint.Finding{Subject: s})
 		}
 		if got := entities(findings); got != test.want {
 			t.Errorf("%s: got %q, want %q", test.subjects, got, test.want)

@@ -17,12 +17,12 @@ import (
 	"unicode"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
-	"restate-lint/rules"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/wording"
 )
 
 var htmlFormat = Format{
@@ -31,7 +31,7 @@ var htmlFormat = Format{
 	whole: true,
 	exact: true,
 	print: func(w io.Writer, options Options) Printer {
-		p := &htmlPrinter{w: w, htmlFrame: htmlFrame{Tool: options.Tool}}
+		p := &htmlPrinter{w: w, rules: options.Rules, htmlFrame: htmlFrame{Tool: options.Tool}}
 		p.json = printJSON(&p.report, options)
 		return Printer{p.result, p.end}
 	},
@@ -53,7 +53,7 @@ var (
 
 var htmlTemplate = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("page").Funcs(template.FuncMap{
-		"colour": func(s rules.Severity) style { return severityStyles[s] },
+		"colour": func(s lint.Severity) style { return severityStyles[s] },
 		"hash": func(text any) string {
 			hash := sha256.Sum256(fmt.Append(nil, text))
 			return "sha256-" + base64.StdEncoding.EncodeToString(hash[:])
@@ -61,15 +61,14 @@ var htmlTemplate = sync.OnceValue(func() *template.Template {
 		"byRule":     byRule,
 		"together":   together,
 		"has":        slices.Contains[[]cluster.NodeID],
-		"find":       rules.Find,
 		"band":       bandOf,
 		"sentence":   wording.Sentence,
 		"mark":       markOf,
 		"odd":        func(i int) bool { return i%2 == 1 },
 		"percent":    func(at float64) string { return strconv.FormatFloat(at, 'f', 2, 64) + "%" },
 		"add":        func(a, b int) int { return a + b },
-		"place":      func(f *rules.Finding) string { return placeText(&f.At) },
-		"severities": func() []rules.Severity { return []rules.Severity{rules.Error, rules.Warning, rules.Note} },
+		"place":      func(f *lint.Finding) string { return placeText(&f.At) },
+		"severities": func() []lint.Severity { return []lint.Severity{lint.Error, lint.Warning, lint.Note} },
 		"ticks":      ticks,
 	}).Parse(htmlPage))
 })
@@ -101,6 +100,7 @@ func (f htmlFrame) write(w io.Writer) error { return htmlTemplate().Execute(w, f
 type htmlPrinter struct {
 	htmlFrame
 	w      io.Writer
+	rules  []*lint.Rule
 	json   Printer
 	report bytes.Buffer
 }
@@ -123,13 +123,23 @@ type htmlCluster struct {
 	Map      *htmlMap
 	Problems []htmlProblem
 	Missing  []*block
+
+	rules []*lint.Rule
+}
+
+// Find returns the rule with the given id, or nil.
+func (c *htmlCluster) Find(id string) *lint.Rule {
+	if i := slices.IndexFunc(c.rules, func(r *lint.Rule) bool { return r.ID == id }); i >= 0 {
+		return c.rules[i]
+	}
+	return nil
 }
 
 // An htmlProblem is a cause with what it explains.
 type htmlProblem struct {
 	*analyze.Problem
-	Findings []*rules.Finding
-	Excerpts map[*rules.Finding][]string
+	Findings []*lint.Finding
+	Excerpts map[*lint.Finding][]string
 	Left     int // findings that are not listed
 }
 
@@ -138,7 +148,7 @@ func (p *htmlPrinter) result(r *analyze.Result) error {
 		return err
 	}
 	r = cleaned(r)
-	c := &htmlCluster{Result: r, About: subjectText(cmp.Or(r.ClusterName, r.Name), r), Headline: after(r.Condition), Facts: factsNow(r.Condition), Map: mapOf(r)}
+	c := &htmlCluster{Result: r, rules: p.rules, About: subjectText(cmp.Or(r.ClusterName, r.Name), r), Headline: after(r.Condition), Facts: factsNow(r.Condition), Map: mapOf(r)}
 	c.Name, c.Anchor = r.Name.String(), fmt.Sprintf("capture-%d", len(p.Clusters)+1)
 	c.Badness = badness(r.Condition)
 	c.Verdict, c.Colour = wording.Sentence(spelled(r.Condition, strings.ToLower)), badnessStyles[c.Badness]
@@ -156,13 +166,13 @@ func (p *htmlPrinter) result(r *analyze.Result) error {
 	}
 	var tally Tally
 	tally.Add(r)
-	var found [rules.Error + 1]int
+	var found [lint.Error + 1]int
 	for _, problem := range (Text{}).problems(r) {
 		c.Problems = append(c.Problems, newHTMLProblem(problem))
 		found[problem.Severity]++
 	}
-	tally.Summary = analyze.Summary{Error: found[rules.Error], Warning: found[rules.Warning], Note: found[rules.Note], Suppressed: tally.Suppressed}
-	c.Found = tally.found(rules.Note).String()
+	tally.Summary = analyze.Summary{Error: found[lint.Error], Warning: found[lint.Warning], Note: found[lint.Note], Suppressed: tally.Suppressed}
+	c.Found = tally.found(lint.Note).String()
 	c.Missing = missingIn(r)
 	var b strings.Builder
 	err := htmlTemplate().ExecuteTemplate(&b, "cluster", c)
@@ -182,7 +192,7 @@ func missingIn(r *analyze.Result) []*block {
 	if len(flags) > 0 {
 		slices.Sort(flags)
 		command := "restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh > capture.tar"
-		p.add(block{Kind: stepsBlock, Steps: []condition.Step{{Do: condition.Say("A new capture has them:"), Command: condition.Verbatim(command)}}})
+		p.add(block{Kind: stepsBlock, Steps: []health.Step{{Do: health.Say("A new capture has them:"), Command: health.Verbatim(command)}}})
 	}
 	p.crashes(r)
 	p.unread(r)
@@ -193,7 +203,7 @@ func missingIn(r *analyze.Result) []*block {
 const findingsOfProblem = 20
 
 func newHTMLProblem(p *analyze.Problem) htmlProblem {
-	h := htmlProblem{Problem: p, Findings: p.Findings(), Excerpts: make(map[*rules.Finding][]string)}
+	h := htmlProblem{Problem: p, Findings: p.Findings(), Excerpts: make(map[*lint.Finding][]string)}
 	h.Left = max(len(h.Findings)-findingsOfProblem, 0)
 	h.Findings = h.Findings[:len(h.Findings)-h.Left]
 	lines := linesOf(h.Findings)
@@ -208,7 +218,7 @@ func newHTMLProblem(p *analyze.Problem) htmlProblem {
 }
 
 // excerptValue is the value at the start of an excerpt.
-var excerptValue = text.Pattern(`^("[^"]*"|[^,\]}"]+)`)
+var excerptValue = text.LazyRegexp(`^("[^"]*"|[^,\]}"]+)`)
 
 func (p *htmlPrinter) end(total *Tally) error {
 	if err := p.json.End(total); err != nil {

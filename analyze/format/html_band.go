@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/timeline"
+	"restate-lint/snapshots/wording"
 )
 
 // A band is a picture of what happened: a lane for each partition and node, and numbered events. All places are per cent of its time.

@@ -6,16 +6,16 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/wording"
 )
 
 // An htmlMap shows the nodes of a cluster with the partitions that they hold, and what stops if they fail.
 type htmlMap struct {
 	*analyze.Layout
-	Metadata condition.State
+	Metadata health.State
 	Groups   []htmlDomain
 	Say      string
 	Silent   []cluster.NodeID
@@ -57,8 +57,8 @@ func (m *htmlMap) Wide() bool { return len(m.Partitions) > 6 }
 const partitionsInTable = 24
 
 // markOf is the class of what is in a state.
-func markOf(state condition.State) string {
-	return map[condition.State]string{condition.Stopped: "no", condition.NoReserve: "lo", condition.Undecided: "un"}[state]
+func markOf(state health.State) string {
+	return map[health.State]string{health.Stopped: "no", health.NoRedundancy: "lo", health.Undecided: "un"}[state]
 }
 
 // mapOf returns nil for a single node, and where nodes are not known.
@@ -66,7 +66,7 @@ func mapOf(r *analyze.Result) *htmlMap {
 	if r.Layout == nil || len(r.Layout.Nodes) < 2 {
 		return nil
 	}
-	m := &htmlMap{Layout: r.Layout, Metadata: r.Condition.Metadata.State, Many: len(r.Layout.Partitions) > partitionsInTable, Silent: r.Condition.Silent}
+	m := &htmlMap{Layout: r.Layout, Metadata: r.Condition.Metadata.State, Many: len(r.Layout.Partitions) > partitionsInTable, Silent: r.Condition.Unresponsive}
 	forecasts := make(map[string]*analyze.Forecast)
 	for _, f := range slices.Concat(r.Layout.Returns, r.Layout.Failures) {
 		if len(f.Nodes) == 1 || f.Domain != "" {
@@ -101,13 +101,13 @@ func mapOf(r *analyze.Result) *htmlMap {
 	switch {
 	case r.Layout.Failures == nil:
 		m.Say = "The cluster is too large to try the loss of every node."
-	case len(critical) == 0 && !r.Condition.HasReserve(): // the headline says what is wrong
+	case len(critical) == 0 && !r.Condition.ToleratesNodeFailure(): // the headline says what is wrong
 	case len(critical) == 0:
 		m.Say = "Any one node can fail."
 		if i := slices.IndexFunc(m.Groups, func(d htmlDomain) bool { return d.Hurts }); i >= 0 {
 			m.Say = "Any one node can fail, but not the whole " + m.Groups[i].Title + "."
 		}
-	case len(critical) == len(r.Layout.Nodes)-len(r.Condition.Silent):
+	case len(critical) == len(r.Layout.Nodes)-len(r.Condition.Unresponsive):
 		m.Say = "If any other node fails, something stops."
 	case len(critical) > partitionsInTable/4:
 		m.Say = fmt.Sprintf("%d nodes must keep running. If one of them fails, something stops.", len(critical))
@@ -128,17 +128,17 @@ func domainAt(location cluster.Location) htmlDomain {
 }
 
 // tellState says what is wrong with a node, and how bad it is.
-func (n *htmlNode) tellState(c *condition.Condition) {
-	n.Off = n.Class != cluster.Active || slices.Contains(c.Silent, n.Node)
-	weak := slices.IndexFunc(c.Weak, func(w condition.WeakNode) bool { return w.Node == n.Node })
+func (n *htmlNode) tellState(c *health.Status) {
+	n.Off = n.Class != cluster.Active || slices.Contains(c.Unresponsive, n.Node)
+	weak := slices.IndexFunc(c.Impaired, func(w health.WeakNode) bool { return w.Node == n.Node })
 	switch storage, worker := n.StorageState, n.WorkerState; {
 	case weak >= 0:
-		n.State = c.Weak[weak].Fault.Brief()
+		n.State = c.Impaired[weak].Fault.Brief()
 	case n.Class != cluster.Active:
 		n.State = n.Class.String()
 	case storage == cluster.StorageDataLoss:
 		n.State = "lost its data"
-	case slices.Contains(c.Unanswered, n.Node):
+	case slices.Contains(c.PossiblyRunning, n.Node):
 		n.State, n.Amber = "no answer", true
 	case n.Off:
 		n.State = "dead"

@@ -76,7 +76,7 @@ func TestAPageAllowsOnlyItsOwnScript(t *testing.T) {
 func TestPagesOfEveryCapture(t *testing.T) {
 	eachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
 		report := report(t, s)
-		report.Captures[0].Arrange()
+		report.Captures[0].FillLayout()
 		wellFormedHTML(t, pageOf(t, report), report)
 		wellFormedHTML(t, pageOf(t, saved(t, report)), report)
 	})

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/wording"
 )
 
 // inventory says in a line which cluster was captured, and how big it is.
@@ -20,7 +20,7 @@ func (p *page) inventory(clusterName snapshots.Untrusted, counts *analyze.Invent
 
 // subjectText says which cluster was checked, how big it is, and when it was captured.
 func subjectText(name snapshots.Untrusted, r *analyze.Result) string {
-	if r.Condition.Basis == condition.Settings {
+	if r.Condition.Basis == health.Settings {
 		return dotted(name.String(), r.Name.String())
 	}
 	text := inventoryText(name, &r.Inventory)

@@ -18,7 +18,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // compile compiles a schema so that it accepts no property that it does not describe: readers have to accept those, but
@@ -102,7 +102,7 @@ func validate(t *testing.T, schema *jsonschema.Schema, text []byte) {
 // eachCapture reads every capture of the test data.
 func eachCapture(t *testing.T, do func(*testing.T, *snapshots.Snapshot)) {
 	t.Helper()
-	found, err := reading.Find(filepath.FromSlash(captures + "..."))
+	found, err := load.Find(filepath.FromSlash(captures + "..."))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -221,7 +221,7 @@ func TestJSONSaysTheSameWithItsEscapes(t *testing.T) {
 }
 
 func TestJSONCanBeReadBack(t *testing.T) {
-	s, err := reading.Open(filepath.FromSlash(captures + "unknown-node-1.7.12/b-tail-segment"))
+	s, err := load.Open(filepath.FromSlash(captures + "unknown-node-1.7.12/b-tail-segment"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
-	"restate-lint/rules"
-	"restate-lint/snapshots/condition"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/wording"
 )
 
 // junitFormat has a suite for every capture, with a test of its condition and one of each rule. One that could not be checked has an error: who
@@ -50,7 +50,7 @@ type (
 )
 
 func junitSuites(options Options, r *analyze.Result, notes []note) []junitSuite {
-	failOn := rules.Error
+	failOn := lint.Error
 	if options.FailOn != nil && r.Condition != nil {
 		failOn = options.FailOn(r)
 	}
@@ -62,10 +62,10 @@ func junitSuites(options Options, r *analyze.Result, notes []note) []junitSuite 
 			test.Error = &junitProblem{n.check.title(), n.text, junitText{n.text}}
 		case n.check == crashedCheck, n.check == undecidedCheck:
 			continue // the test of the rule says it
-		case n.check == gapCheck, r.Condition.Service == condition.UndecidedService && n.severity > 0:
+		case n.check == gapCheck, r.Condition.Service == health.UndecidedService && n.severity > 0:
 			test.Skipped = &junitProblem{Message: n.text}
-		case r.Condition.Service == condition.Outage && failOn <= rules.Error:
-			test.Failure = &junitProblem{string(condition.Outage), r.Condition.Headline.String(), junitText{n.text}}
+		case r.Condition.Service == health.Outage && failOn <= lint.Error:
+			test.Failure = &junitProblem{string(health.Outage), r.Condition.Headline.String(), junitText{n.text}}
 		default:
 			test.Out = &junitText{n.text}
 		}
@@ -95,11 +95,11 @@ func (s *junitSuite) add(test junitCase) {
 }
 
 // junitTest is what became of one rule. It fails for a problem whose cause the rule found. Its other findings are its output.
-func junitTest(r *analyze.Result, o *analyze.Outcome, problems []*analyze.Problem, failOn rules.Severity) junitCase {
+func junitTest(r *analyze.Result, o *analyze.Outcome, problems []*analyze.Problem, failOn lint.Severity) junitCase {
 	test := junitCase{Class: junitClass.Replace(r.Name.String()), Name: o.Rule}
 	i := slices.IndexFunc(problems, func(p *analyze.Problem) bool { return p.Rule() == o.Rule })
 	failing := i >= 0 && problems[i].Severity >= failOn
-	var others []*rules.Finding
+	var others []*lint.Finding
 	for k := range r.Findings {
 		if f := &r.Findings[k]; f.Rule == o.Rule && (!failing || f.Suppressed != nil || len(f.CausedBy) > 0) {
 			others = append(others, f)
@@ -134,7 +134,7 @@ func junitTest(r *analyze.Result, o *analyze.Outcome, problems []*analyze.Proble
 
 const junitShown = 100
 
-func junitFindings(findings []*rules.Finding) string {
+func junitFindings(findings []*lint.Finding) string {
 	var text strings.Builder
 	for i, f := range findings {
 		if i == junitShown {

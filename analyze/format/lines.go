@@ -19,7 +19,7 @@ func labelsKept(text string) string { return strings.ReplaceAll(text, " (", hard
 // terminal counts columns the same way whatever the language of the user is.
 var terminal = &runewidth.Condition{StrictEmojiNeutral: true}
 
-var colours = text.Pattern("\x1b\\[[0-9;]*m")
+var colours = text.LazyRegexp("\x1b\\[[0-9;]*m")
 
 // columns is the width of a clean text on a terminal. It may have been painted.
 func columns(text string) int { return terminal.StringWidth(colours().ReplaceAllString(text, "")) }

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/wording"
-	"restate-lint/snapshots/condition"
+	"restate-lint/analyze/health"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/wording"
 )
 
 // asMarkdown writes a page in GitHub's dialect of Markdown.
@@ -97,7 +97,7 @@ func markdownTable(head []string, rows [][]string) (lines []string) {
 }
 
 // markdownStep is an item with a paragraph for each part of a step. A danger stands before the command.
-func markdownStep(mark string, step condition.Words) (lines []string) {
+func markdownStep(mark string, step health.Words) (lines []string) {
 	add := func(text string, part ...string) {
 		if strings.TrimSpace(text) == "" {
 			return
@@ -127,7 +127,7 @@ func fenced(command string) []string {
 
 // markdownSpecial finds what means something in Markdown: mentions of persons and issues, what makes a list or a heading at
 // the start of a line, links, and markup. An underscore within a word, as in nodes_config, does not.
-var markdownSpecial = text.Pattern("[@#!]*@[@#!]*|[#!]+[0-9]|^(?:[-+=]|[0-9]+[.)]|[#!]+)|://|(?i:www)\\.|[0-9A-Za-z]_[0-9A-Za-z]|[\\\\`*_\\[\\]<>|~$&]")
+var markdownSpecial = text.LazyRegexp("[@#!]*@[@#!]*|[#!]+[0-9]|^(?:[-+=]|[0-9]+[.)]|[#!]+)|://|(?i:www)\\.|[0-9A-Za-z]_[0-9A-Za-z]|[\\\\`*_\\[\\]<>|~$&]")
 
 // markdown is a text of one line that shows itself in Markdown and does nothing else, in a paragraph, a list and a cell of a
 // table: no markup, no HTML, no link, and no mention of a person or an issue.

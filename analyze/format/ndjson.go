@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/wording"
 )
 
 var ndjsonFormat = Format{
@@ -75,7 +75,7 @@ func rowsOf(r *analyze.Result) []Row {
 
 func failedRows(failures []analyze.Failure) (rows []Row) {
 	for _, f := range failures {
-		rows = append(rows, Row{Capture: string(f.Capture), Row: string(unreadableCheck), Severity: rules.Error.String(), Title: f.Reason})
+		rows = append(rows, Row{Capture: string(f.Capture), Row: string(unreadableCheck), Severity: lint.Error.String(), Title: f.Reason})
 	}
 	return rows
 }

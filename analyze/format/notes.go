@@ -4,9 +4,9 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/rules"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
 )
 
 // A check is what a note is about.
@@ -30,18 +30,18 @@ type note struct {
 	// fingerprint tells all notes on a capture apart, and name those of a check.
 	fingerprint, name string
 	// severity is 0 for what nobody has to look at.
-	severity rules.Severity
+	severity lint.Severity
 	file     snapshots.Untrusted // empty for what is about the whole capture
 	text     string
 }
 
 // notesOf says how the cluster is, what could not be read, and what was not checked.
 func notesOf(r *analyze.Result) []note {
-	severity := []rules.Severity{0, rules.Note, rules.Warning, rules.Error}[badness(r.Condition)]
+	severity := []lint.Severity{0, lint.Note, lint.Warning, lint.Error}[badness(r.Condition)]
 	notes := []note{{conditionCheck, "condition", "condition", severity, "", withStep(conditionText(r.Condition), firstStep(r.Condition.Steps))}}
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
-			notes = append(notes, note{crashedCheck, "crashed/" + o.Rule, o.Rule, rules.Error, "", "the rule " + o.Rule + " crashed, so more may be wrong than it says: " + o.Crash})
+			notes = append(notes, note{crashedCheck, "crashed/" + o.Rule, o.Rule, lint.Error, "", "the rule " + o.Rule + " crashed, so more may be wrong than it says: " + o.Crash})
 		}
 	}
 	for _, gap := range r.Gaps {
@@ -51,7 +51,7 @@ func notesOf(r *analyze.Result) []note {
 			last.text += "; " + gap.Reason
 		case gap.Source == "" || isUnused(gap):
 		case gap.Damaged:
-			notes = append(notes, note{unreadableCheck, "gap/" + name, "gap/" + name, rules.Error, gap.Source, name + " could not be read: " + gap.Reason})
+			notes = append(notes, note{unreadableCheck, "gap/" + name, "gap/" + name, lint.Error, gap.Source, name + " could not be read: " + gap.Reason})
 		default:
 			notes = append(notes, note{gapCheck, "gap/" + name, name, 0, gap.Source, name + ": " + gap.Reason})
 		}
@@ -72,15 +72,15 @@ func withStep(text, step string) string {
 }
 
 // firstStep is what to do first, and what never, in one paragraph.
-func firstStep(steps []condition.Step) string {
+func firstStep(steps []health.Step) string {
 	if len(steps) == 0 {
 		return ""
 	}
 	first := steps[0]
 	for _, step := range steps {
-		if first.Danger == nil {
-			first.Danger = step.Danger
+		if first.Warning == nil {
+			first.Warning = step.Warning
 		}
 	}
-	return strings.Join(condition.Lines([]condition.Step{first}, ""), " ")
+	return strings.Join(health.Lines([]health.Step{first}, ""), " ")
 }

@@ -7,17 +7,17 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/wording"
-	"restate-lint/rules"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/timeline"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/timeline"
+	"restate-lint/snapshots/wording"
 )
 
 // Text is how reports and answers are printed for people. The zero value prints every finding, grouped and without colours.
 type Text struct {
 	Palette Palette
 	// Show is the mildest severity of which findings are printed; milder ones are only counted.
-	Show rules.Severity
+	Show lint.Severity
 	// All prints every finding in full and every row of a table. Otherwise the first few are there.
 	All bool
 	// ShowSuppressed prints the suppressed findings as well, behind the others; they are only counted otherwise.
@@ -35,8 +35,8 @@ type Text struct {
 type page struct {
 	Text
 	blocks []*block
-	open   *block           // the item that further blocks may belong to
-	plan   []condition.Step // what to do, if it is on the page
+	open   *block        // the item that further blocks may belong to
+	plan   []health.Step // what to do, if it is on the page
 	// comment is true for a report that is posted somewhere. It has no excerpts of the capture, and a bounded number of problems.
 	comment bool
 }
@@ -65,7 +65,7 @@ type block struct {
 	Head        []string
 	Rows        [][]string
 	Facts       []fact
-	Steps       []condition.Step
+	Steps       []health.Step
 	Numbered    bool
 	Timeline    *timeline.Timeline
 	Events      []timeline.Event
@@ -83,7 +83,7 @@ func (b *block) number(i int) string { return when(b.Numbered, fmt.Sprintf("%d. 
 type fact struct {
 	Name, State, Detail string
 	// Worst is the worst state of what it is about.
-	Worst condition.State
+	Worst health.State
 }
 
 func (p *page) add(b block) *block {
@@ -153,7 +153,7 @@ func (p *page) fact(width int, name, text string) {
 }
 
 // steps adds a part on what to do. An empty one is left out.
-func (p *page) steps(title string, steps []condition.Step) {
+func (p *page) steps(title string, steps []health.Step) {
 	if len(steps) > 0 {
 		p.title(title)
 		p.add(block{Kind: stepsBlock, indent: 2, Steps: steps, Numbered: true})

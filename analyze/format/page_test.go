@@ -15,12 +15,15 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
+	"restate-lint/analyze/timeline"
 	"restate-lint/analyze/upgrade"
+	"restate-lint/analyze/whatif"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/reading"
-	"restate-lint/snapshots/timeline"
+	"restate-lint/snapshots/load"
 )
 
 // A question has a value about real captures, and makes an answer of such a value.
@@ -43,20 +46,20 @@ func must[T any](value T, err error) T {
 
 // questions has one of every kind.
 func questions() []question {
-	before, after := must(reading.Open(captures+"removed-node-1.7.12/0-before")), must(reading.Open(captures+"removed-node-1.7.12/3-disabled"))
+	before, after := must(load.Open(captures+"removed-node-1.7.12/0-before")), must(load.Open(captures+"removed-node-1.7.12/3-disabled"))
 	check := func(s *snapshots.Snapshot) *analyze.Result { return analyze.Check(s, chosenRules(), analyze.Options{}) }
-	removable := func(brief bool) func(*analyze.Removable) format.Answer {
-		return func(r *analyze.Removable) format.Answer { return format.Removable(r, brief) }
+	removable := func(brief bool) func(*whatif.Removable) format.Answer {
+		return func(r *whatif.Removable) format.Answer { return format.Removable(r, brief) }
 	}
-	logs, _, _ := reading.Gather(nil, "../../snapshots/testdata/incidents/orders/logs.tar.gz")
+	logs, _, _ := load.ReadAll(nil, "../../snapshots/testdata/incidents/orders/logs.tar.gz")
 	return []question{
-		asked("whatif", must(analyze.NewWhatIf("1", before, []string{"N1", "N2"})), format.WhatIf),
-		asked("survey", must(analyze.NewSurvey("1", before, nil)), format.Survey),
-		asked("replication", must(analyze.NewReplicationAnswer("1", before, cluster.Replication{Node: 3}, nil)), format.Replication),
-		asked("removable", must(analyze.NewRemovable("1", after, []string{"N3", "N4"})), removable(false)),
-		asked("removable-all", must(analyze.NewRemovable("1", after, nil)), removable(true)),
-		asked("upgrade", must(upgrade.Judge("1", after, upgrade.Request{RollbackTo: cluster.Release{Major: 1, Minor: 5}})), format.Upgrade),
-		asked("diff", analyze.NewDiff("1", check(before), check(must(reading.Open(captures+"removed-node-1.7.12/4-tombstone")))), format.Diff),
+		asked("whatif", must(whatif.NewWhatIf("1", before, rules.All(), []string{"N1", "N2"})), format.WhatIf),
+		asked("survey", must(whatif.NewSurvey("1", before, rules.All(), nil)), format.Survey),
+		asked("replication", must(whatif.NewReplicationAnswer("1", before, cluster.Replication{Node: 3}, nil)), format.Replication),
+		asked("removable", must(whatif.NewRemovable("1", after, []string{"N3", "N4"})), removable(false)),
+		asked("removable-all", must(whatif.NewRemovable("1", after, nil)), removable(true)),
+		asked("upgrade", must(upgrade.Evaluate("1", after, rules.All(), upgrade.Request{RollbackTo: cluster.Release{Major: 1, Minor: 5}})), format.Upgrade),
+		asked("diff", statediff.NewDiff("1", check(before), check(must(load.Open(captures+"removed-node-1.7.12/4-tombstone")))), format.Diff),
 		asked("timeline", timeline.New(logs), func(h *timeline.Timeline) format.Answer { return format.Timelines("1", []*timeline.Timeline{h}) }),
 	}
 }
@@ -197,7 +200,7 @@ func TestMarkdownOfAFleetFitsIntoAComment(t *testing.T) {
 		r.Name = snapshots.Untrusted(fmt.Sprint("cluster-", i))
 		for k := range 40 {
 			f := smallFinding(r, k, 0)
-			f.Rule, f.Fingerprint, f.Severity = fmt.Sprint("rule-", k), fmt.Sprint("rule-", k, "@log/0"), rules.Error
+			f.Rule, f.Fingerprint, f.Severity = fmt.Sprint("rule-", k), fmt.Sprint("rule-", k, "@log/0"), lint.Error
 			add(r, f)
 		}
 		fleet = append(fleet, r)

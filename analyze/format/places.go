@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 )
 
@@ -41,7 +41,7 @@ func lineOf(r *analyze.Result, at snapshots.Position) (line, column int64) {
 }
 
 // within is what a message adds for readers who only find the archive.
-func within(r *analyze.Result, f *rules.Finding) string {
+func within(r *analyze.Result, f *lint.Finding) string {
 	return when(r.Archive != "" && f.At.File != "", " (in "+placeText(&f.At)+")")
 }
 
@@ -49,7 +49,7 @@ func within(r *analyze.Result, f *rules.Finding) string {
 func inside(file string) string { return Clean(strings.TrimPrefix(path.Clean("/"+file), "/")) }
 
 // placeOf is the location of a finding, or the start of the document that it is about, or of any.
-func placeOf(r *analyze.Result, f *rules.Finding) snapshots.Position {
+func placeOf(r *analyze.Result, f *lint.Finding) snapshots.Position {
 	if f.At.File != "" || len(r.Documents) == 0 {
 		return f.At
 	}

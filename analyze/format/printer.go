@@ -4,7 +4,7 @@ import (
 	"io"
 
 	"restate-lint/analyze"
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
 )
 
 // A Printer writes one report in one format: Result for every capture that was checked, in the order of their names, then
@@ -17,9 +17,9 @@ type Printer struct {
 // Options are what printers are told about the report that they write. No printer needs all of it.
 type Options struct {
 	Tool  analyze.Tool
-	Rules []*rules.Rule
+	Rules []*lint.Rule
 	// FailOn is the mildest severity that makes a test of a capture fail; nil for Error.
-	FailOn func(*analyze.Result) rules.Severity
+	FailOn func(*analyze.Result) lint.Severity
 	// Text is for the format of that name. Its Show and All hold for every format that people read.
 	Text Text
 }
@@ -62,7 +62,7 @@ func gathered[T any](of func(Options, *analyze.Result, []note) []T, write func(i
 		}
 		p.End = func(total *Tally) error {
 			for _, f := range total.Failures {
-				n := note{failedCheck, string(failedCheck), "capture", rules.Error, "", f.Reason}
+				n := note{failedCheck, string(failedCheck), "capture", lint.Error, "", f.Reason}
 				items = append(items, of(options, &analyze.Result{Name: f.Capture, Archive: f.Path}, []note{n})...)
 			}
 			return write(w, options, items, total)

@@ -10,12 +10,12 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/rules"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // The report is written piece by piece, and has to be what the encoder of the standard library makes of the whole.
 func TestJSONIsThatOfTheWholeReport(t *testing.T) {
-	found, err := reading.Find(filepath.FromSlash(captures + "..."))
+	found, err := load.Find(filepath.FromSlash(captures + "..."))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/recovery"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/wording"
 )
 
 // Recovery says how a cluster can be recovered.
@@ -16,13 +16,13 @@ func Recovery(r *recovery.Plan) Answer {
 		p.paragraph(r.Headline.String())
 		if len(r.Copies) > 1 {
 			p.blank()
-			table(p, []string{"FOLDER", "NODE", "RECORDS", "METADATA-TERM", "LAST-WRITE", "IS"}, r.Copies, func(c *recovery.Copy) []string {
+			table(p, []string{"FOLDER", "NODE", "RECORDS", "METADATA-TERM", "LAST-WRITE", "IS"}, r.Copies, func(c *recovery.DataDir) []string {
 				return []string{c.Folder, c.Node.String(), fmt.Sprint(c.Records), fmt.Sprint(c.Term), fmt.Sprint(c.Index), string(c.Use)}
 			}, allShows)
 		}
-		if slices.ContainsFunc(r.Partitions, func(left recovery.PartitionLeft) bool { return left.Cut }) {
+		if slices.ContainsFunc(r.Partitions, func(left recovery.RecoverablePartition) bool { return left.Cut }) {
 			p.blank()
-			table(p, []string{"PARTITION", "KEEPS-UNTIL", "LOSES"}, r.Partitions, func(left *recovery.PartitionLeft) []string {
+			table(p, []string{"PARTITION", "KEEPS-UNTIL", "LOSES"}, r.Partitions, func(left *recovery.RecoverablePartition) []string {
 				gone, until := "only later writes", "LSN "+fmt.Sprint(left.Until)
 				if !left.End().IsZero() {
 					until = wording.Minute(left.End())

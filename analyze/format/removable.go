@@ -4,18 +4,18 @@ import (
 	"fmt"
 	"strings"
 
-	"restate-lint/analyze"
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/whatif"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
 )
 
-var verdictStyles = map[analyze.Verdict]style{
-	analyze.Safe: green, analyze.Blocked: boldRed, analyze.RemovedTooEarly: boldRed, analyze.NotKnown: bold,
+var verdictStyles = map[whatif.Verdict]style{
+	whatif.Safe: green, whatif.Blocked: boldRed, whatif.RemovedTooEarly: boldRed, whatif.NotKnown: bold,
 }
 
 // Removable says which nodes may be removed: a line for each, or everything about each.
-func Removable(r *analyze.Removable, brief bool) Answer {
-	return answer(r, func(p *page, r *analyze.Removable) {
+func Removable(r *whatif.Removable, brief bool) Answer {
+	return answer(r, func(p *page, r *whatif.Removable) {
 		p.inventory(r.ClusterName, &r.Inventory)
 		if badness(r.Condition) > 0 {
 			p.blank()
@@ -23,7 +23,7 @@ func Removable(r *analyze.Removable, brief bool) Answer {
 		}
 		if brief {
 			p.blank()
-			table(p, []string{"NODE", "NAME", "STORAGE", "WORKER", "VERDICT", "RESTATECTL", "IN-THE-WAY"}, r.Nodes, func(n *analyze.NodeRemoval) []string {
+			table(p, []string{"NODE", "NAME", "STORAGE", "WORKER", "VERDICT", "RESTATECTL", "IN-THE-WAY"}, r.Nodes, func(n *whatif.NodeRemoval) []string {
 				does, _ := restatectl(n)
 				return cells(n.Node, n.Name, n.StorageState, n.WorkerState, verdictWords(n), does, inTheWay(n))
 			}, allShows)
@@ -41,14 +41,14 @@ func Removable(r *analyze.Removable, brief bool) Answer {
 }
 
 // verdictWords say how far it is to the removal of a node.
-func verdictWords(n *analyze.NodeRemoval) string {
-	if n.Verdict == analyze.Blocked {
+func verdictWords(n *whatif.NodeRemoval) string {
+	if n.Verdict == whatif.Blocked {
 		return "not yet: " + wording.Count(len(n.Steps), "step")
 	}
 	return string(n.Verdict)
 }
 
-func inTheWay(n *analyze.NodeRemoval) string {
+func inTheWay(n *whatif.NodeRemoval) string {
 	var list []string
 	for _, b := range n.Blockers {
 		list = append(list, string(b.Kind)+bracketed(positive(b.Count)))
@@ -59,7 +59,7 @@ func inTheWay(n *analyze.NodeRemoval) string {
 	return strings.Join(list, ", ")
 }
 
-func (p *page) removal(n *analyze.NodeRemoval) {
+func (p *page) removal(n *whatif.NodeRemoval) {
 	p.title(wording.Node(n.Node, n.Name), ": ", verdictStyles[n.Verdict].of(verdictWords(n))).Main = true
 	facts := []string{n.Class.String()}
 	if n.Class == cluster.Undetermined {
@@ -70,7 +70,7 @@ func (p *page) removal(n *analyze.NodeRemoval) {
 	}
 	p.below(2, strings.Join(facts, " · "))
 	before, todo := "in the way:", "To remove it"
-	if n.Verdict == analyze.RemovedTooEarly {
+	if n.Verdict == whatif.RemovedTooEarly {
 		before, todo = "still there:", "To repair it"
 	}
 	p.blockers(before, n.Blockers)
@@ -81,7 +81,7 @@ func (p *page) removal(n *analyze.NodeRemoval) {
 	p.steps(todo, n.Steps)
 }
 
-func (p *page) blockers(title string, blockers []analyze.Blocker) {
+func (p *page) blockers(title string, blockers []whatif.Blocker) {
 	if len(blockers) > 0 {
 		p.blank()
 		p.below(2, title)
@@ -97,7 +97,7 @@ func (p *page) blockers(title string, blockers []analyze.Blocker) {
 	}
 }
 
-func (p *page) afterwards(a *analyze.Afterwards) {
+func (p *page) afterwards(a *whatif.Afterwards) {
 	if a != nil && a.Warning != "" {
 		p.blank()
 		p.below(2, a.Warning)
@@ -105,10 +105,10 @@ func (p *page) afterwards(a *analyze.Afterwards) {
 }
 
 // together prints what several removals mean that does not follow from each.
-func (p *page) together(t *analyze.Together) {
+func (p *page) together(t *whatif.Together) {
 	verdict := phrase(green.of("enough nodes remain"), ". First clear what is in the way of each.")
 	if len(t.Blockers) > 0 {
-		verdict = phrase(boldRed.of(string(analyze.Blocked)), ", besides what is in the way of each alone")
+		verdict = phrase(boldRed.of(string(whatif.Blocked)), ", besides what is in the way of each alone")
 	}
 	p.title(wording.And(t.Nodes)+" together", ": ", verdict).Main = true
 	p.blockers("in the way:", t.Blockers)
@@ -116,20 +116,20 @@ func (p *page) together(t *analyze.Together) {
 }
 
 // restatectl says in a word what restatectl would do, and in a sentence why.
-func restatectl(n *analyze.NodeRemoval) (word, sentence string) {
+func restatectl(n *whatif.NodeRemoval) (word, sentence string) {
 	a := &n.Restatectl
 	switch {
 	case a.Accepts == nil && n.Class == cluster.Undetermined:
 		return "not known", "may accept or refuse it: its entry cannot be read"
 	case a.Accepts == nil:
 		return "not known", "may accept or refuse it: some logs were not captured"
-	case a.Ground == analyze.GroundUnregistered:
+	case a.Ground == whatif.GroundUnregistered:
 		return "accepts", "would succeed and change nothing: " + n.Node.String() + " is not registered"
-	case a.Ground == analyze.GroundDisabled:
+	case a.Ground == whatif.GroundDisabled:
 		return "accepts", "would accept: it does not look at the nodesets of a disabled log server, and never at partitions"
 	case *a.Accepts:
-		return "accepts", "would accept" + when(n.Verdict == analyze.Blocked, ": it does not look at what is in the way")
-	case a.Ground == analyze.GroundPanic:
+		return "accepts", "would accept" + when(n.Verdict == whatif.Blocked, ": it does not look at what is in the way")
+	case a.Ground == whatif.GroundPanic:
 		return "panics", "would panic: a loglet has another id than its log and segment index imply"
 	case len(a.Refusals) == 1:
 		return "refuses", "would refuse: " + a.Refusals[0]

@@ -6,24 +6,24 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
-	"restate-lint/rules"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/wording"
 )
 
 // problems are those that are printed, without milder effects than are shown.
 func (t Text) problems(r *analyze.Result) []*analyze.Problem {
 	problems := slices.DeleteFunc(r.Problems(), func(p *analyze.Problem) bool { return p.Severity < t.Show })
 	for _, p := range problems {
-		p.Effects = slices.DeleteFunc(p.Effects, func(f *rules.Finding) bool { return f.Severity < t.Show })
+		p.Effects = slices.DeleteFunc(p.Effects, func(f *lint.Finding) bool { return f.Severity < t.Show })
 	}
 	return problems
 }
 
 // suppressed are the findings that are printed behind the problems.
-func (t Text) suppressed(r *analyze.Result) (list []*rules.Finding) {
+func (t Text) suppressed(r *analyze.Result) (list []*lint.Finding) {
 	for i := range r.Findings {
 		if f := &r.Findings[i]; t.ShowSuppressed && f.Suppressed != nil && f.Severity >= t.Show {
 			list = append(list, f)
@@ -45,7 +45,7 @@ func (p *page) result(r *analyze.Result) {
 	p.condition(r.Condition)
 	p.plan = r.Condition.Steps
 	if p.All {
-		var findings []*rules.Finding
+		var findings []*lint.Finding
 		for _, problem := range problems {
 			findings = append(findings, problem.Findings()...)
 		}
@@ -59,8 +59,8 @@ func (p *page) result(r *analyze.Result) {
 		p.gaps(r.Gaps)
 		p.notChecked(r)
 	}
-	unanswered := r.Condition.Service == condition.Outage && r.Inventory.Nodes <= 0
-	if (len(r.Documents) == 0 || unanswered) && r.Condition.Basis != condition.Settings && !something {
+	unanswered := r.Condition.Service == health.Outage && r.Inventory.Nodes <= 0
+	if (len(r.Documents) == 0 || unanswered) && r.Condition.Basis != health.Settings && !something {
 		return // nothing was looked at
 	}
 	if something || p.All || bad {
@@ -82,7 +82,7 @@ func (p *page) crashes(r *analyze.Result) {
 	}
 }
 
-func (p *page) problemsOf(problems []*analyze.Problem, suppressed []*rules.Finding) {
+func (p *page) problemsOf(problems []*analyze.Problem, suppressed []*lint.Finding) {
 	for i, problem := range problems {
 		if p.comment && i == commentProblems {
 			p.bullet(2, "… and ", wording.Count(len(problems)-i, "problem"), " more")
@@ -118,7 +118,7 @@ func (p *page) problem(problem *analyze.Problem) {
 	}
 }
 
-func (p *page) nodesets(findings []*rules.Finding) {
+func (p *page) nodesets(findings []*lint.Finding) {
 	for i, f := range findings {
 		if i == shownOfGroup {
 			p.bullet(besideSeverity, "and "+wording.Thousands(len(findings)-i)+" more: "+entities(findings[i:]))
@@ -129,11 +129,11 @@ func (p *page) nodesets(findings []*rules.Finding) {
 	}
 }
 
-func (p *page) graded(s style, severity rules.Severity, title string) {
+func (p *page) graded(s style, severity lint.Severity, title string) {
 	p.item(2, besideSeverity-3, s.of(severity.String()), title)
 }
 
-func (p *page) cause(f *rules.Finding, severity rules.Severity, title string) {
+func (p *page) cause(f *lint.Finding, severity lint.Severity, title string) {
 	p.graded(severityStyles[severity], severity, title)
 	if f.Suppressed != nil {
 		p.below(besideSeverity, "suppressed "+suppression(f.Suppressed))
@@ -147,28 +147,28 @@ func (p *page) cause(f *rules.Finding, severity rules.Severity, title string) {
 
 // firstStep prints what to do first, unless the plan says it: a command, with all that one has to know where it is dangerous to type it. Before it stands
 // which nodes must not restart.
-func (p *page) firstStep(f *rules.Finding) {
-	if len(f.Steps) == 0 || slices.ContainsFunc(p.plan, func(step condition.Step) bool { return sameStep(step, f.Steps[0]) }) {
+func (p *page) firstStep(f *lint.Finding) {
+	if len(f.Steps) == 0 || slices.ContainsFunc(p.plan, func(step health.Step) bool { return sameStep(step, f.Steps[0]) }) {
 		return
 	}
 	first := f.Steps[0]
 	switch {
-	case first.Command == nil && first.Danger == nil:
-		first.Proof = nil
-	case first.Command != nil && first.Risk != condition.OfCommand:
-		first.Proof = nil
+	case first.Command == nil && first.Warning == nil:
+		first.Verification = nil
+	case first.Command != nil && first.Risk != health.OfCommand:
+		first.Verification = nil
 		if p.plan == nil || len(p.plan) > 0 { // something else says what it is for
 			first.Do = nil
 		}
-		if first.Risk == condition.OfRestart {
-			first.Danger = nil
+		if first.Risk == health.OfRestart {
+			first.Warning = nil
 		}
 	}
-	p.add(block{Kind: stepsBlock, indent: besideSeverity, Steps: []condition.Step{{Danger: f.NoRestart()}, first}})
+	p.add(block{Kind: stepsBlock, indent: besideSeverity, Steps: []health.Step{{Warning: f.NoRestart()}, first}})
 }
 
 // sameStep reports whether two steps do the same, perhaps to more nodes.
-func sameStep(a, b condition.Step) bool {
+func sameStep(a, b health.Step) bool {
 	if a.Command != nil || b.Command != nil {
 		return a.Command.Same(b.Command)
 	}
@@ -201,7 +201,7 @@ func (p *page) count(r *analyze.Result) {
 		p.say(tally.found(p.Show), " · ", tally.outcomes())
 		return
 	}
-	found := tally.found(rules.Note)
+	found := tally.found(lint.Note)
 	if n, findings := len(p.problems(r)), tally.Error+tally.Warning; n > 0 && n < findings {
 		found = phrase(wording.Count(n, "problem"), ", ", wording.Count(findings, "finding"))
 	}
@@ -265,11 +265,11 @@ func (p *page) missing(r *analyze.Result) {
 // remembered says whose memory a report is about, if it is not the metadata store.
 func remembered(r *analyze.Result) string {
 	stored := slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == string(snapshots.NodesConfig) })
-	if stored || r.Condition.Basis != condition.Observed {
+	if stored || r.Condition.Basis != health.Observed {
 		return ""
 	}
 	missing := "was not captured"
-	if r.Condition.Metadata.State == condition.Stopped {
+	if r.Condition.Metadata.State == health.Stopped {
 		missing = "did not answer"
 	}
 	return "The metadata store " + missing + ". Nodes, logs and partitions are as the nodes remembered them."

@@ -5,28 +5,28 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
 )
 
 type ruleJSON struct {
 	ID       string           `json:"id"`
-	Severity rules.Severity   `json:"severity"`
-	Category rules.Category   `json:"category"`
+	Severity lint.Severity    `json:"severity"`
+	Category lint.Category    `json:"category"`
 	Summary  string           `json:"summary"`
 	Needs    []snapshots.Kind `json:"needs"`
 	Since    cluster.Release  `json:"since,omitzero"`
-	Options  []rules.Option   `json:"options,omitempty"`
-	Doc      rules.Doc        `json:"doc"`
+	Options  []lint.Option    `json:"options,omitempty"`
+	Doc      lint.Doc         `json:"doc"`
 }
 
 // Rules lists rules, and the thresholds of the profile that chooses them if it is not nil. Programs get the documentation as well.
-func Rules(profile *analyze.Profile, list []*rules.Rule) Answer {
+func Rules(profile *analyze.Profile, list []*lint.Rule, total int) Answer {
 	all := []ruleJSON{}
 	for _, rule := range list {
-		all = append(all, ruleJSON{rule.ID, rule.Severity, rule.Category, rule.Summary, append([]snapshots.Kind{}, rule.Needs...), rule.Since, rule.Options, rule.Doc})
+		all = append(all, ruleJSON{rule.ID, rule.Severity, rule.Category, rule.Summary, append([]snapshots.Kind{}, rule.Requires...), rule.Since, rule.Options, rule.Doc})
 	}
 	value := struct {
 		Profile *analyze.Profile `json:"profile,omitempty"`
@@ -34,7 +34,7 @@ func Rules(profile *analyze.Profile, list []*rules.Rule) Answer {
 	}{profile, all}
 	return Answer{values: []any{value}, build: func(p *page) {
 		if profile != nil {
-			p.profile(cleaned(profile), len(list))
+			p.profile(cleaned(profile), len(list), total)
 		}
 		ids, severities := 0, 0
 		for _, rule := range list {
@@ -48,7 +48,7 @@ func Rules(profile *analyze.Profile, list []*rules.Rule) Answer {
 }
 
 // profile prints the thresholds of a profile that chooses so many rules.
-func (p *page) profile(profile *analyze.Profile, chosen int) {
+func (p *page) profile(profile *analyze.Profile, chosen, total int) {
 	p.say(bold.of(profile.Name), ": ", profile.Summary).whole = true
 	p.blank()
 	fact := func(name string, words ...string) { p.fact(len("require-complete "), name, strings.Join(words, ", ")) }
@@ -58,12 +58,12 @@ func (p *page) profile(profile *analyze.Profile, chosen int) {
 	fact("rules", profile.Rules...)
 	fact("skip", profile.Skip...)
 	fact("only what needs", wording.Joined(profile.Documents, ", "))
-	fact("chooses", fmt.Sprintf("%d of %d rules", chosen, len(rules.All())))
+	fact("chooses", fmt.Sprintf("%d of %d rules", chosen, total))
 	p.blank()
 }
 
 // Reference is the documentation of rules behind a title and a table of them. It is made for Markdown.
-func Reference(all []*rules.Rule) Answer {
+func Reference(all []*lint.Rule) Answer {
 	return Answer{build: func(p *page) {
 		table := "| rule | severity | found when |\n|---|---|---|"
 		for _, rule := range all {
@@ -77,7 +77,7 @@ func Reference(all []*rules.Rule) Answer {
 }
 
 // Explain is the whole documentation of rules.
-func Explain(list ...*rules.Rule) Answer {
+func Explain(list ...*lint.Rule) Answer {
 	return Answer{build: func(p *page) {
 		p.Width = 80
 		for i, rule := range list {
@@ -90,7 +90,7 @@ func Explain(list ...*rules.Rule) Answer {
 }
 
 // explain prints the documentation of a rule, in the order in which somebody with a finding wants it.
-func (p *page) explain(rule *rules.Rule) {
+func (p *page) explain(rule *lint.Rule) {
 	list := func(items ...string) {
 		p.blank()
 		for _, item := range items {
@@ -106,8 +106,8 @@ func (p *page) explain(rule *rules.Rule) {
 	p.heading(2, boldCode.of(rule.ID))
 	prose(wording.Sentence(rule.Summary) + ".")
 	about := []string{"severity: " + rule.Severity.String(), "category: " + string(rule.Category)}
-	if len(rule.Needs) > 0 {
-		about = append(about, "needs: "+wording.Joined(rule.Needs, ", "))
+	if len(rule.Requires) > 0 {
+		about = append(about, "needs: "+wording.Joined(rule.Requires, ", "))
 	}
 	releases := "every release of Restate"
 	if !rule.Since.IsZero() {

@@ -6,21 +6,21 @@ import (
 	"testing"
 
 	"restate-lint/analyze/format"
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
 // someRules are not in the registry, so that no change of a real rule matters here.
-var someRules = []*rules.Rule{
+var someRules = []*lint.Rule{
 	{
 		ID:       "first-rule",
-		Severity: rules.Error,
-		Category: rules.Logs,
-		Needs:    []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
+		Severity: lint.Error,
+		Category: lint.Logs,
+		Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
 		Summary:  "something about a log is wrong",
-		Options:  []rules.Option{{Name: "max-logs", Default: 50, Min: 1, Max: 1_000_000, Doc: "There may be so many logs before anything is reported."}},
-		Doc: rules.Doc{
+		Options:  []lint.Option{{Name: "max-logs", Default: 50, Min: 1, Max: 1_000_000, Doc: "There may be so many logs before anything is reported."}},
+		Doc: lint.Doc{
 			Checks:   "Everything that there is to check about a log is checked by this rule, one **error** for each, so that this text is longer than a line.",
 			Why:      "Because it matters.\n\nAnd because of `that`.",
 			Legal:    "Never.",
@@ -28,8 +28,8 @@ var someRules = []*rules.Rule{
 			Evidence: []string{"restatedev/restate #1: a long story that needs more than one line to be told to somebody who reads it at three in the morning", "Restate 1.7.12"},
 		},
 	},
-	{ID: "a-much-longer-rule-id", Severity: rules.Note, Category: rules.Metadata, Summary: "something else is wrong", Since: cluster.Release{Major: 1, Minor: 5}},
-	{ID: "third", Severity: rules.Warning, Category: rules.Capture, Summary: "and this"},
+	{ID: "a-much-longer-rule-id", Severity: lint.Note, Category: lint.Metadata, Summary: "something else is wrong", Since: cluster.Release{Major: 1, Minor: 5}},
+	{ID: "third", Severity: lint.Warning, Category: lint.Capture, Summary: "and this"},
 }
 
 func TestRulesAreListedAndExplained(t *testing.T) {
@@ -37,7 +37,7 @@ func TestRulesAreListedAndExplained(t *testing.T) {
 		golden, format string
 		answer         format.Answer
 	}{
-		{"rules.txt", "text", format.Rules(nil, someRules)}, {"rules.json", "json", format.Rules(nil, someRules)},
+		{"rules.txt", "text", format.Rules(nil, someRules, len(someRules))}, {"rules.json", "json", format.Rules(nil, someRules, len(someRules))},
 		{"explain.txt", "text", format.Explain(someRules[0])}, {"explain.md", "markdown", format.Explain(someRules[0])},
 	} {
 		formats := format.AnswerFormats()

@@ -11,11 +11,11 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
-	"restate-lint/rules"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
 	"restate-lint/snapshots/text"
+	"restate-lint/snapshots/wording"
 )
 
 // sarifFormat has a run for each capture. Code scanning closes the alerts that a run does not have any more, unless the run failed: where
@@ -38,7 +38,7 @@ type sarif map[string]any
 func sarifText(text string) sarif { return sarif{"text": text} }
 
 // sarifRule describes a rule. All of it is ours.
-func sarifRule(rule *rules.Rule) sarif {
+func sarifRule(rule *lint.Rule) sarif {
 	explained := Explain(rule).page(Text{})
 	return sarif{
 		"id":                   rule.ID,
@@ -55,10 +55,10 @@ func sarifRunOf(options Options, r *analyze.Result, notes []note) []*sarifRun {
 	run := &sarifRun{name: r.Name, results: []sarif{}, notifications: []sarif{}}
 	for _, n := range notes {
 		level := cmp.Or(positive(n.severity), "none")
-		if n.severity > 0 && (n.check != conditionCheck || r.Condition.Service == condition.Outage || r.Condition.Service == condition.UndecidedService) {
+		if n.severity > 0 && (n.check != conditionCheck || r.Condition.Service == health.Outage || r.Condition.Service == health.UndecidedService) {
 			run.results = append(run.results, sarifResult(r, string(n.check), n.fingerprint, level, sarifMessage(n.text), sarifPlace(r, snapshots.Position{File: n.file})))
 		}
-		run.failed = run.failed || n.severity == rules.Error && n.check != conditionCheck
+		run.failed = run.failed || n.severity == lint.Error && n.check != conditionCheck
 		run.notifications = append(run.notifications, sarifNotification(n.check, level, r.Name.String()+": "+n.text))
 	}
 	for i := range r.Findings {
@@ -85,7 +85,7 @@ func sarifResult(r *analyze.Result, rule, fingerprint, level, message string, pl
 	}
 }
 
-func sarifFinding(r *analyze.Result, f *rules.Finding) sarif {
+func sarifFinding(r *analyze.Result, f *lint.Finding) sarif {
 	properties := sarif{ // what SARIF has no place for
 		"snapshot": r.Name.String(), "fingerprint": f.Fingerprint, "pointer": f.At.Pointer,
 		"nodeset": f.Nodeset, "observed": f.Observed, "expected": f.Expected, "why": f.Why,
@@ -127,7 +127,7 @@ func sarifFinding(r *analyze.Result, f *rules.Finding) sarif {
 
 // In the text of a message, "[text](1)" is a link and "{0}" a placeholder.
 var (
-	sarifPlaceholder = text.Pattern(`\{[0-9]+\}`)
+	sarifPlaceholder = text.LazyRegexp(`\{[0-9]+\}`)
 	sarifBrackets    = strings.NewReplacer(`\`, `\\`, "[", `\[`, "]", `\]`)
 )
 
@@ -151,7 +151,7 @@ func sarifPlace(r *analyze.Result, at snapshots.Position) sarif {
 }
 
 // sarifEntities are the entities that a finding is about, from the outermost: log 0, its segment 2, its member N4.
-func sarifEntities(s *rules.Subject) (list []sarif) {
+func sarifEntities(s *lint.Subject) (list []sarif) {
 	path := ""
 	for _, step := range s.Path() {
 		path = listed("/", path, step.Kind, step.Name)

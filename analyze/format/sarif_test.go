@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/lint"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 )
@@ -39,7 +40,7 @@ func sarifSchema(t testing.TB) *jsonschema.Schema {
 
 func TestSARIFOfEveryCaptureFollowsTheOfficialSchema(t *testing.T) {
 	schema := sarifSchema(t)
-	check := func(t *testing.T, report *analyze.Report, described []*rules.Rule) {
+	check := func(t *testing.T, report *analyze.Report, described []*lint.Rule) {
 		var out bytes.Buffer
 		formats := format.Formats()
 		sarif := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == "sarif" })]

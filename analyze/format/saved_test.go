@@ -11,10 +11,10 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/health"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // printedOf is a report in a format, as the command line prints it.
@@ -53,7 +53,7 @@ func TestASavedReportGivesTheSameBytes(t *testing.T) {
 		}
 		text := string(printedOf(t, format.Formats()[0], read))
 		for i := range read.Captures {
-			for f := range read.Captures[i].Counting {
+			for f := range read.Captures[i].Unsuppressed {
 				if !strings.Contains(text, format.Clean(f.Rule)) {
 					t.Errorf("the text does not mention %s", f.Fingerprint)
 				}
@@ -67,7 +67,7 @@ func TestASavedReportGivesTheSameBytes(t *testing.T) {
 
 // A problem leaves out a step that the plan has for more nodes. A saved report tells that by the action.
 func TestASavedReportRepeatsNoStepOfThePlan(t *testing.T) {
-	paths, _ := filepath.Glob("../../snapshots/condition/testdata/network/*.txtar")
+	paths, _ := filepath.Glob("../health/testdata/network/*.txtar")
 	if len(paths) == 0 {
 		t.Fatal("there are no captures")
 	}
@@ -84,7 +84,7 @@ func TestASavedReportRepeatsNoStepOfThePlan(t *testing.T) {
 		for _, file := range archive.Files {
 			names = append(names, file.Name)
 		}
-		s, err := reading.Read("capture", files, names...)
+		s, err := load.Read("capture", files, names...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -181,13 +181,13 @@ func FuzzSavedReport(f *testing.F) {
 
 // Older reports do not say that a headline begins with a node. As n3, it would be the name of one.
 func TestAnOlderReportKeepsTheIDOfANode(t *testing.T) {
-	s, err := reading.Open("../../snapshots/testdata/captures/healthy-3node-1.7.12")
+	s, err := load.Open("../../snapshots/testdata/captures/healthy-3node-1.7.12")
 	if err != nil {
 		t.Fatal(err)
 	}
 	result := analyze.Check(s, nil, analyze.Options{})
-	result.Condition.Headline, result.Condition.Topic = condition.Verbatim("N3 may have lost records."), ""
-	result.Condition.Basis = condition.Observed
+	result.Condition.Headline, result.Condition.Topic = health.Verbatim("N3 may have lost records."), ""
+	result.Condition.Basis = health.Observed
 	if line := format.Line(saved(t, analyze.NewReport("1", result)).Captures[0]); !strings.HasSuffix(line, "WORKING. N3 may have lost records.") {
 		t.Error(line)
 	}

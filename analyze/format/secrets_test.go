@@ -8,8 +8,9 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/lint"
 	"restate-lint/rules"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // registry has a secret in every place that may hold one, and faults that make rules point into it. Damage is done to it
@@ -49,7 +50,7 @@ func TestNoFormatShowsASecret(t *testing.T) {
 				"schema_registry.json": {Data: []byte(damage(registry))},
 				"sql-config.json":      {Data: []byte(damage(settings))},
 			}
-			s, err := reading.Read("case", files, "nodes_config.json", "schema_registry.json", "sql-config.json")
+			s, err := load.Read("case", files, "nodes_config.json", "schema_registry.json", "sql-config.json")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -59,7 +60,7 @@ func TestNoFormatShowsASecret(t *testing.T) {
 			}
 			report := analyze.NewReport("dev", result)
 			var out bytes.Buffer
-			if err := format.Formats()[0].New(&out, format.Options{Text: format.Text{All: true, Show: rules.Note}}).Result(result); err != nil {
+			if err := format.Formats()[0].New(&out, format.Options{Text: format.Text{All: true, Show: lint.Note}}).Result(result); err != nil {
 				t.Fatal(err)
 			}
 			if err := result.Locate(); err != nil {

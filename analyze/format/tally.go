@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/wording"
 )
 
 // A Tally sums up a report.
@@ -37,10 +37,10 @@ func (t *Tally) Add(r *analyze.Result) {
 }
 
 // found is "1 error, 7 warnings, 2 notes (3 not shown)".
-func (t *Tally) found(show rules.Severity) (found words) {
-	counts := [...]int{rules.Note: t.Note, rules.Warning: t.Warning, rules.Error: t.Error}
+func (t *Tally) found(show lint.Severity) (found words) {
+	counts := [...]int{lint.Note: t.Note, lint.Warning: t.Warning, lint.Error: t.Error}
 	comma, hidden := "", 0
-	for severity := rules.Error; severity >= rules.Note; severity-- {
+	for severity := lint.Error; severity >= lint.Note; severity-- {
 		if severity < show {
 			hidden += counts[severity]
 		}

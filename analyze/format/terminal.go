@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/wording"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/timeline"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/timeline"
+	"restate-lint/snapshots/wording"
 )
 
 // A screen is a page as a terminal shows it.
@@ -120,7 +120,7 @@ func (s *screen) facts(list []fact) {
 }
 
 // step prints a danger before the command, and the command on a line of its own.
-func (s *screen) step(prefix string, step condition.Words) {
+func (s *screen) step(prefix string, step health.Words) {
 	if step.Do != "" {
 		s.wrapped(prefix, wording.Sentence(step.Do))
 		prefix = under(prefix)

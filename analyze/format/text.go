@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
+	"restate-lint/snapshots/wording"
 )
 
 var textFormat = Format{

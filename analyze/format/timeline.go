@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
-	"restate-lint/snapshots/timeline"
+	"restate-lint/analyze/timeline"
+	"restate-lint/snapshots/wording"
 )
 
 // eventsShown is how many events people get.

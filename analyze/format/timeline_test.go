@@ -6,16 +6,16 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
-	"restate-lint/snapshots/reading"
-	"restate-lint/snapshots/timeline"
+	"restate-lint/analyze/timeline"
+	"restate-lint/snapshots/load"
 )
 
 func TestTimelinesFollowTheirSchema(t *testing.T) {
 	schema := schema(t, "timeline.schema.json")
 	for _, name := range []string{
-		"testdata/incidents/orders", "testdata/incidents/orders/logs.tar.gz/n1.log", "testdata/incidents/faults", "stores/etcd/testdata/capture", "testdata/stores",
+		"testdata/incidents/orders", "testdata/incidents/orders/logs.tar.gz/n1.log", "testdata/incidents/faults", "internal/etcd/testdata/capture", "testdata/stores",
 	} {
-		logs, captures, err := reading.Gather(nil, "../../snapshots/"+name)
+		logs, captures, err := load.ReadAll(nil, "../../snapshots/"+name)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,11 +7,12 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/upgrade"
+	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 func TestUpgradeReportsFollowTheirSchema(t *testing.T) {
@@ -21,7 +22,7 @@ func TestUpgradeReportsFollowTheirSchema(t *testing.T) {
 			{To: cluster.Release{Major: 1, Minor: 8, Patch: 1}, RollbackTo: cluster.Release{Major: 1, Minor: 5}},
 			{RollbackTo: cluster.Release{Major: 1, Minor: 5}},
 		} {
-			report, err := upgrade.Judge("test", s, request)
+			report, err := upgrade.Evaluate("test", s, rules.All(), request)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -40,13 +41,13 @@ func TestUpgradeReportsFollowTheirSchema(t *testing.T) {
 // Whatever a capture says, it cannot reach the terminal as it is.
 func TestUpgradeTextIsClean(t *testing.T) {
 	const evil = "x\\u001b[2J\\u202ey"
-	s, _ := reading.Read("case", fstest.MapFS{
+	s, _ := load.Read("case", fstest.MapFS{
 		"nodes_config.json": {Data: []byte(`{"version":1,"cluster_name":"` + evil + `","nodes":[[1,{"Node":{"name":"` + evil + `","current_generation":[1,1],"roles":["` + evil + `"],"binary_version":"1.6.2"}}]],"features":["` + evil + `"]}`)},
 		"marker":            {Data: []byte(`{"cluster_name":"z` + evil + `","max_version":"1.6.2","current_version":"1.6.2"}`)},
 		"a\x1b[2J":          {Data: []byte("cluster-name = \"c\"\nrocksdb-max-background-jobs = 1\n")},
 	}, "nodes_config.json", "marker", "a\x1b[2J")
 	for _, request := range []upgrade.Request{{To: cluster.Release{Major: 1, Minor: 7, Patch: 12}}, {RollbackTo: cluster.Release{Major: 1, Minor: 5}}} {
-		report, err := upgrade.Judge("test", s, request)
+		report, err := upgrade.Evaluate("test", s, rules.All(), request)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -62,10 +63,10 @@ func TestUpgradeTextIsClean(t *testing.T) {
 func TestUpgradeStepsCanBeCopied(t *testing.T) {
 	command := "restatectl snapshots create 0-3 --trim-log " + strings.Repeat("--again ", 20) + "."
 	prose := strings.TrimSpace(strings.Repeat("Wait until each is back. ", 8))
-	step := []condition.Step{{Do: condition.Verbatim(prose), Command: condition.Verbatim(command), Danger: condition.Verbatim(prose)}}
+	step := []health.Step{{Do: health.Verbatim(prose), Command: health.Verbatim(command), Warning: health.Verbatim(prose)}}
 	var text bytes.Buffer
 	text.WriteString(format.Text{}.Of(format.Upgrade(&upgrade.Report{
-		Verdict: upgrade.NoGo, To: cluster.Release{Major: 1, Minor: 7}, Warnings: []upgrade.Item{{Check: "c", Message: "m", Steps: []condition.Step{{Do: condition.Verbatim(prose), Command: condition.Verbatim(command)}}}}, Steps: step,
+		Verdict: upgrade.NoGo, To: cluster.Release{Major: 1, Minor: 7}, Warnings: []upgrade.Item{{Check: "c", Message: "m", Steps: []health.Step{{Do: health.Verbatim(prose), Command: health.Verbatim(command)}}}}, Steps: step,
 	})))
 	if strings.Count(text.String(), command+"\n") != 2 {
 		t.Errorf("a command is broken:\n%s", text.String())

@@ -5,8 +5,8 @@ import (
 	"io"
 	"strings"
 
-	"restate-lint/analyze"
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/statediff"
+	"restate-lint/snapshots/wording"
 )
 
 // A Verdict says how the report of a capture stands to its accepted one.
@@ -15,7 +15,7 @@ type Verdict struct {
 	// Problem says what is wrong; empty if the report is as accepted.
 	Problem string
 	// Difference is nil if there is nothing to compare.
-	*analyze.Difference
+	*statediff.Difference
 }
 
 // VerdictFormats are those in which verdicts can be written, besides text and JSON.

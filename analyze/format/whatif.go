@@ -5,15 +5,15 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/analyze"
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/whatif"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/wording"
 )
 
 // WhatIf says what would become of a cluster without some nodes, what stops then, and what to do.
-func WhatIf(r *analyze.WhatIf) Answer {
-	return answer(r, func(p *page, r *analyze.WhatIf) {
+func WhatIf(r *whatif.WhatIf) Answer {
+	return answer(r, func(p *page, r *whatif.WhatIf) {
 		p.inventory(r.ClusterName, &r.Inventory)
 		p.blank()
 		p.verdict("Without "+wording.And(r.Without), r.After).Main = true
@@ -23,7 +23,7 @@ func WhatIf(r *analyze.WhatIf) Answer {
 		p.facts(factsOf(r.Before, r.After))
 		p.steps("What to do now", r.Before.Steps)
 		p.mayRestart(r)
-		if r.After.Service == condition.Outage && r.Before.Service != condition.Outage {
+		if r.After.Service == health.Outage && r.Before.Service != health.Outage {
 			p.steps("What to do if it happens", r.After.Steps)
 		}
 		p.freshStarts(r.FreshStarts, r.Before)
@@ -32,19 +32,19 @@ func WhatIf(r *analyze.WhatIf) Answer {
 }
 
 // mayRestart answers what most people want to know who ask about a node that runs.
-func (p *page) mayRestart(r *analyze.WhatIf) {
+func (p *page) mayRestart(r *whatif.WhatIf) {
 	nodes := wording.And(r.Without)
 	ails := func(node cluster.NodeID) bool {
-		return slices.Contains(r.Before.Silent, node) || slices.ContainsFunc(r.Before.Weak, func(weak condition.WeakNode) bool { return weak.Node == node })
+		return slices.Contains(r.Before.Unresponsive, node) || slices.ContainsFunc(r.Before.Impaired, func(weak health.WeakNode) bool { return weak.Node == node })
 	}
-	if slices.ContainsFunc(r.Without, ails) || r.Before.Basis != condition.Observed || r.Before.Service == condition.Outage || analyze.LeavesOpen(r.After) {
+	if slices.ContainsFunc(r.Without, ails) || r.Before.Basis != health.Observed || r.Before.Service == health.Outage || whatif.LeavesOpen(r.After) {
 		return
 	}
 	p.blank()
 	switch {
 	case len(r.Before.Steps) > 0:
 		p.say("Before you restart " + nodes + ", do the steps above.")
-	case r.After.Service == condition.Outage:
+	case r.After.Service == health.Outage:
 		p.say("A part of the cluster stops while " + nodes + wording.Agree(len(r.Without), " restarts.", " restart."))
 	case len(r.Pauses) > 0:
 		p.say("Restart " + nodes + " one after the other: " + wording.Numbered("partition", r.Pauses) + wording.Agree(len(r.Pauses), " has", " have") + " no other copies, and would pause.")
@@ -59,24 +59,24 @@ func (p *page) mayRestart(r *analyze.WhatIf) {
 }
 
 // freshStarts answers whether every partition could be rebuilt without the copies of the workers: from where, or what is in the way.
-func (p *page) freshStarts(list []condition.FreshStart, now *condition.Condition) {
+func (p *page) freshStarts(list []health.Bootstrap, now *health.Status) {
 	var from []string
 	var no, unknown [][2]string
 	for _, start := range list {
 		partitions := wording.Numbered("partition", start.Partitions)
 		switch start.From {
-		case condition.FromSnapshot:
+		case health.FromSnapshot:
 			from = append(from, partitions+wording.Agree(len(start.Partitions), " from its snapshot", " from their snapshots"))
-		case condition.FromLog:
+		case health.FromLog:
 			from = append(from, partitions+wording.Agree(len(start.Partitions), " from its log (no snapshot yet)", " from their logs (no snapshots yet)"))
-		case condition.FromNothing:
+		case health.FromNothing:
 			no = append(no, [2]string{partitions, start.Why.String()})
 		default:
 			unknown = append(unknown, [2]string{partitions, start.Why.String()})
 		}
 	}
 	if len(no)+len(unknown) == 0 && len(from) > 0 {
-		later := when(now.Service == condition.Outage, " once the cluster works again")
+		later := when(now.Service == health.Outage, " once the cluster works again")
 		p.paragraph("If only the partition stores of the workers were lost, every partition could be rebuilt" + later + ": " + wording.And(from) + ".")
 	}
 	p.pairs("Partitions that could not be rebuilt without the partition stores", no)
@@ -84,22 +84,22 @@ func (p *page) freshStarts(list []condition.FreshStart, now *condition.Condition
 }
 
 // Survey says which losses a cluster survives.
-func Survey(v *analyze.Survey) Answer {
-	return answer(v, func(p *page, v *analyze.Survey) {
+func Survey(v *whatif.Survey) Answer {
+	return answer(v, func(p *page, v *whatif.Survey) {
 		p.inventory(v.ClusterName, &v.Inventory)
 		p.blank()
 		label := cmp.Or(when(len(v.Without) > 0, "Without "+wording.And(v.Without)), "Now")
-		p.verdict(label, v.Before).Main = v.Before.Service == condition.Outage
+		p.verdict(label, v.Before).Main = v.Before.Service == health.Outage
 		p.steps("What to do first", v.Before.Steps)
 		p.freshStarts(v.FreshStarts, v.Before)
-		var shown []analyze.Loss
+		var shown []whatif.Loss
 		least, open := 0, 0 // the fewest nodes whose loss causes an outage, and may cause one
 		for _, loss := range v.Losses {
-			outage := loss.Condition.Service == condition.Outage
+			outage := loss.Condition.Service == health.Outage
 			if outage && loss.Domain == "" && least == 0 {
 				least = len(loss.Nodes)
 			}
-			if loss.Condition.Service == condition.UndecidedService && loss.Domain == "" && least+open == 0 {
+			if loss.Condition.Service == health.UndecidedService && loss.Domain == "" && least+open == 0 {
 				open = len(loss.Nodes)
 			}
 			if outage || len(loss.Nodes) == 1 || loss.Domain != "" {
@@ -108,19 +108,19 @@ func Survey(v *analyze.Survey) Answer {
 		}
 		p.blank()
 		switch {
-		case v.Before.Service == condition.Outage:
-		case open > 0 && open != least && v.Before.Service != condition.UndecidedService:
+		case v.Before.Service == health.Outage:
+		case open > 0 && open != least && v.Before.Service != health.UndecidedService:
 			p.say("Losing ", wording.Count(open, "node"), " may cause an outage: the capture does not tell.", when(least > 0, fmt.Sprint(" Losing ", least, " can cause one."))).Main = true
 		case least > 0:
 			p.say("Losing ", wording.Count(least, "node"), " can cause an outage.").Main = true
 		case v.Tried == 0:
 			p.say("The cluster is too large to try the loss of every node: ask with --without.").Main = true
-		case v.Before.Service == condition.UndecidedService:
+		case v.Before.Service == health.UndecidedService:
 			p.say("No loss that was tried is known to cause an outage.").Main = true
 		default:
 			p.say("Losing up to ", wording.Count(v.Tried, "node"), " causes no outage.").Main = true
 		}
-		table(p, []string{"LOST", "CLUSTER", "METADATA", "LOGS-STOPPED", "PARTITIONS-STOPPED"}, shown, func(loss *analyze.Loss) []string {
+		table(p, []string{"LOST", "CLUSTER", "METADATA", "LOGS-STOPPED", "PARTITIONS-STOPPED"}, shown, func(loss *whatif.Loss) []string {
 			name, c := cmp.Or(loss.Domain, wording.Joined(loss.Nodes, "+")), loss.Condition
 			metadata := string(c.Metadata.State) + when(c.Metadata.Members > 0, fmt.Sprintf(" (%d of %d)", c.Metadata.Alive, c.Metadata.Members))
 			return []string{name, string(c.Service), metadata, wording.Numbers(c.Logs.Stopped), wording.Numbers(c.Partitions.Stopped)}
@@ -130,8 +130,8 @@ func Survey(v *analyze.Survey) Answer {
 }
 
 // Replication says whether a replication property could be fulfilled.
-func Replication(r *analyze.ReplicationAnswer) Answer {
-	return answer(r, func(p *page, r *analyze.ReplicationAnswer) {
+func Replication(r *whatif.ReplicationAnswer) Answer {
+	return answer(r, func(p *page, r *whatif.ReplicationAnswer) {
 		without := when(len(r.Without) > 0, ", without "+wording.And(r.Without))
 		p.selection(&logWords, r.Replication, without, &r.Logs)
 		if r.Partitions != nil {
@@ -164,7 +164,7 @@ var (
 	}
 )
 
-func (p *page) selection(words *selectionWords, replication, without string, a *analyze.SelectionAnswer) {
+func (p *page) selection(words *selectionWords, replication, without string, a *whatif.SelectionAnswer) {
 	fact := func(name, text string) { p.fact(12, name, text) }
 	verdict := green.of("possible")
 	switch effect := fragility(a); {
@@ -194,7 +194,7 @@ func (p *page) selection(words *selectionWords, replication, without string, a *
 	}
 }
 
-func chosenWords(a *analyze.SelectionAnswer) string {
+func chosenWords(a *whatif.SelectionAnswer) string {
 	text := "of " + wording.Count(a.Size, "node")
 	if a.Survives == nil {
 		return text
@@ -207,7 +207,7 @@ func chosenWords(a *analyze.SelectionAnswer) string {
 }
 
 // fragility says what the loss of one node can do to a chosen set, if it is the wrong one; empty where it can do nothing.
-func fragility(a *analyze.SelectionAnswer) string {
+func fragility(a *whatif.SelectionAnswer) string {
 	switch s := a.Survives; {
 	case s == nil && a.Size == 1:
 		return "leave partitions without a leader"
@@ -222,11 +222,11 @@ func fragility(a *analyze.SelectionAnswer) string {
 	return ""
 }
 
-func survival(fact func(name, text string), a *analyze.SelectionAnswer) {
+func survival(fact func(name, text string), a *whatif.SelectionAnswer) {
 	switch s := a.Survives; {
 	case s != nil:
-		fact("writes", survivalWords("survive", s, func(l *analyze.Losable) int { return l.Writes }))
-		fact("sealing", survivalWords("survives", s, func(l *analyze.Losable) int { return l.Sealing }))
+		fact("writes", survivalWords("survive", s, func(l *whatif.FaultTolerance) int { return l.Writes }))
+		fact("sealing", survivalWords("survives", s, func(l *whatif.FaultTolerance) int { return l.Sealing }))
 	case a.Size == 1:
 		fact("leadership", "stops with the loss of the node that has the only replica")
 	default:
@@ -235,14 +235,14 @@ func survival(fact func(name, text string), a *analyze.SelectionAnswer) {
 }
 
 // survivalWords say which losses something survives, at every scope.
-func survivalWords(survive string, s *analyze.Survival, most func(*analyze.Losable) int) string {
+func survivalWords(survive string, s *whatif.Survival, most func(*whatif.FaultTolerance) int) string {
 	if most(&s.Nodes) == 0 {
 		return "can stop with the loss of one node"
 	}
 	survived := []string{"any " + wording.Count(most(&s.Nodes), "node")}
 	var not []string
 	for _, scope := range []struct {
-		losable *analyze.Losable
+		losable *whatif.FaultTolerance
 		noun    string
 	}{{s.Zones, "zone"}, {s.Regions, "region"}} {
 		switch {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
 )
 
 // A style says how a text stands out. It is also its class in HTML.
@@ -24,7 +24,7 @@ const (
 	authored    style = "authored" // the documentation of a rule, which is written in Markdown
 )
 
-var severityStyles = [...]style{rules.Error: boldRed, rules.Warning: boldMagenta, rules.Note: boldCyan}
+var severityStyles = [...]style{lint.Error: boldRed, lint.Warning: boldMagenta, lint.Note: boldCyan}
 
 // A span is a text in one style.
 type span struct {

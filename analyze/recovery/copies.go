@@ -12,7 +12,6 @@ import (
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/datadir"
-	"restate-lint/snapshots/stores/rocksdb"
 )
 
 // The folders of a data directory, and that of the snapshots beside it.
@@ -23,8 +22,8 @@ const (
 	repositoryFolder = "snapshots"
 )
 
-// A Copy is the data directory of a node, as somebody brought it.
-type Copy struct {
+// A DataDir is the data directory of a node, as somebody brought it.
+type DataDir struct {
 	Folder string `json:"folder"`
 	Node   Owner  `json:"node"`
 	// Records is how many its log server ever got. Term and Index are those of the last write to the metadata: the highest term, and then the highest
@@ -86,8 +85,8 @@ const (
 )
 
 // copiesOf finds the data directories, and says whose they are. Folders may have any name: what is in them tells.
-func copiesOf(s *snapshots.Snapshot, fsys fs.FS) []Copy {
-	copies := []Copy{}
+func copiesOf(s *snapshots.Snapshot, fsys fs.FS) []DataDir {
+	copies := []DataDir{}
 	for _, c := range directories(s, fsys) {
 		if c.node == nil {
 			c.node = named(s, path.Base(c.Folder))
@@ -109,10 +108,10 @@ func copiesOf(s *snapshots.Snapshot, fsys fs.FS) []Copy {
 		}
 		copies = append(copies, *c)
 	}
-	slices.SortFunc(copies, func(a, b Copy) int {
+	slices.SortFunc(copies, func(a, b DataDir) int {
 		return cmp.Or(cmp.Compare(a.Node.String(), b.Node.String()), cmp.Compare(a.Folder, b.Folder))
 	})
-	newest := make(map[*snapshots.Node]*Copy)
+	newest := make(map[*snapshots.Node]*DataDir)
 	for i := range copies {
 		c := &copies[i]
 		switch other := newest[c.node]; {
@@ -129,11 +128,11 @@ func copiesOf(s *snapshots.Snapshot, fsys fs.FS) []Copy {
 }
 
 // directories are the folders that have a database of a node, with what the capture read of them.
-func directories(s *snapshots.Snapshot, fsys fs.FS) map[string]*Copy {
-	found := make(map[string]*Copy)
-	at := func(dir string) *Copy {
+func directories(s *snapshots.Snapshot, fsys fs.FS) map[string]*DataDir {
+	found := make(map[string]*DataDir)
+	at := func(dir string) *DataDir {
 		if found[dir] == nil {
-			found[dir] = &Copy{Folder: dir, Use: InUse}
+			found[dir] = &DataDir{Folder: dir, Use: InUse}
 		}
 		return found[dir]
 	}
@@ -169,15 +168,14 @@ func directories(s *snapshots.Snapshot, fsys fs.FS) map[string]*Copy {
 	}
 	for dir, c := range found {
 		if c.logServer == nil {
-			db, err := rocksdb.Open(fsys, path.Join(dir, logFolder))
-			c.blank = err == nil && len(db.Problems()) == 0
+			c.blank = datadir.IsIntact(fsys, path.Join(dir, logFolder))
 		}
 	}
 	return found
 }
 
 // newer compares two copies of one node. The metadata tells best: a node that was replaced has fewer records than its backup.
-func (c *Copy) newer(other *Copy) bool {
+func (c *DataDir) newer(other *DataDir) bool {
 	order := 0
 	if c.Index > 0 && other.Index > 0 {
 		order = cmp.Or(cmp.Compare(c.Term, other.Term), cmp.Compare(c.Index, other.Index))
@@ -186,7 +184,7 @@ func (c *Copy) newer(other *Copy) bool {
 }
 
 // readPartitions reads the folder db, or db-0, db-1 and so on where each partition has its own. Nothing counts of a damaged one: the plan moves it away.
-func (c *Copy) readPartitions(fsys fs.FS) {
+func (c *DataDir) readPartitions(fsys fs.FS) {
 	folders := []string{partitionFolder}
 	entries, _ := fs.ReadDir(fsys, c.Folder) // if it cannot be read, neither can db
 	for _, entry := range entries {
@@ -197,7 +195,7 @@ func (c *Copy) readPartitions(fsys fs.FS) {
 	c.partitions = make(map[cluster.PartitionID]datadir.Partition)
 	for _, folder := range folders {
 		found, err := datadir.Partitions(fsys, path.Join(c.Folder, folder))
-		if errors.Is(err, rocksdb.ErrNone) || errors.Is(err, fs.ErrNotExist) && len(folders) > 1 { // no partition is there
+		if errors.Is(err, datadir.ErrNoDatabase) || errors.Is(err, fs.ErrNotExist) && len(folders) > 1 { // no partition is there
 			continue
 		} else if err != nil {
 			c.partitions, c.damage = nil, err
@@ -208,15 +206,15 @@ func (c *Copy) readPartitions(fsys fs.FS) {
 }
 
 // applied reports whether it has something of a partition.
-func (c *Copy) applied() bool {
+func (c *DataDir) applied() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(c.partitions)), func(p datadir.Partition) bool { return p.Applied > 0 })
 }
 
 // torn reports whether its partitions are there, and damaged.
-func (c *Copy) torn() bool { return c.damage != nil && !errors.Is(c.damage, fs.ErrNotExist) }
+func (c *DataDir) torn() bool { return c.damage != nil && !errors.Is(c.damage, fs.ErrNotExist) }
 
 // readAlone reads what a capture leaves out of another cluster.
-func (c *Copy) readAlone(fsys fs.FS) {
+func (c *DataDir) readAlone(fsys fs.FS) {
 	found, _ := datadir.Read(fsys, path.Join(c.Folder, metadataFolder), path.Join(c.Folder, logFolder)) // it need not have both
 	for _, store := range found {
 		if store.LogServer != nil {

@@ -14,7 +14,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // A day is a folder with copies of a real cluster as people brought them. Of those in testdata, only what is read here is left.
@@ -33,7 +33,7 @@ func newDay(t *testing.T, name string) day {
 // bring adds a folder of a day under a name.
 func (d day) bring(name, folder, as string) {
 	d.Helper()
-	captures, err := reading.Find("testdata/days/" + name + ".tar.zst")
+	captures, err := load.Find("testdata/days/" + name + ".tar.zst")
 	d.must(err)
 	files, err := fs.Sub(captures[0].FS, folder)
 	d.must(err)
@@ -72,7 +72,7 @@ func (d day) must(err error) {
 // ask asks for a plan. Lost are names with commas between them.
 func (d day) ask(lost string) (*Plan, *snapshots.Snapshot, error) {
 	d.Helper()
-	captures, err := reading.Find(d.dir)
+	captures, err := load.Find(d.dir)
 	d.must(err)
 	s, err := captures[0].Read()
 	d.must(err)
@@ -225,7 +225,7 @@ func TestDaysWithoutPlan(t *testing.T) {
 // A store that is gone, or older than what the partitions know, is made anew.
 func TestAStoreThatIsNotKept(t *testing.T) {
 	d := newDay(t, "metadata-in-object-store")
-	captures, err := reading.Find(d.dir)
+	captures, err := load.Find(d.dir)
 	d.must(err)
 	for _, gone := range []bool{true, false} {
 		s, err := captures[0].Read()
@@ -263,7 +263,7 @@ func TestAFingerprintThatLooksRounded(t *testing.T) {
 }
 
 func TestTheNewerCopyOfANode(t *testing.T) {
-	for name, pair := range map[string][2]Copy{
+	for name, pair := range map[string][2]DataDir{
 		"the disk was replaced after the backup": {{Records: 9, Term: 3, Index: 70}, {Records: 900, Term: 2, Index: 40}},
 		"the metadata did not change":            {{Records: 901, Term: 2, Index: 40}, {Records: 900, Term: 2, Index: 40}},
 		"a recovery moved the metadata away":     {{Records: 901}, {Records: 900, Term: 2, Index: 40}},

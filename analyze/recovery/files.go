@@ -7,23 +7,23 @@ import (
 	"maps"
 	"slices"
 
+	"restate-lint/analyze/recovery/internal/seed"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/metadata"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // place decides who begins with the partitions and their logs: the nodes that have some, or else those that begin anew. Without any copy, N1 begins alone.
 func (r *Plan) place() error {
 	s, one := r.captured, cluster.Replication{Node: 1}
 	if r.anew() {
-		r.servers = metadata.Group{Nodes: []cluster.NodeID{1}, Replication: one}
+		r.servers = seed.Group{Nodes: []cluster.NodeID{1}, Replication: one}
 		r.workers, r.reduced = r.servers, true
 		return nil
 	}
-	group := func(role cluster.Role, wanted cluster.Replication, lower func(cluster.Replication, []cluster.Member) (cluster.Replication, bool)) metadata.Group {
+	group := func(role cluster.Role, wanted cluster.Replication, lower func(cluster.Replication, []cluster.Member) (cluster.Replication, bool)) seed.Group {
 		anew := func(n *snapshots.Node) bool { return r.replaced(n) || role == cluster.RoleLogServer && r.emptied(n) }
-		ids := r.survivors(func(c *Copy) bool { return c.node.Has(role) && !anew(c.node) })
+		ids := r.survivors(func(c *DataDir) bool { return c.node.Has(role) && !anew(c.node) })
 		if len(ids) == 0 {
 			ids = r.nodes(func(n *snapshots.Node) bool { return n.Has(role) && anew(n) })
 		}
@@ -36,7 +36,7 @@ func (r *Plan) place() error {
 		}
 		possible, _ := lower(wanted, members)
 		r.reduced = r.reduced || possible != wanted
-		return metadata.Group{Nodes: ids, Replication: possible}
+		return seed.Group{Nodes: ids, Replication: possible}
 	}
 	r.servers = group(cluster.RoleLogServer, logReplication(s), cluster.LowerForLogs)
 	r.workers = group(cluster.RoleWorker, s.Partitions.Replication, cluster.LowerForPartitions)
@@ -101,20 +101,20 @@ func (r *Plan) files() (map[string][]byte, error) {
 	}
 	files["put.sh"], files["restate.toml"] = []byte(putScript+newStoreScript), settings
 	if r.rules != nil {
-		files["rules.json"], files["rules.changed.json"] = metadata.Rules(r.rules.Text)
+		files["rules.json"], files["rules.changed.json"] = seed.Rules(r.rules.Text)
 		files["rules.version"], files["rules.sh"] = fmt.Appendln(nil, uint32(r.rules.Version)), rulesScript
 	}
 	return files, nil
 }
 
 // documents are those that the store gets. One that is kept has its nodes, services and rules.
-func (r *Plan) documents() ([]metadata.Document, error) {
+func (r *Plan) documents() ([]seed.Document, error) {
 	s := r.captured
-	begin := make([]metadata.Partition, len(r.Partitions))
+	begin := make([]seed.Partition, len(r.Partitions))
 	for i := range r.Partitions {
 		begin[i] = r.Partitions[i].begin
 	}
-	documents := metadata.Begin(begin, r.servers, r.workers)
+	documents := seed.Begin(begin, r.servers, r.workers)
 	for i, d := range []*snapshots.Document{s.Document(snapshots.BifrostConfig), s.Document(snapshots.PartitionTable)} {
 		if d != nil {
 			documents[len(documents)-2+i].Version = d.Version
@@ -127,11 +127,11 @@ func (r *Plan) documents() ([]metadata.Document, error) {
 		return documents, nil
 	}
 	var text bytes.Buffer
-	if err := reading.Print(&text, s.Nodes.Document); err != nil {
+	if err := load.Print(&text, s.Nodes.Document); err != nil {
 		return nil, err
 	}
-	nodes, err := metadata.StartAnew(text.Bytes(), r.states())
-	return append(documents, metadata.Document{Key: string(snapshots.NodesConfig), Text: nodes, Version: s.Nodes.Document.Version}), err
+	nodes, err := seed.StartAnew(text.Bytes(), r.states())
+	return append(documents, seed.Document{Key: string(snapshots.NodesConfig), Text: nodes, Version: s.Nodes.Document.Version}), err
 }
 
 // states are those of the log servers that get another one.

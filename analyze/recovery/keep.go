@@ -10,15 +10,15 @@ import (
 	"strings"
 	"time"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/recovery/internal/seed"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/metadata"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/stores/datadir"
-	"restate-lint/snapshots/stores/restatectl"
+	"restate-lint/snapshots/stores/valuejson"
+	"restate-lint/snapshots/wording"
 )
 
 // usableSnapshots fails unless all snapshots are of the cluster, and there is something to begin with.
@@ -41,12 +41,12 @@ func (r *Plan) usableSnapshots() error {
 }
 
 // missing asks for the copies that may change the plan.
-func (r *Plan) missing(fsys fs.FS) (missing []condition.Text) {
+func (r *Plan) missing(fsys fs.FS) (missing []health.Message) {
 	s := r.captured
 	if s.Nodes == nil {
 		return nil
 	}
-	ask := func(row condition.Row, values ...any) { missing = append(missing, say(row, values...)) }
+	ask := func(row health.Template, values ...any) { missing = append(missing, say(row, values...)) }
 	if !exists(fsys, repositoryFolder) && !s.Captured(snapshots.SnapshotRepository) {
 		ask("Copy the snapshot repository into a folder {} beside the data directories, or make that folder if the cluster had no snapshots.", repositoryFolder)
 	}
@@ -58,7 +58,7 @@ func (r *Plan) missing(fsys fs.FS) (missing []condition.Text) {
 			ask("Copy the folder {} of {}, or make an empty one if its disk has none.", logFolder, c.node)
 		}
 	}
-	keepers := r.survivors(func(c *Copy) bool { return c.Index > 0 })
+	keepers := r.survivors(func(c *DataDir) bool { return c.Index > 0 })
 	switch reason := incomplete(s); {
 	case reason == "":
 	case len(keepers) > 0:
@@ -150,19 +150,19 @@ func firstKey(id, count uint64) uint64 {
 }
 
 // keep finds out what each partition keeps. Backups stay out if the disks have as much: a node that is a week behind is worse than an empty one.
-func (r *Plan) keep(fsys fs.FS) (missing []condition.Text, err error) {
+func (r *Plan) keep(fsys fs.FS) (missing []health.Message, err error) {
 	table, err := r.table()
 	if err != nil {
 		return nil, err
 	}
 	missing, err = r.follow(fsys, table)
 	disks := *r
-	disks.left = slices.DeleteFunc(slices.Clone(r.left), func(c *Copy) bool { return c.backup })
+	disks.left = slices.DeleteFunc(slices.Clone(r.left), func(c *DataDir) bool { return c.backup })
 	if err != nil || len(disks.left) == 0 || len(disks.left) == len(r.left) {
 		return missing, err
 	}
 	less, err := disks.follow(fsys, table)
-	same := func(a, b PartitionLeft) bool { return a.Until == b.Until }
+	same := func(a, b RecoverablePartition) bool { return a.Until == b.Until }
 	if err != nil || len(less) > len(missing) || len(missing) == 0 && !slices.EqualFunc(r.Partitions, disks.Partitions, same) {
 		return missing, nil //nolint:nilerr // the disks alone are not enough
 	}
@@ -178,18 +178,18 @@ func (r *Plan) keep(fsys fs.FS) (missing []condition.Text, err error) {
 
 // follow begins each partition with its newest store, and goes on with its log. Where that breaks, or ends before a newer snapshot, the partition begins
 // with the snapshot.
-func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []condition.Text, err error) {
+func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []health.Message, err error) {
 	s := r.captured
 	for _, d := range s.Documents {
 		if d.Kind == snapshots.RuleBook || d.Kind == snapshots.SchemaRegistry && !s.CompactSchema {
 			var text bytes.Buffer
-			if err := reading.Print(&text, d); err != nil {
+			if err := load.Print(&text, d); err != nil {
 				return nil, err
 			}
-			r.renew(&metadata.Document{Key: d.Key(), Text: text.Bytes(), Version: d.Version})
+			r.renew(&seed.Document{Key: d.Key(), Text: text.Bytes(), Version: d.Version})
 		}
 	}
-	partitions := make([]metadata.Partition, len(table))
+	partitions := make([]seed.Partition, len(table))
 	for i, p := range table {
 		partitions[i].Partition = p
 		for _, c := range r.left {
@@ -200,7 +200,7 @@ func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []condit
 	}
 	logs, err := readLogs(fsys, r.left, partitions, s.Logs)
 	if err != nil {
-		return []condition.Text{say("Copy {}. If there is no better copy, leave an empty folder.", err)}, nil //nolint:nilerr // the error begins with what to copy
+		return []health.Message{say("Copy {}. If there is no better copy, leave an empty folder.", err)}, nil //nolint:nilerr // the error begins with what to copy
 	}
 	r.Partitions, r.trims = nil, make(map[Kind][]trim)
 	for _, p := range partitions {
@@ -241,7 +241,7 @@ func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []condit
 		}
 		r.Partitions = append(r.Partitions, left)
 	}
-	if slices.ContainsFunc(r.Partitions, func(p PartitionLeft) bool { return p.Cut }) {
+	if slices.ContainsFunc(r.Partitions, func(p RecoverablePartition) bool { return p.Cut }) {
 		for _, c := range r.left {
 			if c.damage != nil && c.node.Has(cluster.RoleWorker) && !(c.torn() && c.backup) { // a backup is as good as it gets
 				missing = append(missing, say("Copy the whole folder {} of {}: {}. If its disk has no better one, move that away there, and leave an empty folder here.", partitionFolder, c.node, c.damage))
@@ -253,14 +253,14 @@ func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []condit
 
 // catchUp sees to the workers that have less of a partition than it begins with. They would wait for ever for a record that nobody has: only a trimmed log
 // makes them load a snapshot. Where a store is the newest, its nodes begin alone, and make that snapshot first.
-func (r *Plan) catchUp(p *metadata.Partition, latest *repository.LatestSnapshot, logs *leftover) {
+func (r *Plan) catchUp(p *seed.Partition, latest *repository.LatestSnapshot, logs *leftover) {
 	var saved cluster.LSN
 	if latest != nil {
 		saved = latest.MinAppliedLSN
 	}
-	applied := func(c *Copy) cluster.LSN { return c.partitions[p.ID].Applied }
+	applied := func(c *DataDir) cluster.LSN { return c.partitions[p.ID].Applied }
 	kind, until := SkipGaps, saved
-	p.Workers = r.survivors(func(c *Copy) bool {
+	p.Workers = r.survivors(func(c *DataDir) bool {
 		return c.node.Has(cluster.RoleWorker) && applied(c) > 0 && applied(c) == p.Known.Applied
 	})
 	if len(p.Workers) > 0 {
@@ -270,7 +270,7 @@ func (r *Plan) catchUp(p *metadata.Partition, latest *repository.LatestSnapshot,
 		return
 	}
 	oldest := p.Older[0].BaseLSN + cluster.LSN(logs.trims[p.Older[0].Loglet])
-	waits := func(c *Copy) bool {
+	waits := func(c *DataDir) bool {
 		has := saved
 		if _, made := c.partitions[p.ID]; made { // only a new store loads the snapshot, and an empty one does not (Restate 1.8.1)
 			has = applied(c)
@@ -285,14 +285,14 @@ func (r *Plan) catchUp(p *metadata.Partition, latest *repository.LatestSnapshot,
 // read takes over the services and rules that a partition knows. Of a registry in the compact encoding, a part cannot be read.
 func (r *Plan) read(p datadir.Partition) {
 	for kind, payload := range map[snapshots.Kind][]byte{snapshots.SchemaRegistry: p.Services, snapshots.RuleBook: p.Rules} {
-		if value, err := restatectl.New(string(kind), payload); err == nil && value.Err == nil && payload[0] != restatectl.CodecSchema {
-			r.renew(&metadata.Document{Key: string(kind), Text: value.Text, Version: cluster.Version(value.Version)})
+		if value, err := valuejson.New(string(kind), payload); err == nil && value.Err == nil && payload[0] != valuejson.CodecSchema {
+			r.renew(&seed.Document{Key: string(kind), Text: value.Text, Version: cluster.Version(value.Version)})
 		}
 	}
 }
 
 // renew takes over a service registry or a rule book if it is newer.
-func (r *Plan) renew(d *metadata.Document) {
+func (r *Plan) renew(d *seed.Document) {
 	newest := &r.services
 	if d.Key == string(snapshots.RuleBook) {
 		newest = &r.rules
@@ -303,12 +303,12 @@ func (r *Plan) renew(d *metadata.Document) {
 }
 
 // outdated reports whether the store has an older version of a document than a partition. Then it is a backup, and services would answer 404.
-func (r *Plan) outdated(d *metadata.Document) bool {
+func (r *Plan) outdated(d *seed.Document) bool {
 	return d != nil && slices.ContainsFunc(r.captured.Documents, func(stored *snapshots.Document) bool { return stored.Key() == d.Key && stored.Version < d.Version })
 }
 
 // losses says in sentences what is lost of partitions.
-func (r *Plan) losses() (sentences []condition.Text) {
+func (r *Plan) losses() (sentences []health.Message) {
 	var whole, shorter, open, empty []cluster.PartitionID
 	var last, oldest time.Time
 	var gone uint64
@@ -330,9 +330,9 @@ func (r *Plan) losses() (sentences []condition.Text) {
 			whole = append(whole, p.Partition)
 		}
 	}
-	tell := func(ids []cluster.PartitionID, row condition.Row, values ...any) {
+	tell := func(ids []cluster.PartitionID, row health.Template, values ...any) {
 		if len(ids) > 0 {
-			sentences = append(sentences, condition.Partitions(ids...).Say(nil, row, values...))
+			sentences = append(sentences, health.Partitions(ids...).Say(nil, row, values...))
 		}
 	}
 	upTo := func(t time.Time, more, otherwise string) string {

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/reading"
-	"restate-lint/snapshots/worlds"
+	"restate-lint/snapshots/load"
 )
 
 // A paper is a cluster on which a plan is played. Steps start and stop servers, and change documents. What works then is for the model of the cluster to
@@ -46,7 +46,7 @@ func play(t *testing.T, r *Plan, before *snapshots.Snapshot) []string {
 			names = append(names, name)
 		}
 	}
-	after, err := reading.Read("plan", files, names...)
+	after, err := load.Read("plan", files, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +54,7 @@ func play(t *testing.T, r *Plan, before *snapshots.Snapshot) []string {
 	case r.kept:
 		after.Nodes = before.Nodes
 	case after.Nodes == nil: // N1 puts itself there
-		after.Nodes = new(snapshots.Nodes).With(&snapshots.Node{
+		after.Nodes = new(snapshots.NodesConfiguration).With(&snapshots.Node{
 			ID: 1, Roles: []cluster.Role{cluster.RoleLogServer, cluster.RoleWorker, cluster.RoleAdmin, cluster.RoleHTTPIngress}, Storage: cluster.StorageReadWrite, Worker: cluster.WorkerActive,
 		})
 	}
@@ -81,7 +81,7 @@ func play(t *testing.T, r *Plan, before *snapshots.Snapshot) []string {
 }
 
 // now is the cluster as the model has it.
-func (p *paper) now() worlds.Worlds {
+func (p *paper) now() sim.Scenarios {
 	var ready, stopped []cluster.NodeID
 	for _, n := range p.store.Nodes.Registered(every) {
 		if !slices.Contains(p.runs, n.ID) || p.done[FillStore] && n.Storage == cluster.StorageDataLoss {
@@ -90,8 +90,8 @@ func (p *paper) now() worlds.Worlds {
 			ready = append(ready, n.ID)
 		}
 	}
-	repair := worlds.Repair{Nodes: ready, Majority: p.anew()} // no document says where such a cluster has its metadata
-	return worlds.Gather(p.store).Worlds().After(&repair).Without(stopped...)
+	repair := sim.Repair{Nodes: ready, Majority: p.anew()} // no document says where such a cluster has its metadata
+	return sim.NewEvidence(p.store).Scenarios().After(&repair).Without(stopped...)
 }
 
 // answers reports whether the metadata store and all partitions do.
@@ -105,8 +105,8 @@ func (p *paper) answers() bool {
 	if !p.done[FillStore] {
 		now = now.Without(p.nodes(p.emptied)...)
 	}
-	return now.Agree((*worlds.World).Metadata) == worlds.Yes && !slices.ContainsFunc(p.Partitions, func(left PartitionLeft) bool {
-		return now.Agree(func(w *worlds.World) worlds.Answer { return w.Partition(left.Partition) }) != worlds.Yes
+	return now.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.Yes && !slices.ContainsFunc(p.Partitions, func(left RecoverablePartition) bool {
+		return now.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.PartitionAvailable(left.Partition) }) != sim.Yes
 	})
 }
 
@@ -142,7 +142,7 @@ func (p *paper) do(a Action) {
 		if a.Kind == StartFirst {
 			p.unless(p.done[ChangeSettings], "an empty server makes a cluster by itself")
 			p.unless(p.done[StopStrangers] || len(p.folders(OtherCluster, EmptyCopy)) == 0, "strangers still run")
-			p.unless(p.done[RestoreBackups] || len(p.survivors(func(c *Copy) bool { return c.backup })) == 0, "a backup is not in place")
+			p.unless(p.done[RestoreBackups] || len(p.survivors(func(c *DataDir) bool { return c.backup })) == 0, "a backup is not in place")
 			p.runs = slices.Clone(nodes)
 		}
 	case FillStore:
@@ -185,7 +185,7 @@ func (p *paper) fill() {
 	p.unless(p.done[StartFirst], "no server leads to the store")
 	if p.kept {
 		p.unless(p.done[KeepCopies], "the only copy of the metadata is overwritten")
-		p.unless(p.now().Agree((*worlds.World).Metadata) == worlds.Yes, "the store does not answer while %v run", p.runs)
+		p.unless(p.now().Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.Yes, "the store does not answer while %v run", p.runs)
 	} else {
 		p.unless(len(p.runs) == 1, "the store is made while %v run", p.runs)
 	}
@@ -205,14 +205,14 @@ func (p *paper) fill() {
 // replicate sets the old replication. With too few nodes, logs get no new segments then.
 func (p *paper) replicate() {
 	p.after.Logs.DefaultProvider.Replication, p.after.Partitions.Replication = p.replication()
-	p.unless(p.now().Agree((*worlds.World).Places) == worlds.Yes && p.now().Agree((*worlds.World).Replaces) == worlds.Yes, "there are too few nodes for more copies")
+	p.unless(p.now().Unanimous((*sim.Scenario).CanPlaceSegment) == sim.Yes && p.now().Unanimous((*sim.Scenario).CanPlaceReplicas) == sim.Yes, "there are too few nodes for more copies")
 }
 
 // read makes sure that a partition begins with something that is there, and reads each later record from somebody who has it.
-func (p *paper) read(left *PartitionLeft) {
+func (p *paper) read(left *RecoverablePartition) {
 	begin, log := left.begin.Known.Applied, p.after.Logs.Get(left.begin.Log)
 	latest := p.before.Repository.Get(left.Partition)
-	stored := slices.ContainsFunc(p.left, func(c *Copy) bool {
+	stored := slices.ContainsFunc(p.left, func(c *DataDir) bool {
 		return !slices.Contains(p.moved, c.node.ID) && c.partitions[left.Partition].Applied == begin
 	})
 	p.unless(begin == 0 || stored || latest != nil && latest.MinAppliedLSN <= begin, "nobody has partition %d up to %d", left.Partition, begin)

@@ -5,16 +5,16 @@ import (
 	"io/fs"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
 )
 
 // NewPlan plans the recovery of a cluster from copies of its data directories and snapshots. Their databases are in the file system.
 func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request) (*Plan, error) {
 	r := &Plan{
 		Heading: analyze.NewHeading(version, s), Fingerprint: s.Fingerprint().String(), Lost: []cluster.NodeID{}, Left: []cluster.NodeID{},
-		Copies: []Copy{}, Partitions: []PartitionLeft{}, Steps: []condition.Step{}, Actions: []Action{}, Gaps: analyze.GapsOf(s), captured: s,
+		Copies: []DataDir{}, Partitions: []RecoverablePartition{}, Steps: []health.Step{}, Actions: []Action{}, Gaps: analyze.GapsOf(s), captured: s,
 	}
 	if s.Nodes != nil {
 		r.Copies = copiesOf(s, fsys)
@@ -51,10 +51,10 @@ func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request)
 		return nil, err
 	}
 	if len(missing) > 0 {
-		r.Partitions = []PartitionLeft{}
+		r.Partitions = []RecoverablePartition{}
 		r.Headline = r.Headline.And(say("The plan depends on what is left: more copies are needed."))
 		for _, what := range append(missing, say("Ask again.")) {
-			r.Steps = append(r.Steps, condition.Step{Do: what})
+			r.Steps = append(r.Steps, health.Step{Do: what})
 		}
 		return r, nil
 	}

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"time"
 
+	"restate-lint/analyze/recovery/internal/seed"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/metadata"
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/stores/datadir"
 )
@@ -20,8 +20,8 @@ import (
 // ErrNoRecovery says that there is no plan for what is left.
 var ErrNoRecovery = errors.New("no way is known to recover")
 
-// A PartitionLeft is what is left of a partition.
-type PartitionLeft struct {
+// A RecoverablePartition is what is left of a partition.
+type RecoverablePartition struct {
 	Partition cluster.PartitionID `json:"partition"`
 	// Until is the LSN up to which the partition keeps everything, and Gone counts the records behind it; 0 if no copy shows where the log ends. Last is
 	// when the last record that it keeps was written; null if that is not known.
@@ -33,14 +33,14 @@ type PartitionLeft struct {
 	// Saved is when the snapshot was made that it ends with; null if it ends with a record or the store of a node.
 	Saved *time.Time `json:"saved"`
 
-	begin metadata.Partition
+	begin seed.Partition
 }
 
 // Empty reports whether nothing is left of it.
-func (p *PartitionLeft) Empty() bool { return p.Cut && p.Until == 0 }
+func (p *RecoverablePartition) Empty() bool { return p.Cut && p.Until == 0 }
 
 // End is when the last thing happened that it keeps; the zero time if that is not known.
-func (p *PartitionLeft) End() time.Time { return *cmp.Or(p.Saved, p.Last, new(time.Time)) }
+func (p *RecoverablePartition) End() time.Time { return *cmp.Or(p.Saved, p.Last, new(time.Time)) }
 
 // A leftover is what copies have of the logs.
 type leftover struct {
@@ -52,7 +52,7 @@ type leftover struct {
 }
 
 // readLogs reads what copies have of the logs, from the last record on that a partition has.
-func readLogs(fsys fs.FS, copies []*Copy, partitions []metadata.Partition, logs *snapshots.Logs) (*leftover, error) {
+func readLogs(fsys fs.FS, copies []*DataDir, partitions []seed.Partition, logs *snapshots.Logs) (*leftover, error) {
 	l := &leftover{tails: make(map[cluster.LogletID]uint64), trims: make(map[cluster.LogletID]uint64), records: make(map[cluster.LogletID][]datadir.Record)}
 	from := make(map[cluster.LogletID]uint64)
 	for _, p := range partitions {
@@ -62,7 +62,7 @@ func readLogs(fsys fs.FS, copies []*Copy, partitions []metadata.Partition, logs 
 			}
 		}
 	}
-	disks := slices.ContainsFunc(copies, func(c *Copy) bool { return !c.backup })
+	disks := slices.ContainsFunc(copies, func(c *DataDir) bool { return !c.backup })
 	for _, c := range copies {
 		if c.logServer == nil || !c.node.Has(cluster.RoleLogServer) || c.Records == 0 && c.node.Storage == cluster.StorageDataLoss {
 			continue
@@ -96,8 +96,8 @@ func offset(segment *snapshots.Segment, behind cluster.LSN) uint64 {
 }
 
 // follow goes on from the last record that a partition has, until one is missing. The log may be nil.
-func (l *leftover) follow(p metadata.Partition, log *snapshots.Log) PartitionLeft {
-	left := PartitionLeft{Partition: p.ID, Until: p.Known.Applied}
+func (l *leftover) follow(p seed.Partition, log *snapshots.Log) RecoverablePartition {
+	left := RecoverablePartition{Partition: p.ID, Until: p.Known.Applied}
 	whole, ends := log != nil && len(log.Segments) > 0, true // ends: the copies show where
 	for loglet, tail := range l.tails {
 		if loglet.Log() == p.Log {

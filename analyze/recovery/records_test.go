@@ -7,10 +7,10 @@ import (
 
 	"pgregory.net/rapid"
 
-	"restate-lint/internal/testcluster"
+	"restate-lint/analyze/recovery/internal/seed"
+	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/metadata"
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/stores/datadir"
 	"restate-lint/snapshots/text"
@@ -39,7 +39,7 @@ func TestLogsAreReadUpToAMissingRecord(t *testing.T) {
 				}
 			}
 		}
-		p := l.follow(metadata.Partition{Partition: snapshots.Partition{Log: log}, Known: datadir.Partition{Applied: start}}, &snapshots.Log{ID: log, Segments: chain})
+		p := l.follow(seed.Partition{Partition: snapshots.Partition{Log: log}, Known: datadir.Partition{Applied: start}}, &snapshots.Log{ID: log, Segments: chain})
 		if p.Until != until || p.Gone != uint64(max(next-1, until)-until) || p.Cut != (until != next-1) {
 			t.Fatalf("up to %d with %d gone (cut: %v), and it is up to %d of %d", p.Until, p.Gone, p.Cut, until, next-1)
 		}
@@ -57,8 +57,8 @@ func TestLogsAreReadUpToAMissingRecord(t *testing.T) {
 func TestPartitionsGoOnWithWhatTheyHave(t *testing.T) {
 	r := snapshots.NewReader("")
 	made := testcluster.Cluster{Logs: 1, Segments: 1}
-	r.File(text.Held("bifrost_config.json", made.LogsConfig()), "", false)
-	r.File(text.Held("partition_table.json", made.PartitionTable()), "", false)
+	r.File(text.FromBytes("bifrost_config.json", made.LogsConfig()), "", false)
+	r.File(text.FromBytes("partition_table.json", made.PartitionTable()), "", false)
 	s := r.Snapshot()
 	segment := s.Logs.Get(0).Tail()
 	for _, test := range []struct {
@@ -84,7 +84,7 @@ func TestPartitionsGoOnWithWhatTheyHave(t *testing.T) {
 				l.records[id] = append(l.records[id], datadir.Record{Offset: offset})
 			}
 		}
-		begin := metadata.Partition{Partition: *s.Partitions.Get(0), Known: datadir.Partition{Applied: test.kept}}
+		begin := seed.Partition{Partition: *s.Partitions.Get(0), Known: datadir.Partition{Applied: test.kept}}
 		if p := l.follow(begin, s.Logs.Get(0)); p.Until != test.until || p.Gone != uint64(max(test.until, 100)-test.until) || p.Cut != test.anew {
 			t.Errorf("%+v: got %+v", test, p)
 		}
@@ -100,20 +100,20 @@ func TestLogsThatMayGoOn(t *testing.T) {
 		"only a backup has the open segment":  {has: one, tails: map[cluster.LogletID]uint64{id: 2}, records: records},
 		"the metadata is older than the disk": {has: one, current: one, tails: map[cluster.LogletID]uint64{id: 2, id + 1: 5}, records: records},
 	} {
-		if p := l.follow(metadata.Partition{}, log); p.Until != 1 || !p.Cut {
+		if p := l.follow(seed.Partition{}, log); p.Until != 1 || !p.Cut {
 			t.Errorf("%s: %+v", name, p)
 		}
 	}
 	sealed := &snapshots.Log{Segments: append(log.Segments, snapshots.Segment{BaseLSN: 8, Loglet: id + 1, Placement: log.Segments[0].Placement})}
-	if p := new(leftover).follow(metadata.Partition{}, sealed); p.Gone != 0 || !p.Cut {
+	if p := new(leftover).follow(seed.Partition{}, sealed); p.Gone != 0 || !p.Cut {
 		t.Errorf("nobody has the open segment, and the lost records are counted: %+v", p)
 	}
 	local := &snapshots.Log{Segments: []snapshots.Segment{{BaseLSN: 1, Kind: snapshots.Local}}}
-	if p := new(leftover).follow(metadata.Partition{}, local); !p.Cut {
+	if p := new(leftover).follow(seed.Partition{}, local); !p.Cut {
 		t.Errorf("a local segment counts as read: %+v", p)
 	}
 	stray := &leftover{has: []cluster.NodeID{2}, tails: map[cluster.LogletID]uint64{id: 2}, records: records}
-	if p := stray.follow(metadata.Partition{}, log); p.Until != 0 || !p.Cut {
+	if p := stray.follow(seed.Partition{}, log); p.Until != 0 || !p.Cut {
 		t.Errorf("a node outside of the nodeset counts: %+v", p)
 	}
 }
@@ -138,12 +138,12 @@ func TestWorkersThatAreBehind(t *testing.T) {
 		r := &Plan{trims: make(map[Kind][]trim)}
 		for i, applied := range test.stores {
 			node := &snapshots.Node{ID: cluster.NodeID(i + 1), Roles: []cluster.Role{cluster.RoleWorker}}
-			r.left = append(r.left, &Copy{node: node, partitions: map[cluster.PartitionID]datadir.Partition{0: {Applied: applied}}})
+			r.left = append(r.left, &DataDir{node: node, partitions: map[cluster.PartitionID]datadir.Partition{0: {Applied: applied}}})
 			if applied == none {
 				clear(r.left[i].partitions)
 			}
 		}
-		p := &metadata.Partition{Known: datadir.Partition{Applied: test.begins}, Older: []snapshots.Segment{{BaseLSN: 50}}}
+		p := &seed.Partition{Known: datadir.Partition{Applied: test.begins}, Older: []snapshots.Segment{{BaseLSN: 50}}}
 		latest := new(repository.LatestSnapshot)
 		latest.MinAppliedLSN = 120
 		r.catchUp(p, latest, &leftover{trims: map[cluster.LogletID]uint64{0: test.trimmed}})
@@ -156,10 +156,10 @@ func TestWorkersThatAreBehind(t *testing.T) {
 // The node was killed before it had written anything of the partition. It read the log from its first record on, and waited at a gap for ever.
 func TestAnEmptyStoreLoadsNoSnapshot(t *testing.T) {
 	node := &snapshots.Node{ID: 1, Roles: []cluster.Role{cluster.RoleWorker}}
-	r := &Plan{trims: make(map[Kind][]trim), left: []*Copy{{node: node, partitions: map[cluster.PartitionID]datadir.Partition{0: {}}}}}
+	r := &Plan{trims: make(map[Kind][]trim), left: []*DataDir{{node: node, partitions: map[cluster.PartitionID]datadir.Partition{0: {}}}}}
 	latest := new(repository.LatestSnapshot)
 	latest.MinAppliedLSN = 120
-	r.catchUp(&metadata.Partition{Known: datadir.Partition{Applied: 120}, Older: []snapshots.Segment{{BaseLSN: 1}}}, latest, new(leftover))
+	r.catchUp(&seed.Partition{Known: datadir.Partition{Applied: 120}, Older: []snapshots.Segment{{BaseLSN: 1}}}, latest, new(leftover))
 	if len(r.trims[SkipGaps]) != 1 {
 		t.Errorf("the trims are %v", r.trims)
 	}

@@ -8,10 +8,10 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/recovery/internal/seed"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/metadata"
 )
 
 // A Plan is how to make a cluster work again that lost too many of its disks for good, and what that saves.
@@ -20,32 +20,32 @@ type Plan struct {
 	// Fingerprint is that of the cluster, which it keeps.
 	Fingerprint string `json:"cluster_fingerprint"`
 	// Headline says whether there is nothing for it but a recovery.
-	Headline condition.Text `json:"headline"`
+	Headline health.Message `json:"headline"`
 	// Lost are the nodes whose disks are gone, and Left those that have something: the newest first.
 	Lost []cluster.NodeID `json:"lost"`
 	Left []cluster.NodeID `json:"left"`
 	// Copies are the data directories that were read.
-	Copies []Copy `json:"copies"`
+	Copies []DataDir `json:"copies"`
 	// Partitions are what each one keeps; empty if the copies do not tell.
-	Partitions []PartitionLeft `json:"partitions"`
+	Partitions []RecoverablePartition `json:"partitions"`
 	// Steps are what to do. Nothing of it was done. Actions are the same as data, one for each step; empty if the steps are no recovery.
-	Steps   []condition.Step `json:"steps"`
-	Actions []Action         `json:"actions"`
-	Gaps    []analyze.Gap    `json:"gaps"`
+	Steps   []health.Step `json:"steps"`
+	Actions []Action      `json:"actions"`
+	Gaps    []analyze.Gap `json:"gaps"`
 
 	// Files are what the steps need, by their names.
 	Files map[string][]byte `json:"-"`
 
 	captured *snapshots.Snapshot
-	left     []*Copy // the first one begins
+	left     []*DataDir // the first one begins
 	// kept says that the metadata store lives, and gets the new documents. Otherwise a new one is made.
 	kept bool
 	// services and rules are the newest ones.
-	services, rules *metadata.Document
+	services, rules *seed.Document
 	// trims are those of SkipGaps and of TrimLogs.
 	trims map[Kind][]trim
 	// servers and workers begin with what there is. Reduced says that they hold fewer copies than before.
-	servers, workers metadata.Group
+	servers, workers seed.Group
 	reduced          bool
 }
 
@@ -109,7 +109,7 @@ func (r *Plan) nodes(want func(*snapshots.Node) bool) []cluster.NodeID {
 }
 
 // survivors are the nodes whose copies count and are wanted, the newest first.
-func (r *Plan) survivors(want func(*Copy) bool) []cluster.NodeID {
+func (r *Plan) survivors(want func(*DataDir) bool) []cluster.NodeID {
 	ids := []cluster.NodeID{}
 	for _, c := range r.left {
 		if want(c) {
@@ -122,8 +122,8 @@ func (r *Plan) survivors(want func(*Copy) bool) []cluster.NodeID {
 func every[T any](T) bool { return true }
 
 // copyOf is the copy of a node that counts, or nil.
-func (r *Plan) copyOf(id cluster.NodeID) *Copy {
-	if at := slices.IndexFunc(r.left, func(c *Copy) bool { return c.node.ID == id }); at >= 0 {
+func (r *Plan) copyOf(id cluster.NodeID) *DataDir {
+	if at := slices.IndexFunc(r.left, func(c *DataDir) bool { return c.node.ID == id }); at >= 0 {
 		return r.left[at]
 	}
 	return nil

@@ -3,10 +3,10 @@ package recovery
 import (
 	"slices"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/wording"
 )
 
 // A Request is what somebody says besides the copies.
@@ -34,8 +34,8 @@ func (r *Plan) actions(request Request) (actions []Action) {
 	add(len(r.folders(OtherCluster, EmptyCopy)) > 0, Action{Kind: StopStrangers})
 	addFor(StopSurvivors, r.nodes(func(n *snapshots.Node) bool { return !r.isLost(n) }))
 	add(true, Action{Kind: KeepCopies})
-	addFor(RestoreBackups, r.survivors(func(c *Copy) bool { return c.backup }))
-	addFor(MovePartitions, r.survivors((*Copy).torn))
+	addFor(RestoreBackups, r.survivors(func(c *DataDir) bool { return c.backup }))
+	addFor(MovePartitions, r.survivors((*DataDir).torn))
 	add(true, Action{Kind: ChangeSettings})
 
 	put := Action{Kind: FillStore}
@@ -88,25 +88,25 @@ func (r *Plan) replication() (logs, partitions cluster.Replication) {
 }
 
 // say is a row with its values.
-var say = condition.Say
+var say = health.Say
 
 // of is a row about some nodes.
-func (r *Plan) of(nodes []cluster.NodeID, row condition.Row, values ...any) condition.Text {
-	return condition.Nodes(nodes...).Say(r.captured.Nodes, row, values...)
+func (r *Plan) of(nodes []cluster.NodeID, row health.Template, values ...any) health.Message {
+	return health.Nodes(nodes...).Say(r.captured.Nodes, row, values...)
 }
 
 // ofFolders is a row about some copies. Their folders are its value.
-func ofFolders(folders []string, row condition.Row) condition.Text {
-	return condition.About{Count: len(folders)}.Say(nil, row, wording.And(folders))
+func ofFolders(folders []string, row health.Template) health.Message {
+	return health.Args{Count: len(folders)}.Say(nil, row, wording.And(folders))
 }
 
 // step is what people have to do for an action.
-func (r *Plan) step(a Action, request Request) (step condition.Step) {
+func (r *Plan) step(a Action, request Request) (step health.Step) {
 	s := r.captured
 	script := say("sh {}/{}", request.Dir, a.Kind.script())
 	switch a.Kind {
 	case WriteFiles:
-		step = condition.Step{Do: say("Write the files that the steps need."), Command: say("{}", request.Write)}
+		step = health.Step{Do: say("Write the files that the steps need."), Command: say("{}", request.Write)}
 	case LookForDisks:
 		step.Do = r.of(a.Nodes, "If the disk of {any} can come back after all, stop here.")
 		if len(a.Nodes) == 0 {
@@ -118,7 +118,7 @@ func (r *Plan) step(a Action, request Request) (step condition.Step) {
 	case StopSurvivors:
 		step = r.stop(a)
 	case KeepCopies:
-		step = condition.Step{Do: say("Put all copies into a safe place, and keep them."), Danger: say("Do not go on without them.")}
+		step = health.Step{Do: say("Put all copies into a safe place, and keep them."), Warning: say("Do not go on without them.")}
 	case RestoreBackups:
 		for _, id := range a.Nodes {
 			step.Do = step.Do.And(say("Copy the folder {} to {}, as its data directory.", r.copyOf(id).Folder, s.Nodes.Get(id)))
@@ -138,20 +138,20 @@ func (r *Plan) step(a Action, request Request) (step condition.Step) {
 			step.Do = step.Do.And(say("Also set worker.snapshots.destination: new nodes begin with snapshots."))
 		}
 	case SavePartitions:
-		step = condition.Step{
+		step = health.Step{
 			Do: say("Save all partitions: new nodes begin with that."), Command: say("restatectl snapshots create"),
-			Proof: say(`It prints "Snapshot created" for each partition, and no ERROR.`),
+			Verification: say(`It prints "Snapshot created" for each partition, and no ERROR.`),
 		}
 	case SkipGaps:
-		step = condition.Step{Do: say("Some partitions wait for records that only their snapshots have. Let them go on with these, and repeat that while one is Catching Up."), Command: script}
+		step = health.Step{Do: say("Some partitions wait for records that only their snapshots have. Let them go on with these, and repeat that while one is Catching Up."), Command: script}
 	case TrimLogs:
-		step = condition.Step{
+		step = health.Step{
 			Do: say("Let the nodes that are behind go on with the new snapshots."), Command: script,
-			Danger: say("Not before all partitions are saved: it trims the logs."), Risk: condition.OfCommand,
+			Warning: say("Not before all partitions are saved: it trims the logs."), Risk: health.OfCommand,
 		}
 	case StartEmpty:
 		step.Do = say("Start the other servers, with empty data directories and the same settings.")
-		step.Proof = say("restatectl nodes list --extra shows all of them as Alive and read-write.")
+		step.Verification = say("restatectl nodes list --extra shows all of them as Alive and read-write.")
 		var names []string
 		for _, id := range a.Nodes {
 			names = append(names, s.Nodes.Get(id).Name.Literal())
@@ -160,31 +160,31 @@ func (r *Plan) step(a Action, request Request) (step condition.Step) {
 			step.Do = say("Start an empty server in the place of each lost node, with the same node-name: {}.", wording.And(names))
 		}
 	case AddMembers:
-		step = condition.Step{
-			Do: r.of(a.Nodes, "Let {nodes} keep the metadata again."), Command: condition.JoinMetadata.Command(condition.Nodes(a.Nodes...)),
-			Proof: say("restatectl status shows all of them as Member."),
+		step = health.Step{
+			Do: r.of(a.Nodes, "Let {nodes} keep the metadata again."), Command: health.JoinMetadata.Command(health.Nodes(a.Nodes...)),
+			Verification: say("restatectl status shows all of them as Member."),
 		}
 	case Register:
-		step = condition.Step{Do: say("Register all services again. Nothing here has them, and invocations that were running do not go on."), Command: say("restate deployments register URL")}
+		step = health.Step{Do: say("Register all services again. Nothing here has them, and invocations that were running do not go on."), Command: say("restate deployments register URL")}
 	case MakeRules:
-		step = condition.Step{Do: say("Make the rules again."), Command: say("sh {}/rules.sh", request.Dir), Proof: say(`It prints "done".`)}
+		step = health.Step{Do: say("Make the rules again."), Command: say("sh {}/rules.sh", request.Dir), Verification: say(`It prints "done".`)}
 	case Replicate:
 		step = r.replicate()
 	case Compare:
-		step = condition.Step{
+		step = health.Step{
 			Do:      say("See whether all that was promised is there, and what to tell whom."),
 			Command: say("restate-lint capture | sh | restate-lint recover --verify {} -", request.Dir),
 		}
 	}
 	if a.Answers {
 		step.Do = step.Do.And(say("The cluster answers again then."))
-		step.Proof = say("restatectl partitions list shows a leader for each partition.")
+		step.Verification = say("restatectl partitions list shows a leader for each partition.")
 	}
 	return step
 }
 
 // newStore has the steps of the four actions that make a metadata store.
-func (r *Plan) newStore(a Action, dir string) (step condition.Step) {
+func (r *Plan) newStore(a Action, dir string) (step health.Step) {
 	first := "the first server"
 	if !r.anew() {
 		first = r.left[0].node.String()
@@ -197,14 +197,14 @@ func (r *Plan) newStore(a Action, dir string) (step condition.Step) {
 		}
 	case a.Kind == FillStore:
 		step = fill(dir, first, "Then make the new metadata store, and fill it.")
-		step.Danger, step.Risk = say("Type this only on {}. Anywhere else it makes a second, empty cluster.", first), condition.OfCommand
+		step.Warning, step.Risk = say("Type this only on {}. Anywhere else it makes a second, empty cluster.", first), health.OfCommand
 		if r.anew() {
 			step.Do = step.Do.And(say("If the old cluster was made with a release before 1.7, add --disable-feature controlled-idempotent-sharding."))
 		}
 	case a.Kind == StartFirst && r.anew():
 		step.Do = say("Start the first server alone, with an empty data directory and --metadata-migration-mode. It must be N1, a worker and a log server.")
 	case a.Kind == StartFirst:
-		if keepers := r.survivors(func(c *Copy) bool { return c.Index > 0 }); len(keepers) > 0 { // the next recovery would take it for the metadata
+		if keepers := r.survivors(func(c *DataDir) bool { return c.Index > 0 }); len(keepers) > 0 { // the next recovery would take it for the metadata
 			step.Do = r.of(keepers, "Move {} out of the data directory of {nodes}.", metadataFolder)
 		}
 		step.Do = step.Do.And(say("Move .cluster-marker out of the data directory of {}, and start it with --metadata-migration-mode.", first))
@@ -217,7 +217,7 @@ func (r *Plan) newStore(a Action, dir string) (step condition.Step) {
 }
 
 // keptStore is like newStore, for a store that lives.
-func (r *Plan) keptStore(a Action, dir string) (step condition.Step) {
+func (r *Plan) keptStore(a Action, dir string) (step health.Step) {
 	nodes, first := r.captured.Nodes, r.first()
 	switch {
 	case a.Kind == ChangeSettings:
@@ -237,39 +237,39 @@ func (r *Plan) keptStore(a Action, dir string) (step condition.Step) {
 }
 
 // fill is the step that runs put.sh on a server.
-func fill(dir, server string, then condition.Row) condition.Step {
-	return condition.Step{
+func fill(dir, server string, then health.Template) health.Step {
+	return health.Step{
 		Do:      say("Copy the folder {} to {}, and type all commands there. If it does not listen at port 5122, set RESTATECTL_ADDRESS.", dir, server).And(say(then)),
-		Command: say("sh {}/put.sh", dir), Proof: say(`It prints "done".`),
+		Command: say("sh {}/put.sh", dir), Verification: say(`It prints "done".`),
 	}
 }
 
 // replicate is the step to more copies. A setting changes a log only when the leader of its partition gets round to it, which once took more than four
 // minutes. "logs reconfigure" does it at once, but keeps the old replication unless it gets a provider and a new one.
-func (r *Plan) replicate() condition.Step {
+func (r *Plan) replicate() health.Step {
 	logs, partitions := r.replication()
-	var all condition.About
+	var all health.Args
 	for i := range r.Partitions {
 		all.Logs = append(all.Logs, r.Partitions[i].begin.Log)
 	}
 	slices.Sort(all.Logs)
-	step := condition.Step{
+	step := health.Step{
 		Do: say("Keep as many copies as before. Repeat that if it prints an ERROR."),
 		Command: all.Say(nil, "restatectl --yes config set --log-replication '{}' --partition-replication '{}' && restatectl logs reconfigure{logs} --provider replicated --replication '{}'",
 			logs, partitions, logs),
-		Proof: say("restatectl logs list shows {} for each log.", logs),
+		Verification: say("restatectl logs list shows {} for each log.", logs),
 	}
 	if r.captured.Nodes == nil { // nothing tells what it had
 		step.Do = say("Keep two copies of everything. Repeat that if it prints an ERROR.")
-		step.Danger, step.Risk = say("Leave this out if the cluster has only one node: all logs would stop."), condition.OfCommand
+		step.Warning, step.Risk = say("Leave this out if the cluster has only one node: all logs would stop."), health.OfCommand
 	}
 	return step
 }
 
 // stop is the step for the nodes that still have their disks. The plan is for these disks as they were copied.
-func (r *Plan) stop(a Action) condition.Step {
-	step := condition.Step{Do: r.of(a.Nodes, "If {nodes} still {runs|run}, stop {it|them}.")}
-	if slices.ContainsFunc(r.left, func(c *Copy) bool { return !c.backup && c.node.Has(cluster.RoleWorker) }) {
+func (r *Plan) stop(a Action) health.Step {
+	step := health.Step{Do: r.of(a.Nodes, "If {nodes} still {runs|run}, stop {it|them}.")}
+	if slices.ContainsFunc(r.left, func(c *DataDir) bool { return !c.backup && c.node.Has(cluster.RoleWorker) }) {
 		step.Do = r.of(a.Nodes, "If {nodes} still {runs|run}, make snapshots, and go on if some fail. Stop {it|them} as always, not with kill -9: all data is on disk then.")
 		step.Command = say("restatectl snapshots create")
 	}

@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/worlds"
+	"restate-lint/snapshots/wording"
 )
 
 // An Outcome compares a cluster with the plan of its recovery.
@@ -19,15 +19,15 @@ type Outcome struct {
 	analyze.Heading
 	// Complete is false if something is missing that the plan promised, steps are left, or the capture does not tell.
 	Complete bool           `json:"complete"`
-	Headline condition.Text `json:"headline"`
+	Headline health.Message `json:"headline"`
 	// Stopped are the partitions that do not answer, Short those that have less than the plan promised, and Unknown those of which the capture does not
 	// tell. All are in ascending order.
 	Stopped []cluster.PartitionID `json:"stopped"`
 	Short   []cluster.PartitionID `json:"short"`
 	Unknown []cluster.PartitionID `json:"unknown"`
 	// Tell is what the users of partitions have to know, in sentences.
-	Tell  []condition.Text `json:"tell"`
-	Steps []condition.Step `json:"steps"`
+	Tell  []health.Message `json:"tell"`
+	Steps []health.Step    `json:"steps"`
 	Gaps  []analyze.Gap    `json:"gaps"`
 }
 
@@ -54,7 +54,7 @@ func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error
 	}
 	none := []cluster.PartitionID{}
 	r := &Outcome{Heading: analyze.NewHeading(version, s), Stopped: none, Short: none, Unknown: none, Gaps: analyze.GapsOf(s)}
-	now := condition.Of(s)
+	now := health.Assess(s)
 	r.Steps = plan.unfinished(s)
 	var cut []cluster.PartitionID
 	for _, p := range plan.Partitions {
@@ -63,12 +63,12 @@ func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error
 		}
 		applied := cluster.InvalidLSN
 		for _, processor := range s.Live.ProcessorsOf(p.Partition) {
-			applied = max(applied, processor.Applied)
+			applied = max(applied, processor.LastAppliedLSN)
 		}
 		switch state := now.Partitions.State(p.Partition); {
-		case state == condition.Stopped || s.Partitions != nil && s.Partitions.Get(p.Partition) == nil:
+		case state == health.Stopped || s.Partitions != nil && s.Partitions.Get(p.Partition) == nil:
 			r.Stopped = append(r.Stopped, p.Partition)
-		case state == condition.Undecided || applied == cluster.InvalidLSN:
+		case state == health.Undecided || applied == cluster.InvalidLSN:
 			r.Unknown = append(r.Unknown, p.Partition)
 		case applied < p.Until:
 			r.Short = append(r.Short, p.Partition)
@@ -82,7 +82,7 @@ func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error
 	r.Headline = r.headline(len(plan.Partitions))
 	r.Tell, r.Complete = plan.losses(), len(r.Stopped)+len(r.Short)+len(r.Unknown)+len(r.Steps) == 0
 	if len(cut) > 0 {
-		r.Tell = append(r.Tell, condition.Partitions(cut...).Say(nil, "Ask the users of {partition} to look at what they did last, and to do it again."))
+		r.Tell = append(r.Tell, health.Partitions(cut...).Say(nil, "Ask the users of {partition} to look at what they did last, and to do it again."))
 	}
 	if len(r.Steps) == 0 {
 		r.Steps = now.Steps
@@ -93,14 +93,14 @@ func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error
 }
 
 // headline says how far the recovery of so many partitions is.
-func (r *Outcome) headline(partitions int) condition.Text {
+func (r *Outcome) headline(partitions int) health.Message {
 	switch {
 	case len(r.Stopped) > 0:
-		return condition.Partitions(r.Stopped...).Say(nil, "Not yet: {partition} {does|do} not answer.")
+		return health.Partitions(r.Stopped...).Say(nil, "Not yet: {partition} {does|do} not answer.")
 	case len(r.Short) > 0:
-		return condition.Partitions(r.Short...).Say(nil, "{Partition} {has|have} less than the plan promised. Keep all copies, and ask Restate's developers.")
+		return health.Partitions(r.Short...).Say(nil, "{Partition} {has|have} less than the plan promised. Keep all copies, and ask Restate's developers.")
 	case len(r.Unknown) > 0:
-		return condition.Partitions(r.Unknown...).Say(nil, "The capture does not show whether {partition} {answers|answer}.")
+		return health.Partitions(r.Unknown...).Say(nil, "The capture does not show whether {partition} {answers|answer}.")
 	case len(r.Steps) > 0:
 		return say("All partitions answer, but the recovery is not complete: {} left.", wording.Counted(len(r.Steps), "step", "is", "are"))
 	}
@@ -108,14 +108,14 @@ func (r *Outcome) headline(partitions int) condition.Text {
 }
 
 // unfinished are the steps of a plan that a cluster still needs, or of which its capture does not show that they are done.
-func (r *Plan) unfinished(s *snapshots.Snapshot) (steps []condition.Step) {
-	var processors []snapshots.Processor
+func (r *Plan) unfinished(s *snapshots.Snapshot) (steps []health.Step) {
+	var processors []snapshots.ProcessorStatus
 	if s.Live != nil {
 		processors = s.Live.Processors
 	}
-	nodes := worlds.Gather(s).Nodes
+	nodes := sim.NewEvidence(s).Nodes
 	stopped := func(id cluster.NodeID) bool {
-		return !slices.ContainsFunc(nodes, func(n worlds.Node) bool { return n.ID == id && n.Runs == worlds.Yes })
+		return !slices.ContainsFunc(nodes, func(n sim.Node) bool { return n.ID == id && n.Runs == sim.Yes })
 	}
 	for i, a := range r.Actions {
 		left := false
@@ -127,7 +127,7 @@ func (r *Plan) unfinished(s *snapshots.Snapshot) (steps []condition.Step) {
 		case FillStore, Register:
 			left = (a.Behind > 0 || a.Kind == Register) && !hasServices(s, processors, a.Behind)
 		case MakeRules:
-			left = slices.ContainsFunc(processors, func(p snapshots.Processor) bool { return p.Rules <= a.Behind })
+			left = slices.ContainsFunc(processors, func(p snapshots.ProcessorStatus) bool { return p.Rules <= a.Behind })
 		case Replicate:
 			left = !hasCopies(s, a)
 		default:
@@ -140,7 +140,7 @@ func (r *Plan) unfinished(s *snapshots.Snapshot) (steps []condition.Step) {
 }
 
 // hasServices reports whether a registry counts that is newer than a version. If a partition knows a newer one than the store, services answer 404.
-func hasServices(s *snapshots.Snapshot, processors []snapshots.Processor, behind cluster.Version) bool {
+func hasServices(s *snapshots.Snapshot, processors []snapshots.ProcessorStatus, behind cluster.Version) bool {
 	var known cluster.Version
 	for _, p := range processors {
 		known = max(known, p.Services)

@@ -6,15 +6,15 @@ import (
 	"strings"
 	"testing"
 
+	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // A healthy cluster of four nodes is compared with plans. It has two copies of everything.
 func TestVerify(t *testing.T) {
-	each := func(change func(*snapshots.Processor)) func(*snapshots.Snapshot) {
+	each := func(change func(*snapshots.ProcessorStatus)) func(*snapshots.Snapshot) {
 		return func(s *snapshots.Snapshot) {
 			for i := range s.Live.Processors {
 				change(&s.Live.Processors[i])
@@ -23,7 +23,7 @@ func TestVerify(t *testing.T) {
 	}
 	services := func(stored, known cluster.Version) func(*snapshots.Snapshot) {
 		return func(s *snapshots.Snapshot) {
-			each(func(p *snapshots.Processor) { p.Services = known })(s)
+			each(func(p *snapshots.ProcessorStatus) { p.Services = known })(s)
 			if stored > 0 {
 				s.Schema = &snapshots.Document{Version: stored}
 			}
@@ -45,28 +45,28 @@ func TestVerify(t *testing.T) {
 		{"the services are old", Action{Kind: FillStore, Behind: 2}, services(2, 2), left},
 		{"partitions know newer ones", Action{Kind: FillStore, Behind: 2}, services(3, 5), left},
 		{"none was registered", Action{Kind: Register}, services(0, 0), left},
-		{"the rules count", Action{Kind: MakeRules, Behind: 2}, each(func(p *snapshots.Processor) { p.Rules = 3 }), complete},
-		{"old rules count", Action{Kind: MakeRules, Behind: 2}, each(func(p *snapshots.Processor) { p.Rules = 2 }), left},
+		{"the rules count", Action{Kind: MakeRules, Behind: 2}, each(func(p *snapshots.ProcessorStatus) { p.Rules = 3 }), complete},
+		{"old rules count", Action{Kind: MakeRules, Behind: 2}, each(func(p *snapshots.ProcessorStatus) { p.Rules = 2 }), left},
 		{"there are enough copies", Action{Kind: Replicate, Logs: 2, Partitions: 2}, nil, complete},
 		{"too few of partitions", Action{Kind: Replicate, Logs: 2, Partitions: 3}, nil, left},
 		{"a partition still has one", Action{Kind: Replicate, Partitions: 2}, func(s *snapshots.Snapshot) { s.Live.Processors = s.Live.Processors[1:] }, left},
 		{"the metadata servers are back", Action{Kind: AddMembers, Nodes: []cluster.NodeID{2, 3}}, nil, complete},
 		{"one is on standby", Action{Kind: AddMembers, Nodes: []cluster.NodeID{2, 3}}, func(s *snapshots.Snapshot) { s.Nodes.Get(3).Metadata = cluster.MetadataStandby }, left},
 		{"a log still has one", Action{Kind: Replicate, Logs: 2}, func(s *snapshots.Snapshot) { s.Logs.Get(0).Tail().Placement.Replication.Node = 1 }, left},
-		{"the partitions say nothing", Action{Kind: Compare}, each(func(p *snapshots.Processor) { p.Applied = cluster.InvalidLSN }), "The capture does not show"},
+		{"the partitions say nothing", Action{Kind: Compare}, each(func(p *snapshots.ProcessorStatus) { p.LastAppliedLSN = cluster.InvalidLSN }), "The capture does not show"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			d := day{T: t}
-			captures, err := reading.Find("../../snapshots/condition/testdata/trials/A-1.txtar")
+			captures, err := load.Find("../health/testdata/trials/A-1.txtar")
 			d.must(err)
 			s, err := captures[0].Read()
 			d.must(err)
 			if test.change != nil {
 				test.change(s)
 			}
-			plan := Plan{Fingerprint: s.Fingerprint().String(), Actions: []Action{test.action}, Steps: make([]condition.Step, 1)}
+			plan := Plan{Fingerprint: s.Fingerprint().String(), Actions: []Action{test.action}, Steps: make([]health.Step, 1)}
 			for p := range s.Partitions.All() {
-				plan.Partitions = append(plan.Partitions, PartitionLeft{Partition: p.ID})
+				plan.Partitions = append(plan.Partitions, RecoverablePartition{Partition: p.ID})
 			}
 			text, err := json.Marshal(plan)
 			d.must(err)

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/wording"
 )
 
 // An answer is what a capture says about a question. Without an observation it is no, or unknown if something is missing.
@@ -52,8 +52,8 @@ func sets(setting string) question {
 }
 
 // having are the processors of partitions that have each feature.
-func having(s *snapshots.Snapshot) map[string][]*snapshots.Processor {
-	processors := make(map[string][]*snapshots.Processor)
+func having(s *snapshots.Snapshot) map[string][]*snapshots.ProcessorStatus {
+	processors := make(map[string][]*snapshots.ProcessorStatus)
 	for i := 0; s.Live != nil && i < len(s.Live.Processors); i++ {
 		for _, feature := range s.Live.Processors[i].Features {
 			processors[feature] = append(processors[feature], &s.Live.Processors[i])
@@ -63,7 +63,7 @@ func having(s *snapshots.Snapshot) map[string][]*snapshots.Processor {
 }
 
 // with adds where some processors run.
-func (a answer) with(processors []*snapshots.Processor) answer {
+func (a answer) with(processors []*snapshots.ProcessorStatus) answer {
 	for _, p := range processors {
 		a.add(p.At(), "partition %d on %v", p.Partition, p.Node.ID)
 	}

@@ -12,15 +12,16 @@ import (
 
 	"github.com/sebdah/goldie/v2"
 
+	"restate-lint/analyze/health"
+	"restate-lint/rules"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // What every captured cluster has to do for each release that it can go to, or back to. -update writes it anew.
 func TestWaysOfRealClusters(t *testing.T) {
 	var all []*snapshots.Snapshot
-	for _, pattern := range []string{"../../snapshots/condition/testdata/captures/*.txtar", "testdata/*.txtar"} {
+	for _, pattern := range []string{"../health/testdata/captures/*.txtar", "testdata/*.txtar"} {
 		paths, err := filepath.Glob(pattern)
 		if err != nil || len(paths) == 0 {
 			t.Fatal(pattern, err)
@@ -32,7 +33,7 @@ func TestWaysOfRealClusters(t *testing.T) {
 			all = append(all, s)
 		}
 	}
-	found, err := reading.Find(capturesDir + "...")
+	found, err := load.Find(capturesDir + "...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +53,7 @@ func TestWaysOfRealClusters(t *testing.T) {
 		fmt.Fprintf(&text, "== %s\n", s.Name)
 		for i, release := range releases {
 			for _, request := range []Request{{RollbackTo: release.newest}, {To: release.newest}} {
-				report, err := Judge("test", s, request)
+				report, err := Evaluate("test", s, rules.All(), request)
 				if err != nil || report.To.IsZero() && (i+1 == len(releases) || !strings.HasPrefix(report.From.String(), fmt.Sprintf("1.%d.", releases[i+1].newest.Minor))) {
 					continue
 				}
@@ -65,7 +66,7 @@ func TestWaysOfRealClusters(t *testing.T) {
 						title = fmt.Sprintf("%s back to %s", report.From, report.RollbackTo)
 					}
 					fmt.Fprintf(&text, "%s: %s", title, report.Verdict)
-					if answer := words(report, condition.Of(s)); places[answer] != "" {
+					if answer := words(report, health.Assess(s)); places[answer] != "" {
 						fmt.Fprintf(&text, ", as %s\n", places[answer])
 					} else {
 						places[answer] = string(s.Name) + " from " + title
@@ -79,7 +80,7 @@ func TestWaysOfRealClusters(t *testing.T) {
 }
 
 // words are an answer without what the condition says: that has goldens of its own.
-func words(r *Report, now *condition.Condition) string {
+func words(r *Report, now *health.Status) string {
 	var text strings.Builder
 	for mark, items := range [][]Item{r.Blockers, r.Warnings} {
 		for _, item := range items {
@@ -96,11 +97,11 @@ func words(r *Report, now *condition.Condition) string {
 		fmt.Fprintf(&text, "  way back: %s\n", r.WayBack)
 	}
 	steps := r.Steps
-	if len(now.Steps) > 0 && len(steps) >= len(now.Steps) && slices.EqualFunc(steps[:len(now.Steps)], now.Steps, condition.Step.Same) {
-		steps = slices.Concat([]condition.Step{{Do: condition.Say("All steps of the condition.")}}, steps[len(now.Steps):])
+	if len(now.Steps) > 0 && len(steps) >= len(now.Steps) && slices.EqualFunc(steps[:len(now.Steps)], now.Steps, health.Step.Same) {
+		steps = slices.Concat([]health.Step{{Do: health.Say("All steps of the condition.")}}, steps[len(now.Steps):])
 	}
 	for i, step := range steps {
-		fmt.Fprintf(&text, "%3d. %s\n", i+1, strings.Join(condition.Lines([]condition.Step{step}, ""), "\n     "))
+		fmt.Fprintf(&text, "%3d. %s\n", i+1, strings.Join(health.Lines([]health.Step{step}, ""), "\n     "))
 	}
 	return text.String()
 }

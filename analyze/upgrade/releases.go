@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"restate-lint/analyze/health"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
 )
 
 // A release is a minor release as far as upgrades are concerned.
@@ -16,7 +16,7 @@ type release struct {
 	// proviso says on what the way back depends, behind the release that it leads to.
 	proviso string
 	// before are steps to do before the first node runs it.
-	before []condition.Step
+	before []health.Step
 }
 
 // releases are all that is known, in order. The first one is known as a place to come from, or to go back to.
@@ -26,17 +26,17 @@ var releases = []release{
 	{newest: version(7, 14), from: version(6, 0), back: version(6, 0), proviso: ", unless features of 1.7 are in use"},
 	{
 		newest: version(8, 1), from: version(7, 3), back: version(7, 3), proviso: ", with experimental-enable-vqueues = true on all nodes",
-		before: []condition.Step{{Do: say("Let probes ask /health of the admin port. Restate 1.8 has no /cluster-health.")}},
+		before: []health.Step{{Do: say("Let probes ask /health of the admin port. Restate 1.8 has no /cluster-health.")}},
 	},
 }
 
-var say = condition.Say
+var say = health.Say
 
 // vqueuesOn is what Restate 1.7 needs once 1.8 has run.
-var vqueuesOn = condition.Step{
+var vqueuesOn = health.Step{
 	Do: say("Set experimental-enable-vqueues = true in restate.toml of all nodes. Restate 1.8 has migrated partitions to vqueues. " +
 		"If your invocations have scopes, set experimental-enable-scoped-virtual-objects = true as well."),
-	Danger: say("Do not start Restate 1.7 without this setting."),
+	Warning: say("Do not start Restate 1.7 without this setting."),
 }
 
 func version(minor, patch int) cluster.Release {
@@ -80,25 +80,25 @@ func ParseTarget(text string) (cluster.Release, error) {
 	return target, nil
 }
 
-// A hurdle is something that an upgrade has to take, or that forbids to go back.
-type hurdle struct {
+// A gate is something that an upgrade has to take, or that forbids to go back.
+type gate struct {
 	id string
 	// since is the release that the hurdle came with. An upgrade meets it on the way there, a rollback on the way to anything older.
 	since    cluster.Release
 	blocks   bool
 	says     string
 	seen     question
-	steps    []condition.Step // in a rollback, none means to stay
+	steps    []health.Step // in a rollback, none means to stay
 	evidence string
 	oldest   cluster.Release // if the only remedy is to go back no further than this
 }
 
 // toRelease are the hurdles of upgrades.
-var toRelease = []hurdle{
+var toRelease = []gate{
 	{
 		id: "local-metadata-store", since: version(6, 0), blocks: true, seen: has("local-metadata-store"),
 		says: "A data directory still has the old metadata store. Restate 1.6 does not start with it.",
-		steps: []condition.Step{
+		steps: []health.Step{
 			{Do: say("Start the node once with Restate 1.5 and metadata-server.type = \"replicated\". It takes the metadata over.")},
 			{Do: say("Move the directory local-metadata-store out of the data directory.")},
 		},
@@ -107,13 +107,13 @@ var toRelease = []hurdle{
 	{
 		id: "snapshots-to-files", since: version(6, 0), blocks: true, seen: says("worker.snapshots.destination", "file://"),
 		says:     "Snapshots can no longer be written to file://. Without them logs are not trimmed.",
-		steps:    []condition.Step{{Do: say("Set worker.snapshots.destination to an object store in restate.toml.")}},
+		steps:    []health.Step{{Do: say("Set worker.snapshots.destination to an object store in restate.toml.")}},
 		evidence: "Restate release notes 1.6.0",
 	},
 	{
 		id: "vqueues-migration", since: version(8, 0), seen: toMigrate,
 		says: "Each partition migrates once, when it gets its first leader on 1.8. Until then it answers no request. This takes long if it stores many invocations.",
-		steps: []condition.Step{
+		steps: []health.Step{
 			{
 				Do:      say("Count the invocations to migrate."),
 				Command: say(`restate sql "SELECT status, count(*) FROM sys_invocation_status WHERE vqueue_id IS NULL GROUP BY status"`),
@@ -129,13 +129,13 @@ var toRelease = []hurdle{
 	{
 		id: "invocations-limit", since: version(8, 0), seen: limitsInvocations,
 		says:     "worker.invoker.concurrent-invocations-limit counts for the whole node from 1.8 on, no longer for each partition.",
-		steps:    []condition.Step{{Do: say("Multiply the value by the number of partitions on a node, or remove the setting. The default is 24000.")}},
+		steps:    []health.Step{{Do: say("Multiply the value by the number of partitions on a node, or remove the setting. The default is 24000.")}},
 		evidence: "Restate release notes 1.8.0",
 	},
 	{
 		id: "old-protocols", since: version(8, 0), seen: oldProtocols,
 		says: "Invocations that started with service protocol 3 or older fail on 1.8 (RT0020).",
-		steps: []condition.Step{{
+		steps: []health.Step{{
 			Do:      say("Look for such invocations. Let them end, or cancel them."),
 			Command: say(`restate sql "SELECT id, target FROM sys_invocation_status WHERE pinned_service_protocol_version <= 3"`),
 		}},
@@ -144,7 +144,7 @@ var toRelease = []hurdle{
 	{
 		id: "grace-period", since: version(8, 2), seen: replicated,
 		says:     "If a node dies, its partitions get new copies after 5 minutes, no longer within seconds.",
-		steps:    []condition.Step{{Do: say("Do you need new copies at once? Then set admin.reconfiguration-grace-period = \"0s\" in restate.toml.")}},
+		steps:    []health.Step{{Do: say("Do you need new copies at once? Then set admin.reconfiguration-grace-period = \"0s\" in restate.toml.")}},
 		evidence: "restatedev/restate #5667",
 	},
 	{
@@ -166,19 +166,19 @@ const endsInvocations = "every unfinished invocation that started with service p
 var unfinished = endFirst(" AND pinned_service_protocol_version < 4")
 
 // endFirst lists the unfinished invocations that are in the way.
-func endFirst(which string) []condition.Step {
-	return []condition.Step{{
+func endFirst(which string) []health.Step {
+	return []health.Step{{
 		Do:      say("List the invocations that are in the way. Wait until they have ended, or cancel them."),
 		Command: say(`restate sql "SELECT id, target, status, pinned_deployment_id FROM sys_invocation WHERE status != 'completed'{}"`, which),
 	}}
 }
 
 // back are the hurdles of rollbacks. The id is what --uses calls it.
-var back = []hurdle{
+var back = []gate{
 	{
 		id: "kafka-batch-ingestion", since: version(6, 0), blocks: true, seen: sets("experimental-kafka-batch-ingestion"),
 		says:     "Kafka records are ingested in batches. Older releases cannot read them.",
-		steps:    []condition.Step{{Do: say("Switch batch ingestion off, and wait until all its records are processed.")}},
+		steps:    []health.Step{{Do: say("Switch batch ingestion off, and wait until all its records are processed.")}},
 		evidence: "Restate release notes 1.6.0",
 	},
 	{
@@ -216,7 +216,7 @@ var back = []hurdle{
 	{
 		id: "partition-policies", since: version(7, 3), seen: policies,
 		says:     "Leaders or replicas of partitions are frozen or pinned. Older releases forget that.",
-		steps:    []condition.Step{{Do: say("Note the policies, and set them again after the next upgrade."), Command: say("restatectl partitions list")}},
+		steps:    []health.Step{{Do: say("Note the policies, and set them again after the next upgrade."), Command: say("restatectl partitions list")}},
 		evidence: "Restate release notes 1.7.0, 1.7.3; restatedev/restate #5137",
 	},
 	{
@@ -237,7 +237,7 @@ var back = []hurdle{
 	{
 		id: "schema-in-bilrost-soon", since: version(8, 0), blocks: true, seen: compactSoon,
 		says: "The service registry gets the encoding of 1.8 when it changes next. Older releases cannot read it.",
-		steps: []condition.Step{
+		steps: []health.Step{
 			{Do: say("Take experimental-enable-schema-bilrost-encoding out of restate.toml on all nodes, and restart them.")},
 			{Do: say("Capture again, and ask again.")},
 		},

@@ -4,14 +4,15 @@
 package upgrade
 
 import (
+	"embed"
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/internal/wording"
-	"restate-lint/rules"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
+	"restate-lint/snapshots/wording"
 )
 
 // NoFeature in Request.Uses says that no feature is in use but those that are named.
@@ -27,8 +28,9 @@ type Request struct {
 	// Uses are features that the capture does not show; see Features and NoFeature.
 	Uses            []string
 	RequireComplete bool
+	rules           []*lint.Rule
 	// Settings are the options of rules. Severities and suppressions open no gate.
-	Settings map[string]rules.Settings
+	Settings map[string]lint.Settings
 }
 
 // SchemaVersion is the version of the JSON form of a Report. Additions keep it; anything else raises it.
@@ -61,7 +63,7 @@ type Report struct {
 	Warnings  []Item `json:"warnings"`
 	Undecided []Item `json:"undecided"`
 	// Steps are what has to be done, in order: what clears the blockers, then the upgrade itself. They are empty when nothing is to be done.
-	Steps []condition.Step `json:"steps"`
+	Steps []health.Step `json:"steps"`
 	// Instead is the other way out of an upgrade or a rollback that is half done.
 	Instead *Report `json:"instead,omitempty"`
 
@@ -102,7 +104,7 @@ type Item struct {
 	Observed  string               `json:"observed,omitempty"`
 	Missing   string               `json:"missing,omitempty"`
 	Locations []snapshots.Position `json:"locations"`
-	Steps     []condition.Step     `json:"steps"`
+	Steps     []health.Step        `json:"steps"`
 	Evidence  string               `json:"evidence,omitempty"`
 
 	oldest cluster.Release // if the only remedy is to go back no further than this
@@ -125,7 +127,7 @@ func (r *Report) Locate() error {
 }
 
 // Category is that of the gates.
-const Category rules.Category = "upgrade"
+const Category lint.Category = "upgrade"
 
 // The ids of the gates.
 const (
@@ -134,9 +136,12 @@ const (
 )
 
 // Gates returns the documentation of what only an upgrade or a rollback is judged by, sorted by id.
-func Gates() []*rules.Rule { return slices.Clone(gates) }
+func Gates() []*lint.Rule { return slices.Clone(gates) }
 
-var gates = []*rules.Rule{
-	rules.Documented(rules.Rule{ID: noWayBack, Severity: rules.Warning, Category: Category}),
-	rules.Documented(rules.Rule{ID: blocked, Severity: rules.Error, Category: Category}),
+//go:embed docs
+var docs embed.FS
+
+var gates = []*lint.Rule{
+	lint.Documented(docs, lint.Rule{ID: noWayBack, Severity: lint.Warning, Category: Category}),
+	lint.Documented(docs, lint.Rule{ID: blocked, Severity: lint.Error, Category: Category}),
 }

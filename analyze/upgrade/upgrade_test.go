@@ -12,11 +12,12 @@ import (
 	"github.com/sebdah/goldie/v2"
 	"golang.org/x/tools/txtar"
 
-	"restate-lint/internal/wording"
+	"restate-lint/analyze/health"
+	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/wording"
 )
 
 func snapshotOf(t testing.TB, files map[string]string) *snapshots.Snapshot {
@@ -27,7 +28,7 @@ func snapshotOf(t testing.TB, files map[string]string) *snapshots.Snapshot {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	snapshot, err := reading.Read("case", fsys, names...)
+	snapshot, err := load.Read("case", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,7 +38,7 @@ func snapshotOf(t testing.TB, files map[string]string) *snapshots.Snapshot {
 // captured has the documents of a real cluster, and some of its tables.
 func captured(t testing.TB, name string) map[string]string {
 	t.Helper()
-	archive, err := txtar.ParseFile("../../snapshots/condition/testdata/captures/" + name + ".txtar")
+	archive, err := txtar.ParseFile("../health/testdata/captures/" + name + ".txtar")
 	if err != nil {
 		archive, err = txtar.ParseFile("testdata/" + name + ".txtar")
 	}
@@ -64,7 +65,7 @@ func target(t testing.TB, text string) (r cluster.Release) {
 
 func ask(t testing.TB, files map[string]string, to, back string) *Report {
 	t.Helper()
-	report, err := Judge("test", snapshotOf(t, files), Request{To: target(t, to), RollbackTo: target(t, back)})
+	report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: target(t, to), RollbackTo: target(t, back)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -219,7 +220,7 @@ func TestEveryHurdleIsMetWhereItStands(t *testing.T) {
 			if with {
 				files[document[0]] = strings.ReplaceAll(document[1], "1.7.12", running.String())
 			}
-			report, err := Judge("test", snapshotOf(t, files), request)
+			report, err := Evaluate("test", snapshotOf(t, files), rules.All(), request)
 			if err == nil {
 				err = report.Locate()
 			}
@@ -244,7 +245,7 @@ func TestEveryHurdleIsMetWhereItStands(t *testing.T) {
 		for _, at := range item.Locations {
 			fmt.Fprintf(&text, " (%s:%d%s)", at.File, at.Line, at.Pointer)
 		}
-		fmt.Fprintf(&text, "\n  %s\n", strings.Join(condition.Lines(item.Steps, "- "), "\n  "))
+		fmt.Fprintf(&text, "\n  %s\n", strings.Join(health.Lines(item.Steps, "- "), "\n  "))
 	}
 	goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"), goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, "hurdles", []byte(text.String()))
 }
@@ -342,7 +343,7 @@ func TestAReleaseThatIsNotKnownIsUndecided(t *testing.T) {
 		s := snapshotOf(t, map[string]string{"nodes_config.json": `{"version":1,"cluster_name":"c","nodes":[
 [1,{"Node":{"name":"a","binary_version":"` + running + `"}}],[2,{"Node":{"name":"b","binary_version":"1.8.1"}}]]}`})
 		for _, request := range []Request{{RollbackTo: version(8, 1)}, {RollbackTo: version(7, 14)}, {To: version(8, 1)}, {To: version(10, 0)}, {To: version(10, 0), RollbackTo: version(8, 1)}} {
-			report, err := Judge("test", s, request)
+			report, err := Evaluate("test", s, rules.All(), request)
 			if err != nil {
 				continue // the request makes no sense for this cluster
 			}
@@ -362,7 +363,7 @@ func TestRequestsHaveToMakeSense(t *testing.T) {
 		"the cluster runs 1.7.12 already: ask with --rollback-to whether it can go back to 1.7.3": {To: version(7, 3)},
 		"1.8.1 is newer than 1.7.12, which the cluster runs: ask with --to":                       {RollbackTo: version(8, 1)},
 	} {
-		if report, err := Judge("test", snapshotOf(t, oneNode("1.7.12")), request); err == nil || err.Error() != want {
+		if report, err := Evaluate("test", snapshotOf(t, oneNode("1.7.12")), rules.All(), request); err == nil || err.Error() != want {
 			t.Errorf("%+v, %v, want %s", report, err, want)
 		}
 	}
@@ -384,7 +385,7 @@ func TestOldNodesDoNotStateTheirRelease(t *testing.T) {
 func TestSomebodyKnowsWhatOldNodesRun(t *testing.T) {
 	files := oneNode("1.7.12")
 	files["nodes_config.json"] = strings.Replace(files["nodes_config.json"], `, "binary_version": "1.7.12"`, "", 1)
-	report, err := Judge("test", snapshotOf(t, files), Request{From: version(5, 3), To: version(6, 2)})
+	report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{From: version(5, 3), To: version(6, 2)})
 	if err != nil || wording.Joined(report.Running, ";") != "1.5.3 on N1" {
 		t.Errorf("%v, and runs %q", err, report.Running)
 	}
@@ -426,14 +427,14 @@ func TestThereIsNoAnswerForAReleaseThatIsNotOut(t *testing.T) {
 
 func TestWithoutNodesAndAReleaseThereIsNoAnswer(t *testing.T) {
 	files := map[string]string{"partition_table.json": `{"version":1,"num_partitions":0,"partitions":[]}`}
-	if report, err := Judge("test", snapshotOf(t, files), Request{To: version(7, 12)}); !errors.Is(err, ErrNoAnswer) {
+	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: version(7, 12)}); !errors.Is(err, ErrNoAnswer) {
 		t.Errorf("%v, %+v", err, report)
 	}
-	if report, err := Judge("test", snapshotOf(t, files), Request{To: version(7, 12), From: version(6, 2)}); err != nil || !strings.HasPrefix(steps(report), "Restart all nodes with Restate 1.7.12") {
+	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: version(7, 12), From: version(6, 2)}); err != nil || !strings.HasPrefix(steps(report), "Restart all nodes with Restate 1.7.12") {
 		t.Errorf("%v, %+v", err, report)
 	}
 	files[".cluster-marker"] = `{"cluster_name":"c","max_version":"1.6.2","current_version":"1.6.2"}`
-	if _, err := Judge("test", snapshotOf(t, files), Request{To: version(7, 12)}); err != nil {
+	if _, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: version(7, 12)}); err != nil {
 		t.Error(err)
 	}
 }
@@ -466,7 +467,7 @@ func TestWhatTheCaptureDoesNotShowIsUndecided(t *testing.T) {
 		{Request{RollbackTo: version(6, 2), Uses: []string{"vqueues"}}, NoGo},
 		{Request{RollbackTo: version(6, 2), Uses: []string{NoFeature}}, Go},
 	} {
-		report, err := Judge("test", s, c.request)
+		report, err := Evaluate("test", s, rules.All(), c.request)
 		if err != nil || report.Verdict != c.want {
 			t.Errorf("%+v: %v, %s, want %s", c.request, err, report.Verdict, c.want)
 		}
@@ -491,11 +492,11 @@ func TestCapturedFaultsBlock(t *testing.T) {
 		"healthy-3node-1.7.12":                                   nil,
 		"upgrade-single-local-1.5.3-to-1.7.12/4-mixed-providers": nil,
 	} {
-		s, err := reading.Open(capturesDir + capture)
+		s, err := load.Open(capturesDir + capture)
 		if err != nil {
 			t.Fatal(err)
 		}
-		report, err := Judge("test", s, Request{To: version(8, 1)})
+		report, err := Evaluate("test", s, rules.All(), Request{To: version(8, 1)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -555,10 +556,10 @@ func FuzzJudge(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, data []byte, minor uint8) {
-		s, _ := reading.Read("case", fstest.MapFS{"a.json": {Data: data}, "b": {Data: data}}, "a.json", "b")
+		s, _ := load.Read("case", fstest.MapFS{"a.json": {Data: data}, "b": {Data: data}}, "a.json", "b")
 		target := version(int(minor), 0)
 		for _, request := range []Request{{To: target}, {RollbackTo: target}, {To: target, RollbackTo: target}} {
-			_, _ = Judge("test", s, request)
+			_, _ = Evaluate("test", s, rules.All(), request)
 		}
 	})
 }

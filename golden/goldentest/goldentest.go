@@ -13,7 +13,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/golden"
 	"restate-lint/rules"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // Run checks captures with all rules, and holds each against its golden below testdata. It takes paths as the program does:
@@ -25,7 +25,7 @@ func Run(t *testing.T, captures ...string) {
 	if updates && os.Getenv("CI") != "" {
 		t.Fatal("goldens are not updated where CI is set")
 	}
-	found, err := reading.Find(captures...)
+	found, err := load.Find(captures...)
 	if err != nil {
 		t.Fatal(err)
 	}

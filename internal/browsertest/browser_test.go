@@ -76,7 +76,7 @@ func run(m *testing.M) int {
 // capture unpacks a capture, in which texts are replaced.
 func capture(t *testing.T, name string, replace ...string) string {
 	t.Helper()
-	archive, err := txtar.ParseFile("../../snapshots/condition/testdata/captures/" + name + ".txtar")
+	archive, err := txtar.ParseFile("../../analyze/health/testdata/captures/" + name + ".txtar")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"restate-lint/internal/commands"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // pack writes an archive, in the form that its name asks for, of a directory, which is the folder at its top, or of what is
@@ -108,7 +108,7 @@ func run(t *testing.T, stdin io.Reader, arguments ...string) (code int, stdout, 
 
 // Whatever a capture is packed into, its report is the same to the byte: that of a directory of the same name.
 func TestReportsOnArchivesAreThoseOnDirectories(t *testing.T) {
-	captures, err := reading.Find("../../snapshots/testdata/captures/...")
+	captures, err := load.Find("../../snapshots/testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/internal/commands"
-	"restate-lint/internal/testcluster"
+	"restate-lint/internal/testing/testcluster"
 )
 
 // BenchmarkCaptures checks 100 captures, as operators and fleets have them. Two cores check a fleet side by side, and eight times as many captures take

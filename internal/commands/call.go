@@ -10,8 +10,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/format"
-	"restate-lint/internal/committed"
-	"restate-lint/snapshots/reading"
+	"restate-lint/golden/safefile"
+	"restate-lint/snapshots/load"
 )
 
 // A command is something that the program does, or a name for those below it.
@@ -30,7 +30,7 @@ type call struct {
 	Environment
 	words []string // the command line as it was typed
 	// inputs are the captures that were found. Nothing is written into them.
-	inputs  []reading.Capture
+	inputs  []load.Capture
 	outputs []*output
 	stdout  *sink
 	files   []*sink
@@ -78,8 +78,8 @@ func (c *call) noteIf(holds bool, code exitCode) {
 	}
 }
 
-// complain writes to standard error. The text may have several lines, and an error among the arguments takes one.
-func (c *call) complain(text string, args ...any) {
+// printError writes to standard error. The text may have several lines, and an error among the arguments takes one.
+func (c *call) printError(text string, args ...any) {
 	lines := strings.Split(message(text, args...), "\n")
 	for i := range lines {
 		lines[i] = format.Clean(lines[i])
@@ -92,7 +92,7 @@ func (c *call) complain(text string, args ...any) {
 func (c *call) fail(err error) {
 	if err != nil {
 		c.note(unreadable)
-		c.complain("%v", err)
+		c.printError("%v", err)
 	}
 }
 
@@ -102,14 +102,14 @@ func (c *call) conclude(err error) exitCode {
 		c.fail(fileError(file.name, cmp.Or(file.err, file.to.(io.Closer).Close())))
 	}
 	if c.stdout.err != nil {
-		c.fail(fmt.Errorf("standard output: %w", committed.Reason(c.stdout.err)))
+		c.fail(fmt.Errorf("standard output: %w", safefile.Reason(c.stdout.err)))
 	}
 	if err != nil {
 		end := &exit{code: unreadable, message: err.Error()}
 		errors.As(err, &end)
 		c.note(end.code)
 		if end.message != "" {
-			c.complain("%s", end.message)
+			c.printError("%s", end.message)
 		}
 	}
 	return c.code

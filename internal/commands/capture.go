@@ -8,8 +8,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/format"
-	"restate-lint/analyze/redact"
-	"restate-lint/internal/wording"
+	"restate-lint/internal/redact"
+	"restate-lint/snapshots/wording"
 )
 
 // captureScript captures a cluster. The command fills in what its flags say, and the settings that hold no secret.

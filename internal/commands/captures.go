@@ -14,12 +14,12 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/health"
 	"restate-lint/analyze/recovery"
 	"restate-lint/analyze/upgrade"
-	"restate-lint/internal/wording"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/wording"
 )
 
 // captureArguments returns the arguments of a command that takes captures: at least one, and no more than most.
@@ -62,12 +62,12 @@ func (c *call) findAll() ([]analyze.Failure, error) {
 // find adds the captures that some arguments name to the inputs. It complains about what could not be found, and returns that with the paths
 // as they were given.
 func (c *call) find(arguments ...string) (failures []analyze.Failure) {
-	captures, err := reading.FindWith(c.Stdin, arguments...)
+	captures, err := load.FindWith(c.Stdin, arguments...)
 	c.inputs = append(c.inputs, captures...)
 	for _, problem := range problemsIn(err) {
 		c.fail(problem)
 		failure := analyze.Failure{Capture: ".", Reason: problem.Error()}
-		if of, ok := errors.AsType[*reading.PathError](problem); ok {
+		if of, ok := errors.AsType[*load.PathError](problem); ok {
 			failure = analyze.Failure{Capture: snapshots.Untrusted(of.Name()), Path: of.Path, Reason: of.Err.Error()}
 		}
 		failures = append(failures, failure)
@@ -129,7 +129,7 @@ type outcome[T any] struct {
 }
 
 // readOne reads a capture and makes something of it. A panic is a failure of this capture alone.
-func readOne[T any](capture reading.Capture, do func(reading.Capture, *snapshots.Snapshot) (T, error)) (o outcome[T]) {
+func readOne[T any](capture load.Capture, do func(load.Capture, *snapshots.Snapshot) (T, error)) (o outcome[T]) {
 	defer func() {
 		if problem := recover(); problem != nil {
 			o.failure = &analyze.Failure{Capture: snapshots.Untrusted(capture.Name), Reason: cmp.Or(fmt.Sprint(problem), "panic"), Crashed: true}
@@ -137,7 +137,7 @@ func readOne[T any](capture reading.Capture, do func(reading.Capture, *snapshots
 	}()
 	s, err := capture.Read()
 	if err != nil {
-		err = s.Nothing(len(capture.Files) == 1, condition.Glimpse(s.Sights))
+		err = s.NoDocumentsError(len(capture.Files) == 1, health.Glimpse(s.Observations))
 		return outcome[T]{failure: &analyze.Failure{Capture: snapshots.Untrusted(capture.Name), Reason: err.Error()}}
 	}
 	o.made, o.err = do(capture, s)
@@ -145,8 +145,8 @@ func readOne[T any](capture reading.Capture, do func(reading.Capture, *snapshots
 }
 
 // readAll reads the inputs side by side, one for each core. Outcomes and complaints come in the order of the inputs.
-func readAll[T any](c *call, do func(reading.Capture, *snapshots.Snapshot) (T, error)) iter.Seq2[reading.Capture, outcome[T]] {
-	return func(yield func(reading.Capture, outcome[T]) bool) {
+func readAll[T any](c *call, do func(load.Capture, *snapshots.Snapshot) (T, error)) iter.Seq2[load.Capture, outcome[T]] {
+	return func(yield func(load.Capture, outcome[T]) bool) {
 		// Go collects garbage each time the heap has doubled, and one capture keeps little: a fleet would spend a third of its time on that.
 		// This counts as heap, and takes no memory because nobody touches it.
 		ballast := make([]byte, min(len(c.inputs), 10)<<20)
@@ -171,7 +171,7 @@ func readAll[T any](c *call, do func(reading.Capture, *snapshots.Snapshot) (T, e
 			begun[i] = nil
 			if f := o.failure; f != nil && f.Crashed {
 				c.note(crashed)
-				c.complain("%s: internal error, please report it: %s", f.Capture, format.Clean(f.Reason))
+				c.printError("%s: internal error, please report it: %s", f.Capture, format.Clean(f.Reason))
 			} else if f != nil {
 				c.fail(fmt.Errorf("%s: %s", f.Capture, f.Reason))
 			}

@@ -18,7 +18,7 @@ func Run(arguments []string, env Environment) (code int) {
 	c := newCall(env)
 	defer func() {
 		if problem := recover(); problem != nil {
-			c.complain("internal error, please report it: %s", format.Clean(fmt.Sprint(problem)))
+			c.printError("internal error, please report it: %s", format.Clean(fmt.Sprint(problem)))
 			code = int(crashed)
 		}
 	}()
@@ -27,7 +27,7 @@ func Run(arguments []string, env Environment) (code int) {
 
 func (c *call) run(words []string) error {
 	program := c.program()
-	arranged, err := arrange(program, words)
+	arranged, err := reorderArgs(program, words)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/rules"
 )
@@ -77,7 +78,7 @@ func valuesOf(flag cli.DocGenerationFlag) (offers []string) {
 	return offers
 }
 
-func ruleOffers(all []*rules.Rule) (offers []string) {
+func ruleOffers(all []*lint.Rule) (offers []string) {
 	for _, rule := range all {
 		offers = append(offers, rule.ID+":"+rule.Summary)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/format"
-	"restate-lint/rules"
+	"restate-lint/analyze/lint"
 )
 
 // wordsToComplete asks the program as the script of bash does. The last word is the one at the cursor.
@@ -229,8 +229,8 @@ func TestTheManualHasEveryCommandAndFlag(t *testing.T) {
 }
 
 func TestTheRuleSetIsThatOfTheRules(t *testing.T) {
-	a, b := rules.Rule{ID: "a", Severity: rules.Error}, rules.Rule{ID: "a", Severity: rules.Note}
-	if ruleSet([]*rules.Rule{&a}) == ruleSet([]*rules.Rule{&b}) || ruleSet(nil) == ruleSet([]*rules.Rule{&a}) || !strings.HasPrefix(ruleSet([]*rules.Rule{&a}), "1, ") {
+	a, b := lint.Rule{ID: "a", Severity: lint.Error}, lint.Rule{ID: "a", Severity: lint.Note}
+	if ruleSet([]*lint.Rule{&a}) == ruleSet([]*lint.Rule{&b}) || ruleSet(nil) == ruleSet([]*lint.Rule{&a}) || !strings.HasPrefix(ruleSet([]*lint.Rule{&a}), "1, ") {
 		t.Error("other rules have the same rule set")
 	}
 }

@@ -7,10 +7,10 @@ import (
 	"os"
 	"slices"
 
-	"restate-lint/analyze/config"
 	"restate-lint/analyze/format"
-	"restate-lint/internal/wording"
-	"restate-lint/snapshots/reading"
+	"restate-lint/golden/config"
+	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/wording"
 )
 
 func configCommand() command {
@@ -50,7 +50,7 @@ func initConfig(c *call) error {
 // showConfig describes every configuration that applies to some capture, in the order of the first of them.
 func showConfig(c *call) error {
 	if !c.Args().Present() {
-		c.inputs = []reading.Capture{{}}
+		c.inputs = []load.Capture{{}}
 	} else if _, err := c.findAll(); err != nil {
 		return err
 	}

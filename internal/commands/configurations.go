@@ -11,9 +11,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/config"
+	"restate-lint/golden/config"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // withConfig adds the flags that choose a configuration to others.
@@ -34,7 +34,7 @@ type configuration struct {
 }
 
 // configurations has the configuration of each capture, and the day by which their entries expire. Captures with the same file share it.
-func (c *call) configurations(captures []reading.Capture) (all []*configuration, today string, err error) {
+func (c *call) configurations(captures []load.Capture) (all []*configuration, today string, err error) {
 	given := c.String("config")
 	if c.IsSet("config") && c.Bool("no-config") {
 		return nil, "", usagef("choose one of --config and --no-config")
@@ -64,7 +64,7 @@ func (c *call) configurations(captures []reading.Capture) (all []*configuration,
 }
 
 // configurationFile finds the one file that applies to a capture, and says why it does. The path is empty for none.
-func (c *call) configurationFile(capture reading.Capture) (path, origin string, err error) {
+func (c *call) configurationFile(capture load.Capture) (path, origin string, err error) {
 	switch dir := capture.Path; {
 	case c.Bool("no-config"):
 		return "", "--no-config", nil

@@ -13,21 +13,21 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/format"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // failingCaptures writes every capture of the project that check fails on into a directory of its own.
 func failingCaptures(t *testing.T) (dirs []string) {
 	t.Helper()
 	var all []fs.FS
-	captures, err := reading.Find("../../snapshots/testdata/captures/...")
+	captures, err := load.Find("../../snapshots/testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, capture := range captures {
 		all = append(all, capture.FS)
 	}
-	samples, err := filepath.Glob("../../snapshots/condition/testdata/*/*.txtar")
+	samples, err := filepath.Glob("../../analyze/health/testdata/*/*.txtar")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,6 +3,7 @@ package commands
 import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/statediff"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -30,7 +31,7 @@ func diff(c *call) error {
 		results[i] = checker.check(s)
 		c.fail(results[i].Locate())
 	}
-	d := analyze.NewDiff(Version, results[0], results[1])
+	d := statediff.NewDiff(Version, results[0], results[1])
 	c.noteIf(d.Any(), found)
 	return c.answer(format.Diff(d))
 }

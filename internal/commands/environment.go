@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/lint"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 )
@@ -58,7 +59,7 @@ func versionText() string {
 }
 
 // ruleSet is the number of rules, and a hash of their ids and severities: "78, 1f3870be274f". The rules are sorted by id.
-func ruleSet(all []*rules.Rule) string {
+func ruleSet(all []*lint.Rule) string {
 	var list strings.Builder
 	for _, rule := range all {
 		fmt.Fprintf(&list, "%s %s\n", rule.ID, rule.Severity)

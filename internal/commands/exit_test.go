@@ -11,10 +11,10 @@ import (
 	"testing"
 
 	"restate-lint/analyze"
-	"restate-lint/rules"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/condition"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 func TestWorstExitCode(t *testing.T) {
@@ -40,25 +40,25 @@ func TestJudge(t *testing.T) {
 	outcome := func(state analyze.State) analyze.Outcome { return analyze.Outcome{Rule: "r", State: state} }
 	tests := []struct {
 		name            string
-		failOn          rules.Severity
+		failOn          lint.Severity
 		requireComplete bool
-		worst           rules.Severity // of what counts; something suppressed is worse
+		worst           lint.Severity // of what counts; something suppressed is worse
 		states          []analyze.State
 		want            exitCode
 	}{
-		{"nothing", rules.Note, true, 0, []analyze.State{analyze.Passed, analyze.NotApplicable, analyze.Suppressed}, clean},
-		{"below the threshold", rules.Error, false, rules.Warning, nil, clean},
-		{"at the threshold", rules.Warning, false, rules.Warning, nil, found},
-		{"above the threshold", rules.Note, false, rules.Error, nil, found},
-		{"never", never, false, rules.Error, nil, clean},
-		{"undecided", rules.Error, false, 0, []analyze.State{analyze.Undecided}, clean},
-		{"undecided where all is required", rules.Error, true, rules.Error, []analyze.State{analyze.Undecided}, unreadable},
-		{"crashed", never, true, rules.Error, []analyze.State{analyze.Undecided, analyze.Crashed}, crashed},
+		{"nothing", lint.Note, true, 0, []analyze.State{analyze.Passed, analyze.NotApplicable, analyze.Suppressed}, clean},
+		{"below the threshold", lint.Error, false, lint.Warning, nil, clean},
+		{"at the threshold", lint.Warning, false, lint.Warning, nil, found},
+		{"above the threshold", lint.Note, false, lint.Error, nil, found},
+		{"never", never, false, lint.Error, nil, clean},
+		{"undecided", lint.Error, false, 0, []analyze.State{analyze.Undecided}, clean},
+		{"undecided where all is required", lint.Error, true, lint.Error, []analyze.State{analyze.Undecided}, unreadable},
+		{"crashed", never, true, lint.Error, []analyze.State{analyze.Undecided, analyze.Crashed}, crashed},
 	}
 	for _, test := range tests {
-		result := &analyze.Result{Condition: &condition.Condition{}, Findings: []rules.Finding{{Severity: rules.Error, Suppressed: &rules.Suppression{}}}}
+		result := &analyze.Result{Condition: &health.Status{}, Findings: []lint.Finding{{Severity: lint.Error, Suppressed: &lint.Suppression{}}}}
 		if test.worst > 0 {
-			result.Findings = append(result.Findings, rules.Finding{Severity: test.worst})
+			result.Findings = append(result.Findings, lint.Finding{Severity: test.worst})
 		}
 		for _, state := range test.states {
 			result.Outcomes = append(result.Outcomes, outcome(state))
@@ -71,20 +71,20 @@ func TestJudge(t *testing.T) {
 
 func TestJudgeCondition(t *testing.T) {
 	for _, test := range []struct {
-		service condition.Service
-		data    condition.Data
+		service health.Service
+		data    health.Data
 		t       chosen
 		want    exitCode
 	}{
-		{condition.Working, condition.Lost, chosen{failOn: rules.Error, requireComplete: true}, clean},
-		{condition.Degraded, condition.Safe, chosen{failOn: rules.Note, requireComplete: true}, clean},
-		{condition.Outage, condition.Safe, chosen{failOn: rules.Error}, found},
-		{condition.Outage, condition.Safe, chosen{failOn: never}, clean},
-		{condition.UndecidedService, condition.Safe, chosen{failOn: rules.Error}, clean},
-		{condition.UndecidedService, condition.Safe, chosen{failOn: never, requireComplete: true}, unreadable},
-		{condition.Outage, condition.UndecidedData, chosen{failOn: rules.Error, requireComplete: true}, unreadable},
+		{health.Working, health.Lost, chosen{failOn: lint.Error, requireComplete: true}, clean},
+		{health.Degraded, health.Safe, chosen{failOn: lint.Note, requireComplete: true}, clean},
+		{health.Outage, health.Safe, chosen{failOn: lint.Error}, found},
+		{health.Outage, health.Safe, chosen{failOn: never}, clean},
+		{health.UndecidedService, health.Safe, chosen{failOn: lint.Error}, clean},
+		{health.UndecidedService, health.Safe, chosen{failOn: never, requireComplete: true}, unreadable},
+		{health.Outage, health.UndecidedData, chosen{failOn: lint.Error, requireComplete: true}, unreadable},
 	} {
-		result := &analyze.Result{Condition: &condition.Condition{Service: test.service, Data: test.data}}
+		result := &analyze.Result{Condition: &health.Status{Service: test.service, Data: test.data}}
 		if got := test.t.judge(result); got != test.want {
 			t.Errorf("%s, data %s: exit code %d, want %d", test.service, test.data, got, test.want)
 		}
@@ -104,8 +104,8 @@ func (panickingFS) Open(string) (fs.File, error) { panic("a bad \x1b day") }
 func TestACrashOnOneCaptureIsReportedAndEndsThere(t *testing.T) {
 	env, _, stderr := buffers()
 	c, read := newCall(env), 0
-	c.inputs = slices.Repeat([]reading.Capture{{Name: "bad", FS: panickingFS{}, Files: []string{"f"}}}, 2)
-	for range readAll(c, func(reading.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
+	c.inputs = slices.Repeat([]load.Capture{{Name: "bad", FS: panickingFS{}, Files: []string{"f"}}}, 2)
+	for range readAll(c, func(load.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
 		read++
 	}
 	if c.code != crashed || read != 2 || !strings.Contains(stderr.String(), `bad: internal error, please report it: a bad \x1b day`) {
@@ -155,7 +155,7 @@ func FuzzArguments(f *testing.F) {
 	f.Fuzz(func(t *testing.T, line string) {
 		env, stdout, _ := buffers()
 		c := newCall(env)
-		arranged, err := arrange(c.program(), strings.Split(line, "\x00"))
+		arranged, err := reorderArgs(c.program(), strings.Split(line, "\x00"))
 		if err != nil && c.conclude(err) != wrongUsage {
 			t.Errorf("%q: %v", line, err)
 		}

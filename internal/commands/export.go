@@ -11,9 +11,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/internal/committed"
+	"restate-lint/golden/safefile"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/stores"
 )
 
@@ -34,7 +34,7 @@ func export(c *call) error {
 		return err
 	}
 	files := documentsToExport(s)
-	if err := besideNone(c.inputs[0], dir); err != nil {
+	if err := checkOutsideCaptureDir(c.inputs[0], dir); err != nil {
 		return err
 	} else if len(files) == 0 {
 		return fmt.Errorf("%s: holds no document of the metadata store", s.Name)
@@ -56,13 +56,13 @@ func export(c *call) error {
 		d, path := files[name], shown(filepath.Join(dir, name))
 		switch err := exportDocument(root, name, d); {
 		case err != nil:
-			c.fail(fmt.Errorf("%s: not written: %w", path, committed.Reason(err)))
+			c.fail(fmt.Errorf("%s: not written: %w", path, safefile.Reason(err)))
 		case d == nil:
 			c.print(path + ": null: the key does not exist\n")
 		default:
 			c.print(fmt.Sprintf("%s: %v from %s\n", path, d.Version, d.Source.Name))
 			if d.Kind == snapshots.RuleBook {
-				c.complain("%s: restatectl metadata get cannot print the rule book, which is in bilrost; this is restate-lint's own form of it", path)
+				c.printError("%s: restatectl metadata get cannot print the rule book, which is in bilrost; this is restate-lint's own form of it", path)
 			}
 		}
 	}
@@ -103,9 +103,9 @@ func exportDocument(root *os.Root, name string, d *snapshots.Document) error {
 			return errors.New("it could not be read as a whole")
 		}
 		text.Reset()
-		if err := reading.Print(text, d); err != nil {
+		if err := load.Print(text, d); err != nil {
 			return err
 		}
 	}
-	return committed.Write(root, name, text.Bytes(), 0o600)
+	return safefile.Write(root, name, text.Bytes(), 0o600)
 }

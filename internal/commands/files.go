@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"restate-lint/internal/committed"
-	"restate-lint/snapshots/reading"
+	"restate-lint/golden/safefile"
+	"restate-lint/snapshots/load"
 )
 
 // fileError says what is wrong with a file; nil if nothing is.
@@ -18,7 +18,7 @@ func fileError(name string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%s: %w", shown(name), committed.Reason(err))
+	return fmt.Errorf("%s: %w", shown(name), safefile.Reason(err))
 }
 
 // readFile reads a file that has at most so many bytes.
@@ -46,7 +46,7 @@ func isDir(path string) bool {
 }
 
 // apart refuses to write files into captures, whatever links lead there.
-func apart(captures []reading.Capture, paths ...string) error {
+func apart(captures []load.Capture, paths ...string) error {
 	type input struct {
 		capture string
 		info    fs.FileInfo
@@ -80,10 +80,10 @@ func apart(captures []reading.Capture, paths ...string) error {
 	return nil
 }
 
-// besideNone is apart for what looks like a part of a capture: it is not put beside a single file of one, either.
-func besideNone(capture reading.Capture, path string) error {
+// checkOutsideCaptureDir is apart for what looks like a part of a capture: it is not put beside a single file of one, either.
+func checkOutsideCaptureDir(capture load.Capture, path string) error {
 	capture.Path = directoryOf(capture)
-	return apart([]reading.Capture{capture}, path)
+	return apart([]load.Capture{capture}, path)
 }
 
 // resolved is the absolute path without links, also if its last steps do not exist yet.
@@ -106,7 +106,7 @@ func resolved(path string) string {
 }
 
 // directoryOf is the directory that the files of a capture are in. It is the capture's path where that leads to an archive.
-func directoryOf(capture reading.Capture) string {
+func directoryOf(capture load.Capture) string {
 	if len(capture.Files) == 1 && filepath.Base(capture.Path) == capture.Files[0] {
 		return filepath.Dir(capture.Path)
 	}

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/term"
 
 	"restate-lint/analyze/format"
-	"restate-lint/internal/spelling"
+	"restate-lint/rules/spelling"
 	"restate-lint/snapshots"
 )
 

@@ -7,9 +7,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
-	"restate-lint/internal/spelling"
-	"restate-lint/rules"
+	"restate-lint/rules/spelling"
 	"restate-lint/snapshots"
 )
 
@@ -36,7 +37,7 @@ func accept(run *goldenRun) error {
 		if unnamed := withNewErrors(verdict); len(keys) == 0 && len(unnamed) > 0 {
 			run.print(changes(run.text(), verdict))
 			run.note(found)
-			run.complain("%s: nothing written: a new error is accepted only if you name its rule: --key %s", shown(verdict.Capture), strings.Join(unnamed, " --key "))
+			run.printError("%s: nothing written: a new error is accepted only if you name its rule: --key %s", shown(verdict.Capture), strings.Join(unnamed, " --key "))
 			continue
 		}
 		wrote := run.write(verdict, func(key string) bool { return len(keys) == 0 || named(keys, key, verdict) })
@@ -54,13 +55,13 @@ func withNewErrors(verdict *golden.Verdict) (ids []string) {
 	var there analyze.Result
 	isNew := make(map[string]bool)
 	for _, c := range verdict.Findings {
-		if c.Kind != analyze.Gone && c.Kind != analyze.Unseen {
+		if c.Kind != statediff.Gone && c.Kind != statediff.Unseen {
 			there.Findings = append(there.Findings, *c.Finding)
 			isNew[c.Fingerprint] = verdict.IsNewError(c)
 		}
 	}
 	for _, problem := range there.Problems() {
-		if slices.ContainsFunc(problem.Findings(), func(f *rules.Finding) bool { return isNew[f.Fingerprint] }) {
+		if slices.ContainsFunc(problem.Findings(), func(f *lint.Finding) bool { return isNew[f.Fingerprint] }) {
 			ids = append(ids, problem.Rule())
 		}
 	}
@@ -72,7 +73,7 @@ func withNewErrors(verdict *golden.Verdict) (ids []string) {
 func named(keys []string, key string, verdict *golden.Verdict) bool {
 	findings := slices.Concat(verdict.Current.Findings, verdict.Accepted.Findings)
 	for asked := []string{key}; len(asked) > 0; asked = asked[1:] {
-		i := slices.IndexFunc(findings, func(f rules.Finding) bool { return f.Fingerprint == asked[0] })
+		i := slices.IndexFunc(findings, func(f lint.Finding) bool { return f.Fingerprint == asked[0] })
 		if slices.Contains(keys, asked[0]) || i >= 0 && slices.Contains(keys, findings[i].Rule) {
 			return true
 		} else if i >= 0 {

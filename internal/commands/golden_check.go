@@ -7,8 +7,8 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/golden"
-	"restate-lint/internal/wording"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/wording"
 )
 
 func goldenCheckCommand() command {
@@ -71,18 +71,18 @@ func isTree(argument string) bool {
 // advise says what to do now.
 func advise(run *goldenRun, counts golden.Summary, differing []*golden.Verdict, orphaned []string) {
 	for _, name := range orphaned {
-		run.complain("%s: its capture was not found. If the capture is gone for good, delete the golden", shown(run.store.Path(name)))
+		run.printError("%s: its capture was not found. If the capture is gone for good, delete the golden", shown(run.store.Path(name)))
 	}
 	lacking := slices.DeleteFunc(slices.Clone(run.verdicts), func(v *golden.Verdict) bool { return v.Difference == nil || len(v.Added) == 0 })
 	switch {
 	case counts[golden.Different] > 0 && run.pending == nil && timesStdin(run.Args().Slice()) > 0: // a review reads the answers from there
-		run.complain("to accept the differences: %s%s", typed(run, "accept", "only"), keysOf(differing))
+		run.printError("to accept the differences: %s%s", typed(run, "accept", "only"), keysOf(differing))
 	case counts[golden.Different] > 0:
-		run.complain("to decide about the differences: %s", typed(run, "review", "pending", "only"))
+		run.printError("to decide about the differences: %s", typed(run, "review", "pending", "only"))
 	case counts[golden.Missing]+len(differing) > 0: // or one has the markers of a conflict
-		run.complain("accept it first: %s", typed(run, "accept", "pending"))
+		run.printError("accept it first: %s", typed(run, "accept", "pending"))
 	case len(lacking) > 0:
-		run.complain("%s what this version reports, such as %s. To add it: %s",
+		run.printError("%s what this version reports, such as %s. To add it: %s",
 			wording.Counted(len(lacking), "golden", "lacks", "lack"), format.Clean(lacking[len(lacking)-1].Added[0]), typed(run, "accept"))
 	}
 }
@@ -119,7 +119,7 @@ func typed(run *goldenRun, command string, flags ...string) string {
 		words = append(words, "--no-config")
 	}
 	for _, argument := range arguments {
-		words = append(words, reading.Typed(argument))
+		words = append(words, load.Typed(argument))
 	}
 	return strings.Join(words, " ")
 }

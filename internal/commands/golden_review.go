@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/rules"
 )
@@ -63,9 +63,9 @@ type question struct {
 func questionsOf(verdict *golden.Verdict) (questions []question) {
 	switch {
 	case verdict.Accepted == nil:
-		return []question{{key: golden.Cluster, what: verdict.Summary(), shows: format.Difference(&analyze.Difference{Findings: verdict.Findings})}}
+		return []question{{key: golden.Cluster, what: verdict.Summary(), shows: format.Difference(&statediff.Difference{Findings: verdict.Findings})}}
 	case len(verdict.Events)+len(verdict.Unseen) > 0:
-		questions = []question{{key: golden.Cluster, what: "the cluster", shows: format.Difference(&analyze.Difference{Events: verdict.Events, Unseen: verdict.Unseen})}}
+		questions = []question{{key: golden.Cluster, what: "the cluster", shows: format.Difference(&statediff.Difference{Events: verdict.Events, Unseen: verdict.Unseen})}}
 	}
 	for _, c := range verdict.Findings {
 		questions = append(questions, question{c.Fingerprint, string(c.Kind), format.Finding(c.Finding), c.Finding.Rule, verdict.IsNewError(c)})

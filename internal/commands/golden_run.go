@@ -13,10 +13,10 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/golden"
-	"restate-lint/internal/spelling"
+	"restate-lint/rules/spelling"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // goldenFlags are those of every golden command, with its own ones. Verb says what it does with differences, and pending what with that flag.
@@ -132,7 +132,7 @@ func (run *goldenRun) judgeCaptures(written *golden.Store) error {
 		verdict *golden.Verdict
 		crash   *analyze.Outcome // of a rule: there is no verdict then
 	}
-	for capture, read := range readAll(run.call, func(_ reading.Capture, s *snapshots.Snapshot) (judged, error) {
+	for capture, read := range readAll(run.call, func(_ load.Capture, s *snapshots.Snapshot) (judged, error) {
 		result := checker.check(s)
 		if i := slices.IndexFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.State == analyze.Crashed }); i >= 0 {
 			return judged{crash: &result.Outcomes[i]}, nil
@@ -150,7 +150,7 @@ func (run *goldenRun) judgeCaptures(written *golden.Store) error {
 		case crash != nil:
 			verdict = golden.Unjudged(capture.Name, "the rule "+crash.Rule+" crashed")
 			run.note(crashed)
-			run.complain("%s: %s; please report it: %s", capture.Name, verdict.Problem, format.Clean(crash.Crash))
+			run.printError("%s: %s; please report it: %s", capture.Name, verdict.Problem, format.Clean(crash.Crash))
 		case verdict.State == golden.Accepted && written != &run.store:
 			verdict.Accepted, verdict.Current = nil, nil // there is nothing to write, and a fleet has many
 		}
@@ -186,7 +186,7 @@ func (run *goldenRun) orphans() []string {
 func (run *goldenRun) complainAbout(verdict *golden.Verdict) {
 	run.noteIf(!run.fromPending && verdict.State != golden.Accepted, found)
 	if !run.fromPending && verdict.State == golden.Missing {
-		run.complain("%s: no golden %s", shown(verdict.Capture), shown(run.store.Path(verdict.Capture)))
+		run.printError("%s: no golden %s", shown(verdict.Capture), shown(run.store.Path(verdict.Capture)))
 	} else if verdict.State == golden.Unreadable {
 		run.fail(verdict.Err)
 	}

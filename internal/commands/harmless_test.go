@@ -285,7 +285,7 @@ func TestSuggestedPathsWork(t *testing.T) {
 
 // However far somebody gets with the steps of an answer, most members of the metadata store vote: without a majority it has ended for good.
 func TestNoStepTakesTheLastMajority(t *testing.T) {
-	samples, err := filepath.Glob("../../snapshots/condition/testdata/*/*.txtar")
+	samples, err := filepath.Glob("../../analyze/health/testdata/*/*.txtar")
 	if err != nil || len(samples) == 0 {
 		t.Fatal("no samples", err)
 	}
@@ -363,7 +363,7 @@ func TestNoStepTakesTheLastMajority(t *testing.T) {
 
 // A value that a step names is typed as it stands, also if it looks like the id of a node.
 func TestValuesToTypeAreValues(t *testing.T) {
-	samples, err := filepath.Glob("../../snapshots/condition/testdata/*/*.txtar")
+	samples, err := filepath.Glob("../../analyze/health/testdata/*/*.txtar")
 	if err != nil || len(samples) == 0 {
 		t.Fatal("no samples", err)
 	}

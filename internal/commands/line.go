@@ -7,25 +7,25 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/internal/spelling"
+	"restate-lint/rules/spelling"
 )
 
 // completing ends a command line by which a shell asks what may follow.
 const completing = "--generate-bash-completion"
 
-// habits are flags that people know from other programs.
-var habits = map[string]string{"--json": "--format=json", "--no-color": "--color=never", "--no-colour": "--color=never", "version": "--version"}
+// flagAliases are flags that people know from other programs.
+var flagAliases = map[string]string{"--json": "--format=json", "--no-color": "--color=never", "--no-colour": "--color=never", "version": "--version"}
 
-// arrange puts a command line into the order in which the library reads it: commands and flags, "--", then the arguments. People put flags
+// reorderArgs puts a command line into the order in which the library reads it: commands and flags, "--", then the arguments. People put flags
 // behind the arguments too, where the library would take them for files.
-func arrange(program *cli.Command, words []string) ([]string, error) {
+func reorderArgs(program *cli.Command, words []string) ([]string, error) {
 	var path, front, files []string
 	command, help := program, false
 	completes := len(words) > 0 && words[len(words)-1] == completing && !slices.Contains(words, "--")
 	for len(words) > 0 {
 		word := words[0]
 		words = words[1:]
-		if meant := habits[word]; meant != "" && findFlag(command, meant) != nil {
+		if meant := flagAliases[word]; meant != "" && findFlag(command, meant) != nil {
 			word = meant
 		}
 		if command == program && files == nil && program.Command(word) == nil && word != "help" && isCapture(word) && !(completes && word == "-") {

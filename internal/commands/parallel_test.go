@@ -10,15 +10,15 @@ import (
 	"time"
 
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 // Captures that are read side by side are reported as if one were read after the other, whatever is wrong with some of them. No more are
 // ahead than there are cores.
 func TestReadingSideBySideLooksLikeOneAfterTheOther(t *testing.T) {
-	var captures []reading.Capture
+	var captures []load.Capture
 	for i := range 60 {
-		c := reading.Capture{Name: fmt.Sprint("c", i), FS: fstest.MapFS{"x.json": {Data: []byte(`{"version":1,"cluster_name":"c","nodes":[]}`)}}, Files: []string{"x.json"}}
+		c := load.Capture{Name: fmt.Sprint("c", i), FS: fstest.MapFS{"x.json": {Data: []byte(`{"version":1,"cluster_name":"c","nodes":[]}`)}}, Files: []string{"x.json"}}
 		switch i % 5 {
 		case 1:
 			c.FS = fstest.MapFS{"x.json": {Data: []byte("{")}}
@@ -30,8 +30,8 @@ func TestReadingSideBySideLooksLikeOneAfterTheOther(t *testing.T) {
 	env, _, want := buffers()
 	for _, capture := range captures {
 		alone := newCall(env)
-		alone.inputs = []reading.Capture{capture}
-		for _, read := range readAll(alone, func(reading.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
+		alone.inputs = []load.Capture{capture}
+		for _, read := range readAll(alone, func(load.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
 			fmt.Fprintln(want, capture.Name, read.failure, read.err)
 		}
 	}
@@ -41,7 +41,7 @@ func TestReadingSideBySideLooksLikeOneAfterTheOther(t *testing.T) {
 		var begun atomic.Int64
 		c, used := newCall(env), 0
 		c.inputs = captures
-		for capture, read := range readAll(c, func(capture reading.Capture, _ *snapshots.Snapshot) (string, error) {
+		for capture, read := range readAll(c, func(capture load.Capture, _ *snapshots.Snapshot) (string, error) {
 			begun.Add(1)
 			time.Sleep(time.Duration(rand.IntN(1000)) * time.Microsecond)
 			return capture.Name, nil
@@ -65,8 +65,8 @@ func TestReadingSideBySideEndsWithItsUser(t *testing.T) {
 	before := runtime.NumGoroutine()
 	env, _, _ := buffers()
 	c := newCall(env)
-	c.inputs = make([]reading.Capture, 20)
-	for range readAll(c, func(reading.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
+	c.inputs = make([]load.Capture, 20)
+	for range readAll(c, func(load.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
 		break
 	}
 	for deadline := time.Now().Add(10 * time.Second); runtime.NumGoroutine() > before; time.Sleep(time.Millisecond) {

@@ -24,7 +24,7 @@ type block struct {
 // readmeBlocks are those of the README, and of the READMEs that it leads to.
 func readmeBlocks(t *testing.T) (blocks []block) {
 	t.Helper()
-	for _, path := range []string{"README.md", "snapshots/README.md", "golden/README.md", "analyze/config/README.md", "analyze/format/README.md", "rules/README.md"} {
+	for _, path := range []string{"README.md", "snapshots/README.md", "golden/README.md", "golden/config/README.md", "analyze/format/README.md", "rules/README.md"} {
 		text, err := os.ReadFile("../../" + path)
 		if err != nil {
 			t.Fatal(err)
@@ -201,7 +201,7 @@ func onOneDay(name string) string {
 
 // The configuration that the README shows is the one that its sessions use.
 func TestReadmeConfigurationIsThatOfItsSessions(t *testing.T) {
-	text, err := os.ReadFile("../../analyze/config/testdata/example.yaml")
+	text, err := os.ReadFile("../../golden/config/testdata/example.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -210,7 +210,7 @@ func TestReadmeConfigurationIsThatOfItsSessions(t *testing.T) {
 		shown = shown || b.language == "yaml" && strings.Join(b.lines, "\n")+"\n" == string(text)
 	}
 	if !shown {
-		t.Error("the README does not show analyze/config/testdata/example.yaml")
+		t.Error("the README does not show golden/config/testdata/example.yaml")
 	}
 }
 

@@ -16,10 +16,10 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/recovery"
-	"restate-lint/internal/committed"
-	"restate-lint/internal/wording"
+	"restate-lint/golden/safefile"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/wording"
 )
 
 func recoverCommand() command {
@@ -59,7 +59,7 @@ func planRecovery(c *call) error {
 		if request.NewStore {
 			request.Write += "--new-store "
 		}
-		request.Write += "--output plan " + reading.Typed(c.Args().First())
+		request.Write += "--output plan " + load.Typed(c.Args().First())
 	}
 	plan, err := recovery.NewPlan(Version, s, c.inputs[0].FS, request)
 	if err != nil {
@@ -93,9 +93,9 @@ func verify(c *call, s *snapshots.Snapshot, dir string) error {
 }
 
 // writePlan writes a plan, and the files that its steps need.
-func writePlan(capture reading.Capture, dir string, plan *recovery.Plan) error {
+func writePlan(capture load.Capture, dir string, plan *recovery.Plan) error {
 	var saved bytes.Buffer
-	if err := cmp.Or(besideNone(capture, dir), format.EncodeJSON(&saved, plan)); err != nil {
+	if err := cmp.Or(checkOutsideCaptureDir(capture, dir), format.EncodeJSON(&saved, plan)); err != nil {
 		return err
 	}
 	plan.Files[recovery.PlanFile], plan.Files["plan.txt"] = saved.Bytes(), []byte(format.Text{}.Of(format.Recovery(plan)))
@@ -107,7 +107,7 @@ func writePlan(capture reading.Capture, dir string, plan *recovery.Plan) error {
 		return fileError(dir, err)
 	}
 	for _, name := range slices.Sorted(maps.Keys(plan.Files)) {
-		if err := committed.WriteTo(filepath.Join(dir, name), plan.Files[name], 0o600); err != nil {
+		if err := safefile.WriteTo(filepath.Join(dir, name), plan.Files[name], 0o600); err != nil {
 			return fileError(dir, err)
 		}
 	}

@@ -9,10 +9,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/analyze/redact"
-	"restate-lint/internal/committed"
-	"restate-lint/internal/wording"
+	"restate-lint/golden/safefile"
+	"restate-lint/internal/redact"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/wording"
 )
 
 func redactCommand() command {
@@ -58,7 +58,7 @@ func share(c *call) error {
 	if r.Stores > 0 {
 		text += "; of " + wording.Count(r.Stores, "database") + ", only the documents are there"
 	}
-	c.complain("%s", text)
+	c.printError("%s", text)
 	return nil
 }
 
@@ -98,7 +98,7 @@ func writePrivate(c *call, name string, text []byte) error {
 	if name == "" {
 		c.print(string(text))
 		return nil
-	} else if err := besideNone(c.inputs[0], name); err != nil {
+	} else if err := checkOutsideCaptureDir(c.inputs[0], name); err != nil {
 		return err
 	}
 	if before, err := os.Stat(name); err == nil && before.Mode().IsRegular() { // it would keep its permissions
@@ -106,5 +106,5 @@ func writePrivate(c *call, name string, text []byte) error {
 			return fileError(name, err)
 		}
 	}
-	return fileError(name, committed.WriteTo(name, text, 0o600))
+	return fileError(name, safefile.WriteTo(name, text, 0o600))
 }

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/whatif"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
 )
 
 func removableCommand() command {
@@ -37,16 +37,16 @@ func removable(c *call) error {
 	if err != nil {
 		return err
 	}
-	answer, err := analyze.NewRemovable(Version, s, words)
+	answer, err := whatif.NewRemovable(Version, s, words)
 	if err != nil {
 		return noAnswer(s, "", err)
 	}
 	named := len(words) > 0 // in a list of all nodes most are needed, which is no fault
 	for _, node := range answer.Nodes {
-		c.noteIf(node.Verdict == analyze.RemovedTooEarly || node.Verdict == analyze.Blocked && named, found)
-		c.noteIf(node.Verdict == analyze.NotKnown && named, unreadable)
+		c.noteIf(node.Verdict == whatif.RemovedTooEarly || node.Verdict == whatif.Blocked && named, found)
+		c.noteIf(node.Verdict == whatif.NotKnown && named, unreadable)
 	}
-	c.noteIf(answer.Condition.Service == condition.Outage || answer.Together != nil && len(answer.Together.Blockers) > 0, found)
+	c.noteIf(answer.Condition.Service == health.Outage || answer.Together != nil && len(answer.Together.Blockers) > 0, found)
 	c.noteIf(s.Damaged(), unreadable)
 	return c.answer(format.Removable(answer, !named))
 }

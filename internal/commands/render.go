@@ -7,8 +7,9 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/lint"
 	"restate-lint/rules"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 func renderCommand() command {
@@ -24,16 +25,16 @@ func render(c *call) error {
 	if err != nil {
 		return errors.New(message("%v", fileError(name, err)))
 	}
-	c.inputs = []reading.Capture{{Name: name, Path: name}}
+	c.inputs = []load.Capture{{Name: name, Path: name}}
 	text, thresholds := c.text(), c.thresholds(nil)
 	text.Show, text.Named = thresholds.show, len(saved.Captures) > 1
-	report, err := c.openReport(format.Options{Tool: saved.Tool, Rules: rules.All(), Text: text, FailOn: func(*analyze.Result) rules.Severity { return thresholds.failOn }})
+	report, err := c.openReport(format.Options{Tool: saved.Tool, Rules: rules.All(), Text: text, FailOn: func(*analyze.Result) lint.Severity { return thresholds.failOn }})
 	if err != nil {
 		return err
 	}
 	report.Remarks, report.Failures = saved.Remarks, saved.Failures
 	for _, remark := range saved.Remarks {
-		c.complain("%s", format.Clean(remark.String()))
+		c.printError("%s", format.Clean(remark.String()))
 	}
 	for _, result := range saved.Captures {
 		report.add(result)

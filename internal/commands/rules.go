@@ -6,11 +6,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/config"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/upgrade"
+	"restate-lint/golden/config"
 	"restate-lint/rules"
-	"restate-lint/snapshots/reading"
+	"restate-lint/snapshots/load"
 )
 
 func rulesCommand() command {
@@ -24,13 +24,13 @@ func rulesCommand() command {
 func listRules(c *call) error {
 	profile := analyze.FindProfile(c.String("profile"))
 	if profile == nil && c.IsSet("profile") {
-		configurations, _, err := c.configurations([]reading.Capture{{}})
+		configurations, _, err := c.configurations([]load.Capture{{}})
 		if err != nil {
 			return err
 		}
 		profile = configurations[0].profile
 	}
-	return c.answer(format.Rules(profile, new(config.File).Chosen(profile)))
+	return c.answer(format.Rules(profile, new(config.File).Chosen(profile), len(rules.All())))
 }
 
 func explainCommand() command {

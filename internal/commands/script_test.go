@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
-	_ "github.com/sebdah/goldie/v2" // declares the flag -update for all tests of the project
+	_ "github.com/sebdah/goldie/v2"
 
 	"restate-lint/internal/commands"
 )

@@ -7,25 +7,26 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/config"
-	"restate-lint/internal/spelling"
+	"restate-lint/analyze/lint"
+	"restate-lint/golden/config"
 	"restate-lint/rules"
+	"restate-lint/rules/spelling"
 )
 
 // matching are the rules that some patterns mean, each once.
-func matching(all []*rules.Rule, patterns []string) (meant []*rules.Rule, err error) {
+func matching(all []*lint.Rule, patterns []string) (meant []*lint.Rule, err error) {
 	for _, pattern := range patterns {
 		some, err := rules.Matching(all, pattern)
 		if err != nil {
 			return nil, err
 		}
-		meant = append(meant, slices.DeleteFunc(slices.Clone(some), func(rule *rules.Rule) bool { return slices.Contains(meant, rule) })...)
+		meant = append(meant, slices.DeleteFunc(slices.Clone(some), func(rule *lint.Rule) bool { return slices.Contains(meant, rule) })...)
 	}
 	return meant, nil
 }
 
 // selectedRules are the rules that a command runs: those of its profile and configuration, or those of --rule, without those of --skip.
-func (c *call) selectedRules(profile *analyze.Profile, file *config.File) ([]*rules.Rule, error) {
+func (c *call) selectedRules(profile *analyze.Profile, file *config.File) ([]*lint.Rule, error) {
 	selected, err := matching(rules.All(), c.StringSlice("rule"))
 	if err != nil {
 		return nil, usagef("--rule: %v", err)
@@ -36,7 +37,7 @@ func (c *call) selectedRules(profile *analyze.Profile, file *config.File) ([]*ru
 	if err != nil {
 		return nil, usagef("--skip: %v", err)
 	}
-	selected = slices.DeleteFunc(selected, func(rule *rules.Rule) bool { return slices.Contains(skipped, rule) })
+	selected = slices.DeleteFunc(selected, func(rule *lint.Rule) bool { return slices.Contains(skipped, rule) })
 	if len(selected) == 0 {
 		return nil, usagef("the flags, profile and configuration leave no rule to run")
 	}
@@ -77,7 +78,7 @@ func reportFlags(fails string, more ...cli.Flag) []cli.Flag {
 
 // chosen are the thresholds of a run: those of the flags that were given, then of the profile, then the flags' defaults.
 type chosen struct {
-	failOn, show    rules.Severity
+	failOn, show    lint.Severity
 	requireComplete bool
 }
 
@@ -90,17 +91,17 @@ func (c *call) thresholds(profile *analyze.Profile) chosen {
 		t.requireComplete = profile.RequireComplete
 	}
 	if c.Bool("all") && !c.IsSet("show") {
-		t.show = rules.Note
+		t.show = lint.Note
 	} else if profile != nil && !c.IsSet("show") {
 		t.show = severityOf(profile.Show)
 	}
 	return t
 }
 
-const never = rules.Error + 1
+const never = lint.Error + 1
 
-func severityOf(word string) rules.Severity {
-	severity, err := rules.ParseSeverity(word)
+func severityOf(word string) lint.Severity {
+	severity, err := lint.ParseSeverity(word)
 	if err != nil {
 		return never
 	}

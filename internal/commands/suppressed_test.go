@@ -14,8 +14,8 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
 	"restate-lint/internal/commands"
-	"restate-lint/rules"
 )
 
 // Whatever is suppressed, the reports of machines have the same findings, those that match are marked in all of them, and
@@ -60,7 +60,7 @@ func TestWhatIsSuppressedStaysAndDoesNotCount(t *testing.T) {
 		}
 		for _, failOn := range []string{"error", "note"} {
 			report, inSARIF, code := check("--config", config, "--fail-on", failOn)
-			least, err := rules.ParseSeverity(failOn)
+			least, err := lint.ParseSeverity(failOn)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -11,9 +11,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/reading"
-	"restate-lint/snapshots/timeline"
+	"restate-lint/snapshots/load"
 )
 
 func timelineCommand() command {
@@ -33,10 +33,10 @@ func tell(c *call) error {
 	} else if timesStdin(paths) > 1 {
 		return errStdinTwice
 	}
-	logs, captures, err := reading.Gather(c.Stdin, paths...)
+	logs, captures, err := load.ReadAll(c.Stdin, paths...)
 	for _, problem := range problemsIn(err) {
-		c.complain("%v", problem)
-		c.noteIf(!errors.Is(problem, reading.ErrSkipped), unreadable)
+		c.printError("%v", problem)
+		c.noteIf(!errors.Is(problem, load.ErrSkipped), unreadable)
 	}
 	timelines := timeline.Each(logs, captures...)
 	if len(timelines) == 0 {
@@ -57,7 +57,7 @@ func tell(c *call) error {
 }
 
 // inputsAt are the files and directories that paths name or lead into. Nothing is written there.
-func inputsAt(paths []string) (inputs []reading.Capture) {
+func inputsAt(paths []string) (inputs []load.Capture) {
 	for _, path := range paths {
 		at := path
 		for !exists(at) && at != filepath.Dir(at) {
@@ -66,7 +66,7 @@ func inputsAt(paths []string) (inputs []reading.Capture) {
 		if info, err := os.Stat(at); at != path && (err != nil || info.IsDir()) { // no archive: it is standard input, or nothing
 			at = ""
 		}
-		inputs = append(inputs, reading.Capture{Name: path, Path: at})
+		inputs = append(inputs, load.Capture{Name: path, Path: at})
 	}
 	return inputs
 }

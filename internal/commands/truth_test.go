@@ -13,7 +13,7 @@ import (
 
 // Captures of half-broken clusters begin with what was true. These lines of them are about the whole report; package condition holds the others.
 func TestReportsOfBrokenClustersSayWhatWasTrue(t *testing.T) {
-	samples, err := filepath.Glob("../../snapshots/condition/testdata/gray/*.txtar")
+	samples, err := filepath.Glob("../../analyze/health/testdata/gray/*.txtar")
 	if err != nil {
 		t.Fatal(err)
 	}

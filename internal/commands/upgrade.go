@@ -7,9 +7,10 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/lint"
 	"restate-lint/analyze/upgrade"
-	"restate-lint/internal/spelling"
 	"restate-lint/rules"
+	"restate-lint/rules/spelling"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -44,11 +45,11 @@ func judgeUpgrade(c *call, request upgrade.Request) error {
 	if err != nil {
 		return err
 	}
-	request.Settings = make(map[string]rules.Settings)
+	request.Settings = make(map[string]lint.Settings)
 	for rule, settings := range checker.all[0].file.Settings() {
-		request.Settings[rule] = rules.Settings{Options: settings.Options}
+		request.Settings[rule] = lint.Settings{Options: settings.Options}
 	}
-	report, err := upgrade.Judge(Version, s, request)
+	report, err := upgrade.Evaluate(Version, s, rules.All(), request)
 	if err != nil {
 		return noAnswer(s, "", err)
 	}
@@ -57,7 +58,7 @@ func judgeUpgrade(c *call, request upgrade.Request) error {
 	c.noteIf(s.Damaged(), unreadable)
 	for _, crash := range report.Crashed {
 		c.note(crashed)
-		c.complain("%s: a rule crashed, please report it: %s", s.Name, format.Clean(crash))
+		c.printError("%s: a rule crashed, please report it: %s", s.Name, format.Clean(crash))
 	}
 	c.fail(fileError(string(s.Name), report.Locate()))
 	return c.answer(format.Upgrade(report))

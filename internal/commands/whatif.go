@@ -3,10 +3,11 @@ package commands
 import (
 	"github.com/urfave/cli/v2"
 
-	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/whatif"
+	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/condition"
 )
 
 func whatIfCommand() command {
@@ -42,21 +43,21 @@ func whatIf(c *call, replication cluster.Replication) error {
 	}
 	switch {
 	case c.IsSet("replication"):
-		a, err := analyze.NewReplicationAnswer(Version, s, replication, words)
+		a, err := whatif.NewReplicationAnswer(Version, s, replication, words)
 		if err != nil {
 			return noAnswer(s, "--without", err)
 		}
 		return answer(format.Replication(a), !a.Possible(), len(a.Undecided) > 0)
 	case c.Bool("survey") || len(words) == 0:
-		a, err := analyze.NewSurvey(Version, s, words)
+		a, err := whatif.NewSurvey(Version, s, rules.All(), words)
 		if err != nil {
 			return noAnswer(s, "--without", err)
 		}
-		return answer(format.Survey(a), a.Before.Service == condition.Outage, analyze.LeavesOpen(a.Before))
+		return answer(format.Survey(a), a.Before.Service == health.Outage, whatif.LeavesOpen(a.Before))
 	}
-	a, err := analyze.NewWhatIf(Version, s, words)
+	a, err := whatif.NewWhatIf(Version, s, rules.All(), words)
 	if err != nil {
 		return noAnswer(s, "--without", err)
 	}
-	return answer(format.WhatIf(a), a.Stops(), analyze.LeavesOpen(a.After))
+	return answer(format.WhatIf(a), a.Stops(), whatif.LeavesOpen(a.After))
 }

@@ -11,13 +11,13 @@ import (
 
 	"golang.org/x/tools/txtar"
 
+	"restate-lint/analyze/health"
 	"restate-lint/internal/commands"
-	"restate-lint/snapshots/condition"
 )
 
 // In each trial some nodes of a running cluster were killed, and all partitions were asked afterwards.
 func TestWhatIfAgreesWithRunningClusters(t *testing.T) {
-	trials, err := filepath.Glob("../../snapshots/condition/testdata/trials/*.txtar")
+	trials, err := filepath.Glob("../../analyze/health/testdata/trials/*.txtar")
 	if err != nil || len(trials) == 0 {
 		t.Fatal("no trials", err)
 	}
@@ -43,7 +43,7 @@ func TestWhatIfAgreesWithRunningClusters(t *testing.T) {
 			var stdout, stderr bytes.Buffer
 			code := commands.Run([]string{"whatif", "--without", strings.Join(fact("killed"), ","), "--format", "json", dir},
 				commands.Environment{Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" }})
-			var answer struct{ Before, After condition.Condition }
+			var answer struct{ Before, After health.Status }
 			if err := json.Unmarshal(stdout.Bytes(), &answer); err != nil {
 				t.Fatalf("%v: %s", err, stderr.String())
 			}
@@ -52,10 +52,10 @@ func TestWhatIfAgreesWithRunningClusters(t *testing.T) {
 			if want := "[" + strings.Join(fact("stopped"), ",") + "]"; string(stopped) != want || len(after.Partitions.Undecided) != len(fact("either")) {
 				t.Errorf("partitions %s stop, want %s; undecided %v", stopped, want, after.Partitions.Undecided)
 			}
-			if majority := after.Metadata.State != condition.Stopped; majority != (fact("metadata")[0] == "true") {
+			if majority := after.Metadata.State != health.Stopped; majority != (fact("metadata")[0] == "true") {
 				t.Errorf("metadata majority: %t", majority)
 			}
-			if (code == 1) != (after.Service == condition.Outage) {
+			if (code == 1) != (after.Service == health.Outage) {
 				t.Errorf("exit code %d, but %s", code, after.Service)
 			}
 		})

@@ -29,7 +29,7 @@ type archive struct {
 	path     string // where it lies in fsys
 	format   format
 	budget   *budget
-	memory   *Memory
+	memory   *Cache
 	small    small
 	again    sync.Mutex       // held by who unpacks it once more
 	nodes    map[string]*node // by name
@@ -53,7 +53,7 @@ func (n *node) ModTime() time.Time { return time.Time{} }
 func (n *node) Sys() any           { return nil }
 
 // openArchive reads what an archive holds. It never fails: an archive of which nothing can be read is empty, and says why.
-func openArchive(fsys fs.FS, name string, f format, budget *budget, memory *Memory) *archive {
+func openArchive(fsys fs.FS, name string, f format, budget *budget, memory *Cache) *archive {
 	a := &archive{fsys: fsys, path: name, format: f, budget: budget, memory: memory, nodes: make(map[string]*node)}
 	a.nodes["."] = &node{name: ".", mode: fs.ModeDir, children: make(map[string]*node)}
 	if _, err := a.unpack(budget, nil, a.add); err != nil {

@@ -20,7 +20,7 @@ import (
 var short = files{"a/first": strings.Repeat("first ", 30), "b": "second", "c/d/third": strings.Repeat("0123456789", 100)}
 
 // Whatever is cut off or damaged, nothing panics, and what is left is what was there, as far as it goes.
-func prefixes(t *testing.T, tree *Tree, what string) (whole int) {
+func prefixes(t *testing.T, tree *FS, what string) (whole int) {
 	t.Helper()
 	for name, text := range contents(t, tree) {
 		name = strings.TrimPrefix(name, "x/")
@@ -204,7 +204,7 @@ func TestFilesWithHoles(t *testing.T) {
 	limits(t, 2<<20, maxRatio, maxMembers)
 	whole := strings.Repeat("\x00", 1<<20) + "end\n"
 	for name, packed := range sparseArchives(t) {
-		for _, tree := range []*Tree{treeOf(map[string][]byte{"x": packed}), treeOf(map[string][]byte{"x": unpack(t, packed)})} {
+		for _, tree := range []*FS{treeOf(map[string][]byte{"x": packed}), treeOf(map[string][]byte{"x": unpack(t, packed)})} {
 			got := contents(t, tree)
 			if strings.HasPrefix(name, "hole") {
 				same(t, got, files{"x/hole": whole})

@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 )
 
-// A Memory holds members of archives; the zero value has none. All trees that share one hold about 64 MiB together: the archives in use displace
+// A Cache holds members of archives; the zero value has none. All trees that share one hold about 64 MiB together: the archives in use displace
 // the others, which are unpacked again when somebody wants them. As many archives as there are cores are never displaced, so that
 // those who read them side by side do not do it to each other.
-type Memory struct {
+type Cache struct {
 	mu      sync.Mutex
 	size    int64
 	holding []*small // the last used one comes last
@@ -24,7 +24,7 @@ type small struct {
 }
 
 // hold keeps the members of an archive, which was unpacked for it.
-func (m *Memory) hold(h *small, members map[int][]byte, size int64) {
+func (m *Cache) hold(h *small, members map[int][]byte, size int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.drop(h)
@@ -37,7 +37,7 @@ func (m *Memory) hold(h *small, members map[int][]byte, size int64) {
 }
 
 // members returns what is held of an archive; nil if it has to be unpacked again.
-func (m *Memory) members(h *small) map[int][]byte {
+func (m *Cache) members(h *small) map[int][]byte {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if i := slices.Index(m.holding, h); i >= 0 {
@@ -46,7 +46,7 @@ func (m *Memory) members(h *small) map[int][]byte {
 	return h.members
 }
 
-func (m *Memory) drop(h *small) {
+func (m *Cache) drop(h *small) {
 	m.size -= h.size
 	h.members, h.size = nil, 0
 	m.holding = slices.DeleteFunc(m.holding, func(other *small) bool { return other == h })

@@ -17,14 +17,14 @@ import (
 // maxDepth is how many archives lie in one another at most.
 const maxDepth = 2
 
-// A Tree is a file system in which archives look like directories of the same name, and compressed files like files that
+// A FS is a file system in which archives look like directories of the same name, and compressed files like files that
 // are called without what their compression adds to a name: "a.json" for "a.json.gz", unless there is one. Archives are
 // opened when they are asked for.
-type Tree struct {
+type FS struct {
 	base   fs.FS
 	depth  int     // in how many archives it lies
 	budget *budget // of the outermost of them; nil if it lies in none
-	memory *Memory
+	memory *Cache
 
 	mu       sync.Mutex
 	known    map[string]*mount // by their names in the base
@@ -39,16 +39,16 @@ type mount struct {
 	format format
 	budget *budget
 	once   sync.Once
-	inside *Tree
+	inside *FS
 }
 
 // NewTree returns the tree of a file system.
-func NewTree(base fs.FS, memory *Memory) *Tree {
-	return &Tree{base: base, memory: memory, known: make(map[string]*mount), mounts: make(map[string]*mount), listed: make(map[string]bool)}
+func NewTree(base fs.FS, memory *Cache) *FS {
+	return &FS{base: base, memory: memory, known: make(map[string]*mount), mounts: make(map[string]*mount), listed: make(map[string]bool)}
 }
 
 // open opens an archive, the first time that somebody wants what is in it.
-func (t *Tree) open(m *mount) *Tree {
+func (t *FS) open(m *mount) *FS {
 	m.once.Do(func() {
 		inside := NewTree(openArchive(t.base, m.name, m.format, m.budget, t.memory), t.memory)
 		inside.depth, inside.budget = t.depth+1, m.budget
@@ -60,7 +60,7 @@ func (t *Tree) open(m *mount) *Tree {
 }
 
 // look finds out what a file of the base is.
-func (t *Tree) look(name string) (*mount, error) {
+func (t *FS) look(name string) (*mount, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if m := t.known[name]; m != nil {
@@ -91,13 +91,13 @@ func (m *mount) isArchive() bool { return m.format != format{} && m.format.forei
 func (m *mount) isFile() bool { return m.format.container == noContainer }
 
 // IsArchive reports whether a directory is an archive.
-func (t *Tree) IsArchive(name string) bool {
+func (t *FS) IsArchive(name string) bool {
 	m, rest := t.enter(name)
 	return m != nil && !m.isFile() && (rest == "." || t.open(m).IsArchive(rest))
 }
 
 // enter returns the archive that a name leads into, and what the name is there; nil if it leads into none.
-func (t *Tree) enter(name string) (m *mount, rest string) {
+func (t *FS) enter(name string) (m *mount, rest string) {
 	dir, end := ".", -1
 	for step := range strings.SplitSeq(name, "/") {
 		t.mu.Lock()
@@ -121,7 +121,7 @@ func (t *Tree) enter(name string) (m *mount, rest string) {
 }
 
 // in does something where a name leads to.
-func in[T any](t *Tree, operation, name string, do func(fsys fs.FS, name string) (T, error)) (result T, err error) {
+func in[T any](t *FS, operation, name string, do func(fsys fs.FS, name string) (T, error)) (result T, err error) {
 	if !fs.ValidPath(name) {
 		return result, &fs.PathError{Op: operation, Path: name, Err: fs.ErrInvalid}
 	}
@@ -140,7 +140,7 @@ func in[T any](t *Tree, operation, name string, do func(fsys fs.FS, name string)
 }
 
 // Open opens a regular file or a directory.
-func (t *Tree) Open(name string) (fs.File, error) {
+func (t *FS) Open(name string) (fs.File, error) {
 	f, _, err := t.OpenRegular(name)
 	if err == nil {
 		return f, nil
@@ -154,7 +154,7 @@ func (t *Tree) Open(name string) (fs.File, error) {
 
 // OpenRegular opens a regular file; see text.OpenRegular. Where the listing has nothing that must not be opened, it asks the open file what it is: that
 // is much quicker than asking by name.
-func (t *Tree) OpenRegular(name string) (f fs.File, size int64, err error) {
+func (t *FS) OpenRegular(name string) (f fs.File, size int64, err error) {
 	f, err = in(t, "open", name, func(fsys fs.FS, inner string) (f fs.File, err error) {
 		t.mu.Lock()
 		plain := t.listed[path.Dir(name)]
@@ -206,7 +206,7 @@ func (d *directory) ReadDir(n int) ([]fs.DirEntry, error) {
 }
 
 // Stat describes a file or a directory. An archive is opened for it.
-func (t *Tree) Stat(name string) (fs.FileInfo, error) {
+func (t *FS) Stat(name string) (fs.FileInfo, error) {
 	info, err := in(t, "stat", name, fs.Stat)
 	if err != nil {
 		return nil, err
@@ -227,7 +227,7 @@ func (n named) Name() string { return n.name }
 var textExtensions = []string{".json", ".jsonl", ".toml", ".txt", ".md", ".stderr", ".yaml", ".yml", ".sst", ".log", ".cluster-marker"}
 
 // ReadDir lists a directory or an archive. It looks into every regular file that is not called like a text.
-func (t *Tree) ReadDir(name string) ([]fs.DirEntry, error) {
+func (t *FS) ReadDir(name string) ([]fs.DirEntry, error) {
 	m, rest := t.enter(name)
 	if m == nil {
 		return t.list(name)
@@ -239,7 +239,7 @@ func (t *Tree) ReadDir(name string) ([]fs.DirEntry, error) {
 }
 
 // list lists a directory of the base.
-func (t *Tree) list(name string) ([]fs.DirEntry, error) {
+func (t *FS) list(name string) ([]fs.DirEntry, error) {
 	entries, err := fs.ReadDir(t.base, name)
 	if err != nil && len(entries) == 0 {
 		return nil, err
@@ -278,7 +278,7 @@ func (t *Tree) list(name string) ([]fs.DirEntry, error) {
 
 // An entry of a directory that is another one in the file system beneath.
 type entry struct {
-	t         *Tree
+	t         *FS
 	dir, name string
 	mode      fs.FileMode
 }
@@ -289,7 +289,7 @@ func (e entry) IsDir() bool                { return e.mode.IsDir() }
 func (e entry) Info() (fs.FileInfo, error) { return e.t.Stat(path.Join(e.dir, e.name)) }
 
 // Problems are those of the archives that were opened so far, sorted by path.
-func (t *Tree) Problems() []Problem {
+func (t *FS) Problems() []Problem {
 	t.mu.Lock()
 	problems := slices.Clone(t.problems)
 	opened := make(map[string]*mount)
@@ -316,7 +316,7 @@ func (t *Tree) Problems() []Problem {
 
 // Enter returns the tree of what an archive holds, which may be a compressed file: it holds one file, and single is true.
 // The error of what is no archive is ErrNotArchive; others say why it cannot be opened.
-func (t *Tree) Enter(name string) (inside *Tree, single bool, err error) {
+func (t *FS) Enter(name string) (inside *FS, single bool, err error) {
 	m, err := t.look(name)
 	switch {
 	case err != nil:

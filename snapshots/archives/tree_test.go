@@ -117,16 +117,16 @@ func zstandardOf(t testing.TB, text []byte, options ...zstd.EOption) []byte {
 }
 
 // treeOf is the tree of a directory that holds the given files.
-func treeOf(content map[string][]byte) *Tree {
+func treeOf(content map[string][]byte) *FS {
 	base := make(fstest.MapFS)
 	for name, text := range content {
 		base[name] = &fstest.MapFile{Data: text, Mode: 0o644}
 	}
-	return NewTree(base, new(Memory))
+	return NewTree(base, new(Cache))
 }
 
 // contents reads every file of a tree that can be read.
-func contents(t testing.TB, tree *Tree) files {
+func contents(t testing.TB, tree *FS) files {
 	t.Helper()
 	found := make(files)
 	err := fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
@@ -156,7 +156,7 @@ func below(dir string, content files) files {
 	return moved
 }
 
-func problems(tree *Tree) string {
+func problems(tree *FS) string {
 	var lines []string
 	for _, p := range tree.Problems() {
 		lines = append(lines, p.Path+": "+p.Reason)
@@ -275,7 +275,7 @@ func TestReadingAnywhere(t *testing.T) {
 	text := sample["capture/notes.txt"]
 	for _, maxHeld = range []int64{400_000, 1 << 30} {
 		for name, packed := range containers(t, sample) {
-			for i, tree := range []*Tree{
+			for i, tree := range []*FS{
 				treeOf(map[string][]byte{name: packed}),
 				treeOf(map[string][]byte{name: tarOf(t, files{"in": string(packed)})}),
 				treeOf(map[string][]byte{name: gzipOf(t, tarOf(t, files{"in": string(packed)}))}),
@@ -448,7 +448,7 @@ func TestSmallMembersAreReadInOnePass(t *testing.T) {
 	}}
 	for _, test := range []struct{ held, passes int64 }{{1 << 20, 1}, {60_000, 3}} {
 		maxHeld = test.held
-		tree := NewTree(base, new(Memory))
+		tree := NewTree(base, new(Cache))
 		for range 2 {
 			for _, name := range []string{"a", "b"} {
 				if _, err := tree.ReadDir(name); err != nil {
@@ -482,7 +482,7 @@ func TestLargeArchivesAreReadInFewPasses(t *testing.T) {
 		headers = append(headers, &tar.Header{Name: name, Mode: 0o644, Typeflag: tar.TypeReg, Size: 50})
 	}
 	base := &counting{FS: fstest.MapFS{"fleet.tgz": {Data: gzipOf(t, tarWith(t, content, headers...))}}}
-	tree := NewTree(base, new(Memory))
+	tree := NewTree(base, new(Cache))
 	for _, name := range slices.Sorted(maps.Keys(content)) {
 		if got, err := fs.ReadFile(tree, "fleet.tgz/"+name); err != nil || string(got) != content[name] {
 			t.Fatal(name, string(got), err)
@@ -508,7 +508,7 @@ func (c *counting) Open(name string) (fs.File, error) {
 func TestTextsAreTakenAtTheirWord(t *testing.T) {
 	packed := gzipOf(t, []byte("{}"))
 	base := &counting{FS: fstest.MapFS{"a.json": {Data: packed}, "b.toml": {Data: packed}, "c": {Data: packed}}}
-	tree := NewTree(base, new(Memory))
+	tree := NewTree(base, new(Cache))
 	if _, err := tree.ReadDir("."); err != nil {
 		t.Fatal(err)
 	}
@@ -534,7 +534,7 @@ func (locked) Open(name string) (fs.File, error) {
 }
 
 func TestDirectoriesThatMayNotBeRead(t *testing.T) {
-	tree := NewTree(locked{}, new(Memory))
+	tree := NewTree(locked{}, new(Cache))
 	for _, name := range []string{".", "a", "a/b.tar/c"} {
 		if _, err := tree.ReadDir(name); !errors.Is(err, fs.ErrPermission) {
 			t.Errorf("reading the directory %s: %v", name, err)

@@ -6,35 +6,35 @@ import (
 	"strings"
 	"testing"
 
-	. "restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/cluster"
 )
 
 func FuzzParseNodeID(f *testing.F) {
-	fuzzRoundTrip(f, ParseNodeID, "N4", "4", "N0", "4294967296", "N+1")
+	fuzzRoundTrip(f, cluster.ParseNodeID, "N4", "4", "N0", "4294967296", "N+1")
 }
 
 func FuzzParseGenerationalNodeID(f *testing.F) {
-	fuzzRoundTrip(f, ParseGenerationalNodeID, "N1:2", "1:2", "N1:", ":2", "N1:2:3")
+	fuzzRoundTrip(f, cluster.ParseGenerationalNodeID, "N1:2", "1:2", "N1:", ":2", "N1:2:3")
 }
 
 func FuzzParseLogletID(f *testing.F) {
-	fuzzRoundTrip(f, ParseLogletID, "3_1", "12884901889", "_", "18446744073709551616")
+	fuzzRoundTrip(f, cluster.ParseLogletID, "3_1", "12884901889", "_", "18446744073709551616")
 }
 
 func FuzzParseRelease(f *testing.F) {
-	fuzzRoundTrip(f, ParseRelease, "1.7.12", "1.7.0-rc.1", "1.7.7-dev+abc", "0.0.0-unknown", "1..2", "1.2.3-")
+	fuzzRoundTrip(f, cluster.ParseRelease, "1.7.12", "1.7.0-rc.1", "1.7.7-dev+abc", "0.0.0-unknown", "1..2", "1.2.3-")
 }
 
 func FuzzParseReplication(f *testing.F) {
-	fuzzRoundTrip(f, ParseReplication, "3", "{node: 3, zone: 2}", "{ REGION :1 }", "{zone: 1, zone: 2}", "{node: 1, zone: 2}", "{}", "256")
+	fuzzRoundTrip(f, cluster.ParseReplication, "3", "{node: 3, zone: 2}", "{ REGION :1 }", "{zone: 1, zone: 2}", "{node: 1, zone: 2}", "{}", "256")
 }
 
 func FuzzParseLocation(f *testing.F) {
 	// Only the whole is trimmed: a label may end in white space other than a space that its own text would lose.
-	parse := func(input string) (Location, error) {
-		location, err := ParseLocation(input)
+	parse := func(input string) (cluster.Location, error) {
+		location, err := cluster.ParseLocation(input)
 		if trimmed := strings.TrimSpace(location.String()); err == nil && trimmed != location.String() {
-			return ParseLocation(trimmed)
+			return cluster.ParseLocation(trimmed)
 		}
 		return location, err
 	}

@@ -3,11 +3,11 @@ package cluster_test
 import (
 	"testing"
 
-	. "restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/cluster"
 )
 
 func TestLocationsAreReadAsRestateDoes(t *testing.T) {
-	testParser(t, ParseLocation, map[string]Location{
+	testParser(t, cluster.ParseLocation, map[string]cluster.Location{
 		"us-east2.use2-az3": {Region: "us-east2", Zone: "use2-az3"},
 		"us-east2":          {Region: "us-east2"},
 		"us-east2.":         {Region: "us-east2"},
@@ -19,9 +19,9 @@ func TestLocationsAreReadAsRestateDoes(t *testing.T) {
 }
 
 func TestZonesOfTheSameNameInTwoRegionsAreTwoDomains(t *testing.T) {
-	east, west := Location{Region: "a", Zone: "1"}, Location{Region: "b", Zone: "1"}
-	eastern, _ := east.Domain(ZoneScope)
-	western, _ := west.Domain(ZoneScope)
+	east, west := cluster.Location{Region: "a", Zone: "1"}, cluster.Location{Region: "b", Zone: "1"}
+	eastern, _ := east.Domain(cluster.ZoneScope)
+	western, _ := west.Domain(cluster.ZoneScope)
 	if eastern == western {
 		t.Errorf("both are %s", eastern)
 	}
@@ -29,19 +29,19 @@ func TestZonesOfTheSameNameInTwoRegionsAreTwoDomains(t *testing.T) {
 
 func TestLocationsBelongToTheDomainsTheyHaveLabelsFor(t *testing.T) {
 	for _, example := range []struct {
-		location Location
-		scope    Scope
+		location cluster.Location
+		scope    cluster.Scope
 		want     string
 		ok       bool
 	}{
-		{Location{"eu", "1"}, ZoneScope, "eu.1", true},
-		{Location{"eu", "1"}, RegionScope, "eu", true},
-		{Location{"eu", "1"}, NodeScope, "", false},
-		{Location{"eu", ""}, ZoneScope, "", false},
-		{Location{"eu", ""}, RegionScope, "eu", true},
-		{Location{"", "1"}, ZoneScope, "", false},
-		{Location{}, RegionScope, "", false},
-		{Location{"eu", "1"}, Scope(9), "", false},
+		{cluster.Location{"eu", "1"}, cluster.ZoneScope, "eu.1", true},
+		{cluster.Location{"eu", "1"}, cluster.RegionScope, "eu", true},
+		{cluster.Location{"eu", "1"}, cluster.NodeScope, "", false},
+		{cluster.Location{"eu", ""}, cluster.ZoneScope, "", false},
+		{cluster.Location{"eu", ""}, cluster.RegionScope, "eu", true},
+		{cluster.Location{"", "1"}, cluster.ZoneScope, "", false},
+		{cluster.Location{}, cluster.RegionScope, "", false},
+		{cluster.Location{"eu", "1"}, cluster.Scope(9), "", false},
 	} {
 		got, ok := example.location.Domain(example.scope)
 		if got.String() != example.want || ok != example.ok {

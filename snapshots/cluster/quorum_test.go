@@ -11,7 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	. "restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/cluster"
 )
 
 // Each line of the file is one random cluster with the answers that Restate's own checker gave for the tagged members.
@@ -27,45 +27,45 @@ func TestQuorumsAgreeWithRestate(t *testing.T) {
 		count++
 		var vector struct {
 			Nodes []struct {
-				ID           NodeID       `json:"id"`
-				Tombstone    bool         `json:"tombstone"`
-				StorageState StorageState `json:"storage_state"`
-				Location     string       `json:"location"`
+				ID           cluster.NodeID       `json:"id"`
+				Tombstone    bool                 `json:"tombstone"`
+				StorageState cluster.StorageState `json:"storage_state"`
+				Location     string               `json:"location"`
 			} `json:"nodes"`
-			Nodeset     []NodeID `json:"nodeset"`
-			Replication string   `json:"replication"`
-			Tagged      []NodeID `json:"tagged"`
-			FMajority   string   `json:"f_majority"`
-			WriteQuorum bool     `json:"write_quorum"`
+			Nodeset     []cluster.NodeID `json:"nodeset"`
+			Replication string           `json:"replication"`
+			Tagged      []cluster.NodeID `json:"tagged"`
+			FMajority   string           `json:"f_majority"`
+			WriteQuorum bool             `json:"write_quorum"`
 		}
 		if err := json.Unmarshal(lines.Bytes(), &vector); err != nil {
 			t.Fatalf("line %d: %v", count, err)
 		}
-		nodes := map[NodeID]Member{}
+		nodes := map[cluster.NodeID]cluster.Member{}
 		for _, node := range vector.Nodes {
-			location, err := ParseLocation(node.Location)
+			location, err := cluster.ParseLocation(node.Location)
 			if err != nil {
 				t.Fatalf("line %d: %v", count, err)
 			}
-			nodes[node.ID] = Member{Node: node.ID, Class: Active, State: node.StorageState, Location: location}
+			nodes[node.ID] = cluster.Member{Node: node.ID, Class: cluster.Active, State: node.StorageState, Location: location}
 			if node.Tombstone {
-				nodes[node.ID] = Member{Node: node.ID, Class: Removed}
+				nodes[node.ID] = cluster.Member{Node: node.ID, Class: cluster.Removed}
 			}
 		}
-		var members []Member
+		var members []cluster.Member
 		for _, id := range vector.Nodeset {
 			member, registered := nodes[id]
 			if !registered {
-				member = Member{Node: id, Class: Unknown}
+				member = cluster.Member{Node: id, Class: cluster.Unknown}
 			}
 			members = append(members, member)
 		}
-		replication, err := ParseReplication(vector.Replication)
+		replication, err := cluster.ParseReplication(vector.Replication)
 		if err != nil {
 			t.Fatalf("line %d: %v", count, err)
 		}
-		tagged := func(member Member) bool { return slices.Contains(vector.Tagged, member.Node) }
-		checker := NewChecker(members, replication)
+		tagged := func(member cluster.Member) bool { return slices.Contains(vector.Tagged, member.Node) }
+		checker := cluster.NewChecker(members, replication)
 		majority, writable := checker.FMajority(tagged), checker.WriteQuorum(tagged)
 		if majority.String() != vector.FMajority || writable != vector.WriteQuorum {
 			t.Errorf("line %d: got f-majority %s, write quorum %v\n%s", count, majority, writable, lines.Text())
@@ -77,58 +77,58 @@ func TestQuorumsAgreeWithRestate(t *testing.T) {
 }
 
 func TestWorkedExamples(t *testing.T) {
-	flat := func(count int) (members []Member) {
+	flat := func(count int) (members []cluster.Member) {
 		for id := range count {
-			members = append(members, Member{Node: NodeID(id + 1), Class: Active, State: StorageReadWrite})
+			members = append(members, cluster.Member{Node: cluster.NodeID(id + 1), Class: cluster.Active, State: cluster.StorageReadWrite})
 		}
 		return members
 	}
-	zones := func(count int) []Member {
+	zones := func(count int) []cluster.Member {
 		members := flat(count)
 		for i := range members {
-			members[i].Location = Location{Region: "r", Zone: string(rune('a' + i/2))}
+			members[i].Location = cluster.Location{Region: "r", Zone: string(rune('a' + i/2))}
 		}
 		return members
 	}
-	with := func(members []Member, change func([]Member)) []Member {
+	with := func(members []cluster.Member, change func([]cluster.Member)) []cluster.Member {
 		change(members)
 		return members
 	}
 	for _, example := range []struct {
 		name        string
-		members     []Member
-		replication Replication
-		set         []NodeID
+		members     []cluster.Member
+		replication cluster.Replication
+		set         []cluster.NodeID
 		writable    bool
-		majority    FMajority
+		majority    cluster.FMajority
 	}{
-		{"two of five", flat(5), Replication{Node: 3}, []NodeID{1, 2}, false, None},
-		{"three of five", flat(5), Replication{Node: 3}, []NodeID{2, 4, 5}, true, Success},
-		{"one of two", flat(2), Replication{Node: 2}, []NodeID{1}, false, Success},
-		{"one zone of three", zones(6), Replication{Node: 3, Zone: 2}, []NodeID{1, 2}, false, None},
-		{"a zone and a half", zones(6), Replication{Node: 3, Zone: 2}, []NodeID{1, 2, 3}, true, None},
-		{"two zones of three", zones(6), Replication{Node: 3, Zone: 2}, []NodeID{1, 2, 3, 4}, true, Success},
-		{"half of each zone", zones(6), Replication{Node: 3, Zone: 2}, []NodeID{1, 3, 5}, true, None},
-		{"half of two zones and all of one", zones(6), Replication{Node: 3, Zone: 2}, []NodeID{1, 3, 5, 6}, true, Success},
-		{"the last effective member", with(flat(3), func(members []Member) {
-			members[1].Class, members[2].State = Removed, StorageDisabled
-		}), Replication{Node: 2}, []NodeID{1}, false, Success},
-		{"no effective member", with(flat(2), func(members []Member) {
-			members[0].Class, members[1].State = Removed, StorageDisabled
-		}), Replication{Node: 2}, nil, false, BestEffort},
-		{"a zone that lost half of its data", with(zones(4), func(members []Member) {
-			members[1].State = StorageDataLoss
-		}), Replication{Node: 2, Zone: 2}, []NodeID{1, 2}, false, None},
-		{"a nodeset of nobody", nil, Replication{Node: 1}, nil, false, BestEffort},
-		{"a member that lost its data", with(flat(3), func(members []Member) {
-			members[0].State = StorageDataLoss
-		}), Replication{Node: 2}, []NodeID{1, 2}, true, SuccessWithRisk},
-		{"no scope given", flat(1), Replication{}, []NodeID{1}, false, None},
-		{"a node listed twice", append(flat(2), flat(2)...), Replication{Node: 2}, []NodeID{1}, false, Success},
+		{"two of five", flat(5), cluster.Replication{Node: 3}, []cluster.NodeID{1, 2}, false, cluster.None},
+		{"three of five", flat(5), cluster.Replication{Node: 3}, []cluster.NodeID{2, 4, 5}, true, cluster.Success},
+		{"one of two", flat(2), cluster.Replication{Node: 2}, []cluster.NodeID{1}, false, cluster.Success},
+		{"one zone of three", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 2}, false, cluster.None},
+		{"a zone and a half", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 2, 3}, true, cluster.None},
+		{"two zones of three", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 2, 3, 4}, true, cluster.Success},
+		{"half of each zone", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 3, 5}, true, cluster.None},
+		{"half of two zones and all of one", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 3, 5, 6}, true, cluster.Success},
+		{"the last effective member", with(flat(3), func(members []cluster.Member) {
+			members[1].Class, members[2].State = cluster.Removed, cluster.StorageDisabled
+		}), cluster.Replication{Node: 2}, []cluster.NodeID{1}, false, cluster.Success},
+		{"no effective member", with(flat(2), func(members []cluster.Member) {
+			members[0].Class, members[1].State = cluster.Removed, cluster.StorageDisabled
+		}), cluster.Replication{Node: 2}, nil, false, cluster.BestEffort},
+		{"a zone that lost half of its data", with(zones(4), func(members []cluster.Member) {
+			members[1].State = cluster.StorageDataLoss
+		}), cluster.Replication{Node: 2, Zone: 2}, []cluster.NodeID{1, 2}, false, cluster.None},
+		{"a nodeset of nobody", nil, cluster.Replication{Node: 1}, nil, false, cluster.BestEffort},
+		{"a member that lost its data", with(flat(3), func(members []cluster.Member) {
+			members[0].State = cluster.StorageDataLoss
+		}), cluster.Replication{Node: 2}, []cluster.NodeID{1, 2}, true, cluster.SuccessWithRisk},
+		{"no scope given", flat(1), cluster.Replication{}, []cluster.NodeID{1}, false, cluster.None},
+		{"a node listed twice", append(flat(2), flat(2)...), cluster.Replication{Node: 2}, []cluster.NodeID{1}, false, cluster.Success},
 	} {
 		t.Run(example.name, func(t *testing.T) {
-			in := func(member Member) bool { return slices.Contains(example.set, member.Node) }
-			checker := NewChecker(example.members, example.replication)
+			in := func(member cluster.Member) bool { return slices.Contains(example.set, member.Node) }
+			checker := cluster.NewChecker(example.members, example.replication)
 			if got := checker.WriteQuorum(in); got != example.writable {
 				t.Errorf("write quorum: got %v", got)
 			}
@@ -140,20 +140,20 @@ func TestWorkedExamples(t *testing.T) {
 }
 
 func TestUnknownMembersCountAsProvisioningWithoutLocation(t *testing.T) {
-	checker := NewChecker([]Member{
-		{Node: 1, Class: Unknown, State: StorageDisabled, Location: Location{Region: "r", Zone: "a"}},
-		{Node: 2, Class: Active, State: StorageReadWrite, Location: Location{Region: "r", Zone: "b"}},
-		{Node: 3, Class: Removed, State: StorageReadWrite},
-		{Node: 4, Class: Active, State: StorageDisabled},
-	}, Replication{Node: 2, Zone: 1})
-	want := []Member{
-		{Node: 1, Class: Unknown, State: StorageProvisioning},
-		{Node: 2, Class: Active, State: StorageReadWrite, Location: Location{Region: "r", Zone: "b"}},
+	checker := cluster.NewChecker([]cluster.Member{
+		{Node: 1, Class: cluster.Unknown, State: cluster.StorageDisabled, Location: cluster.Location{Region: "r", Zone: "a"}},
+		{Node: 2, Class: cluster.Active, State: cluster.StorageReadWrite, Location: cluster.Location{Region: "r", Zone: "b"}},
+		{Node: 3, Class: cluster.Removed, State: cluster.StorageReadWrite},
+		{Node: 4, Class: cluster.Active, State: cluster.StorageDisabled},
+	}, cluster.Replication{Node: 2, Zone: 1})
+	want := []cluster.Member{
+		{Node: 1, Class: cluster.Unknown, State: cluster.StorageProvisioning},
+		{Node: 2, Class: cluster.Active, State: cluster.StorageReadWrite, Location: cluster.Location{Region: "r", Zone: "b"}},
 	}
 	if got := checker.Effective(); !slices.Equal(got, want) {
 		t.Errorf("got %+v", got)
 	}
-	for scope, want := range map[Scope]int{NodeScope: 2, ZoneScope: 1, RegionScope: 1, Scope(9): 0} {
+	for scope, want := range map[cluster.Scope]int{cluster.NodeScope: 2, cluster.ZoneScope: 1, cluster.RegionScope: 1, cluster.Scope(9): 0} {
 		if got := checker.Domains(scope); got != want {
 			t.Errorf("%s: %d domains, want %d", scope, got, want)
 		}
@@ -161,41 +161,41 @@ func TestUnknownMembersCountAsProvisioningWithoutLocation(t *testing.T) {
 }
 
 func TestMoreThanHalfOfManyNodes(t *testing.T) {
-	var members []Member
+	var members []cluster.Member
 	for id := range 130 {
-		members = append(members, Member{Node: NodeID(id), Class: Active, State: StorageReadWrite})
+		members = append(members, cluster.Member{Node: cluster.NodeID(id), Class: cluster.Active, State: cluster.StorageReadWrite})
 	}
-	checker := NewChecker(members, Replication{Node: 65})
-	even := func(member Member) bool { return member.Node%2 == 0 }
+	checker := cluster.NewChecker(members, cluster.Replication{Node: 65})
+	even := func(member cluster.Member) bool { return member.Node%2 == 0 }
 	if !checker.WriteQuorum(even) || checker.FMajority(even).Passed() {
 		t.Error("65 of 130 are a write quorum and no f-majority")
 	}
-	if !checker.FMajority(func(member Member) bool { return even(member) || member.Node == 129 }).Passed() {
+	if !checker.FMajority(func(member cluster.Member) bool { return even(member) || member.Node == 129 }).Passed() {
 		t.Error("66 of 130 are an f-majority")
 	}
 }
 
 func TestHugeNodesetsAreAnswered(t *testing.T) {
-	var members []Member
+	var members []cluster.Member
 	for id := range 50_000 {
-		location := Location{Region: fmt.Sprint("region-", id%1000), Zone: fmt.Sprint(id)}
-		members = append(members, Member{Node: NodeID(id), Class: Active, State: StorageReadWrite, Location: location})
+		location := cluster.Location{Region: fmt.Sprint("region-", id%1000), Zone: fmt.Sprint(id)}
+		members = append(members, cluster.Member{Node: cluster.NodeID(id), Class: cluster.Active, State: cluster.StorageReadWrite, Location: location})
 	}
-	checker := NewChecker(members, Replication{Node: 255, Zone: 255, Region: 255})
-	if seal := checker.FMajority(Member.MayAnswer); !writable(checker, Release{}) || seal != Success || len(checker.Effective()) != len(members) {
-		t.Errorf("got writable %v, seal %s, effective %d", writable(checker, Release{}), seal, len(checker.Effective()))
+	checker := cluster.NewChecker(members, cluster.Replication{Node: 255, Zone: 255, Region: 255})
+	if seal := checker.FMajority(cluster.Member.MayAnswer); !writable(checker, cluster.Release{}) || seal != cluster.Success || len(checker.Effective()) != len(members) {
+		t.Errorf("got writable %v, seal %s, effective %d", writable(checker, cluster.Release{}), seal, len(checker.Effective()))
 	}
 }
 
 // anyNodeset draws up to six members of every class and state over up to four zones of two regions.
-func anyNodeset(t *rapid.T) []Member {
-	states := append(slices.Clone(StorageStates), StorageReadWrite, StorageReadWrite, StorageReadWrite, "melting")
-	locations := []Location{{}, {"a", ""}, {"a", "1"}, {"a", "2"}, {"b", "1"}, {"b", "2"}}
-	var members []Member
+func anyNodeset(t *rapid.T) []cluster.Member {
+	states := append(slices.Clone(cluster.StorageStates), cluster.StorageReadWrite, cluster.StorageReadWrite, cluster.StorageReadWrite, "melting")
+	locations := []cluster.Location{{}, {"a", ""}, {"a", "1"}, {"a", "2"}, {"b", "1"}, {"b", "2"}}
+	var members []cluster.Member
 	for id := range rapid.IntRange(0, 6).Draw(t, "size") {
-		members = append(members, Member{
-			Node:     NodeID(id + 1),
-			Class:    rapid.SampledFrom([]Class{Active, Active, Active, Active, Removed, Unknown}).Draw(t, "class"),
+		members = append(members, cluster.Member{
+			Node:     cluster.NodeID(id + 1),
+			Class:    rapid.SampledFrom([]cluster.Class{cluster.Active, cluster.Active, cluster.Active, cluster.Active, cluster.Removed, cluster.Unknown}).Draw(t, "class"),
 			State:    rapid.SampledFrom(states).Draw(t, "state"),
 			Location: rapid.SampledFrom(locations).Draw(t, "location"),
 		})
@@ -203,26 +203,26 @@ func anyNodeset(t *rapid.T) []Member {
 	return members
 }
 
-func anyReplication(t *rapid.T) Replication {
+func anyReplication(t *rapid.T) cluster.Replication {
 	factor := rapid.Uint8Range(0, 3)
-	return rapid.Custom(func(t *rapid.T) Replication {
-		return Replication{Node: factor.Draw(t, "node"), Zone: factor.Draw(t, "zone"), Region: factor.Draw(t, "region")}
-	}).Filter(func(replication Replication) bool { return replication != Replication{} }).Draw(t, "replication")
+	return rapid.Custom(func(t *rapid.T) cluster.Replication {
+		return cluster.Replication{Node: factor.Draw(t, "node"), Zone: factor.Draw(t, "zone"), Region: factor.Draw(t, "region")}
+	}).Filter(func(replication cluster.Replication) bool { return replication != cluster.Replication{} }).Draw(t, "replication")
 }
 
 // oracle answers from the definitions alone, by trying every subset. It shares nothing with the checker but Member.
 type oracle struct {
-	members []Member       // the effective nodeset
-	factors map[string]int // by scope, only those that are constrained
+	members []cluster.Member // the effective nodeset
+	factors map[string]int   // by scope, only those that are constrained
 }
 
-func newOracle(members []Member, replication Replication) oracle {
+func newOracle(members []cluster.Member, replication cluster.Replication) oracle {
 	result := oracle{factors: map[string]int{}}
 	for _, member := range members {
-		if member.Class == Unknown {
-			member.State, member.Location = StorageProvisioning, Location{}
+		if member.Class == cluster.Unknown {
+			member.State, member.Location = cluster.StorageProvisioning, cluster.Location{}
 		}
-		if member.Class != Removed && member.State != StorageDisabled {
+		if member.Class != cluster.Removed && member.State != cluster.StorageDisabled {
 			result.members = append(result.members, member)
 		}
 	}
@@ -290,7 +290,7 @@ func (o oracle) conservative(set int) bool {
 			}
 			lost := 0
 			for _, position := range domain {
-				if o.members[position].State == StorageDataLoss {
+				if o.members[position].State == cluster.StorageDataLoss {
 					lost++
 				}
 			}
@@ -313,7 +313,7 @@ func (o oracle) conservative(set int) bool {
 func TestFMajoritiesLeaveNoWriteQuorumOutside(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		members, replication := anyNodeset(t), anyReplication(t)
-		oracle, checker := newOracle(members, replication), NewChecker(members, replication)
+		oracle, checker := newOracle(members, replication), cluster.NewChecker(members, replication)
 		quorums := oracle.quorums()
 		for set := range quorums {
 			outside := len(quorums) - 1 - set
@@ -341,7 +341,7 @@ func TestFMajoritiesLeaveNoWriteQuorumOutside(t *testing.T) {
 func TestMoreMembersNeverLowerAnAnswer(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		members, replication := anyNodeset(t), anyReplication(t)
-		oracle, checker := newOracle(members, replication), NewChecker(members, replication)
+		oracle, checker := newOracle(members, replication), cluster.NewChecker(members, replication)
 		for set := range 1 << len(oracle.members) {
 			for added := range oracle.members {
 				fewer, more := positions(oracle, set), positions(oracle, set|1<<added)
@@ -349,7 +349,7 @@ func TestMoreMembersNeverLowerAnAnswer(t *testing.T) {
 					t.Fatalf("%b is a write quorum, with %d more it is not", set, added)
 				}
 				before, after := checker.FMajority(fewer), checker.FMajority(more)
-				if before.Passed() && !after.Passed() || before == BestEffort && after < BestEffort {
+				if before.Passed() && !after.Passed() || before == cluster.BestEffort && after < cluster.BestEffort {
 					t.Fatalf("%b is %s, with %d more %s", set, before, added, after)
 				}
 			}
@@ -357,30 +357,30 @@ func TestMoreMembersNeverLowerAnAnswer(t *testing.T) {
 	})
 }
 
-func positions(oracle oracle, set int) func(Member) bool {
-	return func(member Member) bool {
-		return slices.ContainsFunc(oracle.members, func(other Member) bool { return other.Node == member.Node }) &&
-			set>>slices.IndexFunc(oracle.members, func(other Member) bool { return other.Node == member.Node })&1 == 1
+func positions(oracle oracle, set int) func(cluster.Member) bool {
+	return func(member cluster.Member) bool {
+		return slices.ContainsFunc(oracle.members, func(other cluster.Member) bool { return other.Node == member.Node }) &&
+			set>>slices.IndexFunc(oracle.members, func(other cluster.Member) bool { return other.Node == member.Node })&1 == 1
 	}
 }
 
 func TestNodesetsOfAnyShapeDoNotPanic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		members := rapid.SliceOf(rapid.Custom(func(t *rapid.T) Member {
-			return Member{
-				Node:     NodeID(rapid.Uint32Range(0, 9).Draw(t, "node")),
-				Class:    Class(rapid.Uint8Range(0, uint8(Unknown)).Draw(t, "class")),
-				State:    StorageState(rapid.SampledFrom([]string{"", "read-write", "disabled", "melting\x1b"}).Draw(t, "state")),
-				Location: Location{rapid.StringN(0, 2, -1).Draw(t, "region"), rapid.StringN(0, 2, -1).Draw(t, "zone")},
+		members := rapid.SliceOf(rapid.Custom(func(t *rapid.T) cluster.Member {
+			return cluster.Member{
+				Node:     cluster.NodeID(rapid.Uint32Range(0, 9).Draw(t, "node")),
+				Class:    cluster.Class(rapid.Uint8Range(0, uint8(cluster.Unknown)).Draw(t, "class")),
+				State:    cluster.StorageState(rapid.SampledFrom([]string{"", "read-write", "disabled", "melting\x1b"}).Draw(t, "state")),
+				Location: cluster.Location{rapid.StringN(0, 2, -1).Draw(t, "region"), rapid.StringN(0, 2, -1).Draw(t, "zone")},
 			}
 		})).Draw(t, "members")
-		replication := Replication{rapid.Uint8().Draw(t, "node"), rapid.Uint8().Draw(t, "zone"), rapid.Uint8().Draw(t, "region")}
-		checker := NewChecker(members, replication)
-		checker.FMajority(Member.MayAnswer)
-		if strings.Contains(Describe(members), "\x1b") {
+		replication := cluster.Replication{rapid.Uint8().Draw(t, "node"), rapid.Uint8().Draw(t, "zone"), rapid.Uint8().Draw(t, "region")}
+		checker := cluster.NewChecker(members, replication)
+		checker.FMajority(cluster.Member.MayAnswer)
+		if strings.Contains(cluster.Describe(members), "\x1b") {
 			t.Fatal("a state from the capture is printed as it is")
 		}
-		if writable(checker, Release{}) && len(checker.Missing()) > 0 {
+		if writable(checker, cluster.Release{}) && len(checker.Missing()) > 0 {
 			t.Fatal("writable although domains are missing")
 		}
 	})

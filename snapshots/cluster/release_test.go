@@ -3,11 +3,11 @@ package cluster_test
 import (
 	"testing"
 
-	. "restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/cluster"
 )
 
 func TestReleasesAreSemanticVersions(t *testing.T) {
-	testParser(t, ParseRelease, map[string]Release{
+	testParser(t, cluster.ParseRelease, map[string]cluster.Release{
 		"1.7.12":        {Major: 1, Minor: 7, Patch: 12},
 		"1.7.0-rc.1":    {Major: 1, Minor: 7, Pre: "rc.1"},
 		"1.7.7-dev+abc": {Major: 1, Minor: 7, Patch: 7, Pre: "dev"},
@@ -48,9 +48,9 @@ func TestARestateThatHasNotSaidItsReleaseIsUnknown(t *testing.T) {
 	}
 }
 
-func release(t *testing.T, input string) Release {
+func release(t *testing.T, input string) cluster.Release {
 	t.Helper()
-	release, err := ParseRelease(input)
+	release, err := cluster.ParseRelease(input)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,11 +3,11 @@ package cluster_test
 import (
 	"testing"
 
-	. "restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/cluster"
 )
 
 func TestReplicationIsReadAsRestateDoes(t *testing.T) {
-	testParser(t, ParseReplication, map[string]Replication{
+	testParser(t, cluster.ParseReplication, map[string]cluster.Replication{
 		"3":                             {Node: 3},
 		"255":                           {Node: 255},
 		"{node: 3, zone: 2}":            {Node: 3, Zone: 2},
@@ -26,17 +26,17 @@ func TestReplicationIsReadAsRestateDoes(t *testing.T) {
 
 func TestTheNodeFactorDefaultsToTheSmallestGivenScope(t *testing.T) {
 	for _, example := range []struct {
-		replication        Replication
+		replication        cluster.Replication
 		node, zone, region int // 0: not constrained
 	}{
-		{Replication{Node: 3}, 3, 0, 0},
-		{Replication{Node: 3, Zone: 2}, 3, 2, 0},
-		{Replication{Zone: 2}, 2, 2, 0},
-		{Replication{Zone: 3, Region: 2}, 3, 3, 2},
-		{Replication{Region: 2}, 2, 0, 2},
-		{Replication{}, 0, 0, 0},
+		{cluster.Replication{Node: 3}, 3, 0, 0},
+		{cluster.Replication{Node: 3, Zone: 2}, 3, 2, 0},
+		{cluster.Replication{Zone: 2}, 2, 2, 0},
+		{cluster.Replication{Zone: 3, Region: 2}, 3, 3, 2},
+		{cluster.Replication{Region: 2}, 2, 0, 2},
+		{cluster.Replication{}, 0, 0, 0},
 	} {
-		for scope, want := range map[Scope]int{NodeScope: example.node, ZoneScope: example.zone, RegionScope: example.region} {
+		for scope, want := range map[cluster.Scope]int{cluster.NodeScope: example.node, cluster.ZoneScope: example.zone, cluster.RegionScope: example.region} {
 			if got, ok := example.replication.Factor(scope); got != want || ok != (want > 0) {
 				t.Errorf("%s at %s: got %d, %v, want %d", example.replication, scope, got, ok, want)
 			}
@@ -48,7 +48,7 @@ func TestTheNodeFactorDefaultsToTheSmallestGivenScope(t *testing.T) {
 }
 
 func TestEmptyAndInvertedReplicationIsNotValid(t *testing.T) {
-	for replication, want := range map[Replication]string{
+	for replication, want := range map[cluster.Replication]string{
 		{}:                            "no scope is given",
 		{Node: 1, Zone: 2}:            "the zone factor 2 exceeds the node factor 1",
 		{Node: 1, Region: 2}:          "the region factor 2 exceeds the node factor 1",
@@ -67,7 +67,7 @@ func TestEmptyAndInvertedReplicationIsNotValid(t *testing.T) {
 }
 
 func TestReplicationPrintsTheScopesThatAreGiven(t *testing.T) {
-	for replication, want := range map[Replication]string{
+	for replication, want := range map[cluster.Replication]string{
 		{}:                   "{}",
 		{Node: 2}:            "{node: 2}",
 		{Node: 3, Zone: 2}:   "{node: 3, zone: 2}",

@@ -5,19 +5,19 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	. "restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/cluster"
 )
 
 // located returns active read-write members N1, N2, … at the given locations; "" is a node without one.
-func located(t *testing.T, locations ...string) []Member {
+func located(t *testing.T, locations ...string) []cluster.Member {
 	t.Helper()
-	var members []Member
+	var members []cluster.Member
 	for i, text := range locations {
-		location, err := ParseLocation(text)
+		location, err := cluster.ParseLocation(text)
 		if err != nil {
 			t.Fatal(err)
 		}
-		members = append(members, Member{Node: NodeID(i + 1), Class: Active, State: StorageReadWrite, Location: location})
+		members = append(members, cluster.Member{Node: cluster.NodeID(i + 1), Class: cluster.Active, State: cluster.StorageReadWrite, Location: location})
 	}
 	return members
 }
@@ -62,25 +62,25 @@ func TestSelectNodeset(t *testing.T) {
 		{"a region is enough where regions count", []string{"eu", "us", "eu"}, "{region: 2}", 0, "3"},
 	} {
 		t.Run(example.name, func(t *testing.T) {
-			replication, err := ParseReplication(example.replication)
+			replication, err := cluster.ParseReplication(example.replication)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := show(SelectNodeset(located(t, example.locations...), replication, example.target)); got != example.want {
+			if got := show(cluster.SelectNodeset(located(t, example.locations...), replication, example.target)); got != example.want {
 				t.Errorf("got %s, want %s", got, example.want)
 			}
 		})
 	}
-	if got := show(SelectNodeset(located(t, anywhere(3)...), Replication{}, 0)); got != "0" {
+	if got := show(cluster.SelectNodeset(located(t, anywhere(3)...), cluster.Replication{}, 0)); got != "0" {
 		t.Errorf("without a scope: got %s, want 0", got)
 	}
 	twice := append(located(t, "", ""), located(t, "")...)
-	if got := SelectNodeset(twice, Replication{Node: 3}, 0).Possible(); got {
+	if got := cluster.SelectNodeset(twice, cluster.Replication{Node: 3}, 0).Possible(); got {
 		t.Error("a candidate that is given twice was counted twice")
 	}
 }
 
-func show(selection Selection) string {
+func show(selection cluster.Selection) string {
 	text := fmt.Sprint(selection.Size)
 	if selection.Missing != nil {
 		text += fmt.Sprintf(", missing %v", selection.Missing)
@@ -113,27 +113,27 @@ func TestSelectReplicas(t *testing.T) {
 		{"regions and zones", []string{"eu.a", "eu.b", "us.a"}, "{region: 2, zone: 3}", "3"},
 	} {
 		t.Run(example.name, func(t *testing.T) {
-			replication, err := ParseReplication(example.replication)
+			replication, err := cluster.ParseReplication(example.replication)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := show(SelectReplicas(located(t, example.locations...), replication)); got != example.want {
+			if got := show(cluster.SelectReplicas(located(t, example.locations...), replication)); got != example.want {
 				t.Errorf("got %s, want %s", got, example.want)
 			}
 		})
 	}
 }
 
-func randomCluster(random *rand.Rand, most int) ([]Member, Replication) {
-	labels := []Location{{}, {Region: "r1"}, {Region: "r1", Zone: "a"}, {Region: "r1", Zone: "b"}, {Region: "r2", Zone: "a"}, {Region: "r2", Zone: "c"}}
+func randomCluster(random *rand.Rand, most int) ([]cluster.Member, cluster.Replication) {
+	labels := []cluster.Location{{}, {Region: "r1"}, {Region: "r1", Zone: "a"}, {Region: "r1", Zone: "b"}, {Region: "r2", Zone: "a"}, {Region: "r2", Zone: "c"}}
 	if random.IntN(2) == 0 {
 		labels = labels[2:] // everybody located, or nearly no choice ever succeeds
 	}
-	members := make([]Member, 1+random.IntN(most))
+	members := make([]cluster.Member, 1+random.IntN(most))
 	for i := range members {
-		members[i] = Member{Node: NodeID(i + 1), Class: Active, State: StorageReadWrite, Location: labels[random.IntN(len(labels))]}
+		members[i] = cluster.Member{Node: cluster.NodeID(i + 1), Class: cluster.Active, State: cluster.StorageReadWrite, Location: labels[random.IntN(len(labels))]}
 	}
-	replication := Replication{Node: uint8(1 + random.IntN(4))}
+	replication := cluster.Replication{Node: uint8(1 + random.IntN(4))}
 	if random.IntN(2) == 0 {
 		replication.Zone = uint8(1 + random.IntN(int(replication.Node)))
 	}
@@ -151,32 +151,32 @@ func TestSelectedNodesetsHaveTheSizeThatTakingThemOneByOneGives(t *testing.T) {
 	for range 20_000 {
 		members, replication := randomCluster(random, 12)
 		target := random.IntN(8)
-		selection := SelectNodeset(members, replication, target)
+		selection := cluster.SelectNodeset(members, replication, target)
 		if !selection.Possible() {
 			continue
 		}
 		possible++
-		across, share := NodeScope, replication.Copies()
-		for _, scope := range []Scope{ZoneScope, RegionScope} {
+		across, share := cluster.NodeScope, replication.Copies()
+		for _, scope := range []cluster.Scope{cluster.ZoneScope, cluster.RegionScope} {
 			if factor, constrained := replication.Factor(scope); constrained {
 				across, share = scope, replication.Copies()-factor+1
 			}
 		}
-		left, taken := make(map[Location]int), make(map[Location]int)
+		left, taken := make(map[cluster.Location]int), make(map[cluster.Location]int)
 		for _, member := range members {
 			domain, _ := member.Location.Domain(across)
 			left[domain]++
 		}
 		size := 0
 		for {
-			var next Location
+			var next cluster.Location
 			found := false
 			for domain, nodes := range left {
 				if nodes > 0 && (!found || taken[domain] < taken[next]) {
 					next, found = domain, true
 				}
 			}
-			if !found || taken[next] >= share && size >= NodesetSize(replication, target) {
+			if !found || taken[next] >= share && size >= cluster.NodesetSize(replication, target) {
 				break
 			}
 			left[next]--
@@ -199,20 +199,20 @@ func TestSelectedReplicaSetsExist(t *testing.T) {
 		members, replication := randomCluster(random, 7)
 		exists := false
 		for subset := range 1 << len(members) {
-			var chosen []Member
+			var chosen []cluster.Member
 			for i, member := range members {
-				_, zone := member.Location.Domain(ZoneScope)
-				_, region := member.Location.Domain(RegionScope)
+				_, zone := member.Location.Domain(cluster.ZoneScope)
+				_, region := member.Location.Domain(cluster.RegionScope)
 				if subset>>i&1 == 1 && (zone || replication.Zone == 0) && (region || replication.Region == 0) {
 					chosen = append(chosen, member)
 				}
 			}
-			everybody := func(Member) bool { return true }
-			if len(chosen) == replication.Copies() && NewChecker(chosen, replication).WriteQuorum(everybody) {
+			everybody := func(cluster.Member) bool { return true }
+			if len(chosen) == replication.Copies() && cluster.NewChecker(chosen, replication).WriteQuorum(everybody) {
 				exists = true
 			}
 		}
-		if got := SelectReplicas(members, replication).Possible(); got != exists {
+		if got := cluster.SelectReplicas(members, replication).Possible(); got != exists {
 			t.Fatalf("%v for %v: possible %v, want %v", members, replication, got, exists)
 		}
 	}
@@ -236,13 +236,13 @@ func TestWeaker(t *testing.T) {
 		{"4", "{zone: 2}", true},
 		{"{zone: 2}", "4", true},
 	} {
-		mine, _ := ParseReplication(example.mine)
-		other, _ := ParseReplication(example.other)
+		mine, _ := cluster.ParseReplication(example.mine)
+		other, _ := cluster.ParseReplication(example.other)
 		if got := mine.Weaker(other); got != example.want {
 			t.Errorf("%s weaker than %s: got %v", example.mine, example.other, got)
 		}
 	}
-	if (Replication{}).Weaker(Replication{}) || !(Replication{}).Weaker(Replication{Node: 1}) {
+	if (cluster.Replication{}).Weaker(cluster.Replication{}) || !(cluster.Replication{}).Weaker(cluster.Replication{Node: 1}) {
 		t.Error("a property without a scope is weaker than every other one, and not than itself")
 	}
 }

@@ -3,25 +3,25 @@ package cluster_test
 import (
 	"testing"
 
-	. "restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/cluster"
 )
 
 func TestStorageStatesAllowWhatRestateAllows(t *testing.T) {
-	old, recent := Release{Major: 1, Minor: 4, Patch: 2}, Release{Major: 1, Minor: 4, Patch: 3}
+	old, recent := cluster.Release{Major: 1, Minor: 4, Patch: 2}, cluster.Release{Major: 1, Minor: 4, Patch: 3}
 	type abilities struct{ known, empty, authoritative, writesOld, writesRecent, writesUnknownRelease, answers bool }
-	for state, want := range map[StorageState]abilities{
-		StorageProvisioning: {known: true, authoritative: true, answers: true},
-		StorageReadWrite:    {known: true, authoritative: true, writesOld: true, writesRecent: true, writesUnknownRelease: true, answers: true},
-		StorageReadOnly:     {known: true, authoritative: true, writesRecent: true, writesUnknownRelease: true, answers: true},
-		StorageGone:         {known: true, authoritative: true},
-		StorageDataLoss:     {known: true},
-		StorageDisabled:     {known: true, empty: true, authoritative: true},
-		"melting":           {authoritative: true, writesOld: true, writesRecent: true, writesUnknownRelease: true, answers: true},
-		"":                  {authoritative: true, writesOld: true, writesRecent: true, writesUnknownRelease: true, answers: true},
+	for state, want := range map[cluster.StorageState]abilities{
+		cluster.StorageProvisioning: {known: true, authoritative: true, answers: true},
+		cluster.StorageReadWrite:    {known: true, authoritative: true, writesOld: true, writesRecent: true, writesUnknownRelease: true, answers: true},
+		cluster.StorageReadOnly:     {known: true, authoritative: true, writesRecent: true, writesUnknownRelease: true, answers: true},
+		cluster.StorageGone:         {known: true, authoritative: true},
+		cluster.StorageDataLoss:     {known: true},
+		cluster.StorageDisabled:     {known: true, empty: true, authoritative: true},
+		"melting":                   {authoritative: true, writesOld: true, writesRecent: true, writesUnknownRelease: true, answers: true},
+		"":                          {authoritative: true, writesOld: true, writesRecent: true, writesUnknownRelease: true, answers: true},
 	} {
 		got := abilities{
 			state.Known(), state.Empty(), state.Authoritative(),
-			state.AcceptsWrites(old), state.AcceptsWrites(recent), state.AcceptsWrites(Release{}), state.MayAnswer(),
+			state.AcceptsWrites(old), state.AcceptsWrites(recent), state.AcceptsWrites(cluster.Release{}), state.MayAnswer(),
 		}
 		if got != want {
 			t.Errorf("%q: got %+v, want %+v", state, got, want)
@@ -30,10 +30,10 @@ func TestStorageStatesAllowWhatRestateAllows(t *testing.T) {
 }
 
 func TestEveryListedSpellingIsKnown(t *testing.T) {
-	allKnown(t, StorageStates, 6)
-	allKnown(t, WorkerStates, 4)
-	allKnown(t, Roles, 5)
-	if WorkerState("").Known() || Role("metadata").Known() {
+	allKnown(t, cluster.StorageStates, 6)
+	allKnown(t, cluster.WorkerStates, 4)
+	allKnown(t, cluster.Roles, 5)
+	if cluster.WorkerState("").Known() || cluster.Role("metadata").Known() {
 		t.Error("a foreign spelling is known")
 	}
 }
@@ -51,18 +51,18 @@ func allKnown[Value interface{ Known() bool }](t *testing.T, values []Value, cou
 }
 
 func TestTheOldSpellingOfTheMetadataServerRoleIsKnown(t *testing.T) {
-	old := Role("metadata-store")
-	if !old.Known() || old.Canonical() != RoleMetadataServer || RoleAdmin.Canonical() != RoleAdmin {
+	old := cluster.Role("metadata-store")
+	if !old.Known() || old.Canonical() != cluster.RoleMetadataServer || cluster.RoleAdmin.Canonical() != cluster.RoleAdmin {
 		t.Error("metadata-store is not read as metadata-server")
 	}
 }
 
 func TestAClassLeftOutIsNotActive(t *testing.T) {
-	var class Class
-	if class == Active || class.String() != "not captured" {
+	var class cluster.Class
+	if class == cluster.Active || class.String() != "not captured" {
 		t.Errorf("got %s", class)
 	}
-	for class, want := range map[Class]string{Active: "registered", Removed: "removed", Unknown: "unknown"} {
+	for class, want := range map[cluster.Class]string{cluster.Active: "registered", cluster.Removed: "removed", cluster.Unknown: "unknown"} {
 		if class.String() != want {
 			t.Errorf("got %s, want %s", class, want)
 		}

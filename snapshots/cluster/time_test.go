@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	. "restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/cluster"
 )
 
 func TestClockTimestampsCarryMilliseconds(t *testing.T) {
-	for timestamp, want := range map[HLC]string{
+	for timestamp, want := range map[cluster.HLC]string{
 		647611954860392449: "2026-11-23T01:38:42.087Z", // written by a 1.7.12 server
 		1:                  "2022-01-01T00:00:00Z",
 		1 << 22:            "2022-01-01T00:00:00Z", // the highest counter of the first millisecond
@@ -20,13 +20,13 @@ func TestClockTimestampsCarryMilliseconds(t *testing.T) {
 			t.Errorf("%d: got %s, %v, want %s", timestamp, got.Format(time.RFC3339Nano), ok, want)
 		}
 	}
-	if got, ok := HLC(0).Time(); ok {
+	if got, ok := cluster.HLC(0).Time(); ok {
 		t.Errorf("0 is no timestamp, got %s", got)
 	}
 }
 
 func TestFingerprintsPrintInBase62(t *testing.T) {
-	for fingerprint, want := range map[Fingerprint]string{
+	for fingerprint, want := range map[cluster.Fingerprint]string{
 		17700569142996992:    "01000000000",
 		12591687028427125161: "eABd3ofIJd4",
 		0:                    "00000000000",

@@ -23,7 +23,7 @@ type Listing struct {
 var dataEntries = []string{"log-store", "replicated-metadata-server", "local-metadata-store", "local-loglet", "db-snapshots", documents.MarkerFile}
 
 // listingLine is a line of a listing: the sum of ls -l, a file with its mode, a folder, or a path.
-var listingLine = text.Pattern(`^(?:total [0-9]+\S*|[-dlbcps][-rwxsStT]{9}[.+@]? .*?([^ /]+)/?|([^ \t\r\n]+):|([^ \t\r\n]+))\r?\n?$`)
+var listingLine = text.LazyRegexp(`^(?:total [0-9]+\S*|[-dlbcps][-rwxsStT]{9}[.+@]? .*?([^ /]+)/?|([^ \t\r\n]+):|([^ \t\r\n]+))\r?\n?$`)
 
 // ReadListing reads a listing of data directories; nil for any other text.
 func ReadListing(source *text.Source, content []byte) *Listing {
@@ -84,7 +84,7 @@ type Marker struct {
 }
 
 // DecodeMarker makes the marker of a document.
-func DecodeMarker(d *documents.Draft) *Marker {
+func DecodeMarker(d *documents.RawDocument) *Marker {
 	at := d.Fields.At()
 	m := &Marker{Document: d.Document, ClusterNameAt: at, FingerprintAt: at, MultiDBAt: at}
 	m.ClusterName = d.Fields.Optional("cluster_name", "cluster name", &m.ClusterNameAt).Text()

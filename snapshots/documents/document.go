@@ -85,7 +85,7 @@ func (d *Document) Text() ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	var w text.Window
+	var w text.Scanner
 	w.Reset(f)
 	raw, _, err := w.Value()
 	return raw, err

@@ -12,9 +12,9 @@ import (
 // MaxGaps bounds what is said about one document, or one log.
 const MaxGaps = 1_000
 
-// A Draft is the fields of a document as they were read, before its kind is known. Of a damaged document it has
+// A RawDocument is the fields of a document as they were read, before its kind is known. Of a damaged document it has
 // what could be read.
-type Draft struct {
+type RawDocument struct {
 	*Document
 	// StoreKey is the metadata key that a store keeps the value under; empty for a file.
 	StoreKey string
@@ -27,16 +27,16 @@ type Draft struct {
 	// Broken says why the document could not be read to its end.
 	Broken error
 
-	Oddities []text.Oddity
+	Oddities []text.Anomaly
 	Gaps     []string
 }
 
 // A ListReader reads the array that comes next, which is the field of this name. If done is false, it has consumed nothing.
-type ListReader func(w *text.Window, name string) (done bool, err error)
+type ListReader func(w *text.Scanner, name string) (done bool, err error)
 
 // Read fills an empty draft with the object that comes next.
-func (d *Draft) Read(w *text.Window, source *text.Source, readList ListReader) {
-	*d = Draft{
+func (d *RawDocument) Read(w *text.Scanner, source *text.Source, readList ListReader) {
+	*d = RawDocument{
 		Document: &Document{Source: source, Offset: w.Offset(), Complete: true},
 		Lists:    make(map[string][]text.Value), Whole: make(map[string]bool), Seen: make(map[string]bool),
 	}
@@ -48,7 +48,7 @@ func (d *Draft) Read(w *text.Window, source *text.Source, readList ListReader) {
 }
 
 // ReadList reads the array that comes next into Lists, element by element. What says what an element is.
-func (d *Draft) ReadList(w *text.Window, name, what string) error {
+func (d *RawDocument) ReadList(w *text.Scanner, name, what string) error {
 	whole := true
 	err := w.Each('[', text.MaxElements, func(n int) error {
 		v, ok, err := d.ReadValue(w, "/"+name+"/"+strconv.Itoa(n), what, "entry "+strconv.Itoa(n)+" of "+name)
@@ -64,11 +64,11 @@ func (d *Draft) ReadList(w *text.Window, name, what string) error {
 
 // ReadObject reads the object that comes next, each field by itself: a damaged one hides no other. Of the arrays it keeps those that readList does
 // not read.
-func (d *Draft) ReadObject(w *text.Window, o *text.Object, seen map[string]bool, readList ListReader) error {
+func (d *RawDocument) ReadObject(w *text.Scanner, o *text.Object, seen map[string]bool, readList ListReader) error {
 	return w.Fields(func(name string, at int64) error {
 		pointer := o.Pointer() + "/" + text.EscapePointer(name)
 		if seen[name] {
-			o.Add(text.Oddity{Kind: text.DuplicateKey, At: d.At(at, pointer), Value: strconv.Quote(name)})
+			o.Add(text.Anomaly{Kind: text.DuplicateKey, At: d.At(at, pointer), Value: strconv.Quote(name)})
 			return w.Skip()
 		}
 		if len(seen) < 1000 {
@@ -88,7 +88,7 @@ func (d *Draft) ReadObject(w *text.Window, o *text.Object, seen map[string]bool,
 }
 
 // ReadValue reads the value that comes next. If it is damaged, ok is false and the place is a gap. An error ends the document.
-func (d *Draft) ReadValue(w *text.Window, pointer, what, place string) (v text.Value, ok bool, err error) {
+func (d *RawDocument) ReadValue(w *text.Scanner, pointer, what, place string) (v text.Value, ok bool, err error) {
 	raw, at, err := w.Value()
 	if err != nil {
 		return v, false, err
@@ -101,7 +101,7 @@ func (d *Draft) ReadValue(w *text.Window, pointer, what, place string) (v text.V
 }
 
 // Each decodes the elements of a list. It reports how many of them cannot be understood.
-func (d *Draft) Each(name string, decode func(text.Value) bool) (failed int) {
+func (d *RawDocument) Each(name string, decode func(text.Value) bool) (failed int) {
 	for _, v := range d.Lists[name] {
 		if !decode(v) {
 			failed++
@@ -112,7 +112,7 @@ func (d *Draft) Each(name string, decode func(text.Value) bool) (failed int) {
 }
 
 // Gap notes that a part of the document cannot be read.
-func (d *Draft) Gap(reason string) {
+func (d *RawDocument) Gap(reason string) {
 	d.Complete = false
 	if len(d.Gaps) < MaxGaps {
 		d.Gaps = append(d.Gaps, reason)
@@ -120,25 +120,25 @@ func (d *Draft) Gap(reason string) {
 }
 
 // Lacks notes that a part is missing. For a truncated document there is a gap already.
-func (d *Draft) Lacks(part string) {
+func (d *RawDocument) Lacks(part string) {
 	if d.Broken == nil {
 		d.Gap("no " + part)
 	}
 }
 
 // HasList reports whether the document has a list that was read element by element.
-func (d *Draft) HasList(name string) bool {
+func (d *RawDocument) HasList(name string) bool {
 	_, ok := d.Whole[name]
 	return ok
 }
 
 // Has reports whether the document has one of the fields.
-func (d *Draft) Has(names ...string) bool {
+func (d *RawDocument) Has(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return d.Seen[name] })
 }
 
 // Needed returns a field that only a damaged document may lack.
-func (d *Draft) Needed(name, what string) text.Value {
+func (d *RawDocument) Needed(name, what string) text.Value {
 	if d.Complete {
 		return d.Fields.Get(name, what)
 	}

@@ -71,7 +71,7 @@ const mostLines = 1 << 23
 // ReadListing reads the source as a listing of a repository, such as `aws s3 ls --recursive` and find print it: one path
 // on a line, behind or before other columns. It is one if at least half of the lines of its head name files of a repository, which
 // those of a server's log do not. Nothing was consumed if not.
-func ReadListing(w *text.Window, source *text.Source, repository func() *Repository) (d *documents.Document, ok bool) {
+func ReadListing(w *text.Scanner, source *text.Source, repository func() *Repository) (d *documents.Document, ok bool) {
 	head := w.Ahead(listingHead)
 	head = head[:min(len(head), listingHead)]
 	if !mayList(head) || bytes.IndexByte(head, 0) >= 0 {
@@ -162,7 +162,7 @@ func (r *Repository) addListed(line []byte) {
 }
 
 // Add takes over a latest.json or a metadata.json.
-func (r *Repository) Add(d *documents.Draft) {
+func (r *Repository) Add(d *documents.RawDocument) {
 	origin, ok := decodeOrigin(d)
 	if !ok {
 		d.Gap("it does not say which partition it belongs to")
@@ -203,7 +203,7 @@ func (r *Repository) Add(d *documents.Draft) {
 	r.Stored = append(r.Stored, stored)
 }
 
-func decodeOrigin(d *documents.Draft) (o Origin, ok bool) {
+func decodeOrigin(d *documents.RawDocument) (o Origin, ok bool) {
 	o.Document = d.Document
 	if file, under := repositoryPath(string(d.Source.Name)); under {
 		o.Labelled = file.partition

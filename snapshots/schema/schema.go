@@ -143,7 +143,7 @@ func (r *Registry) Serving() map[text.Untrusted][]*ServiceRevision {
 }
 
 // Decode makes the schema registry of a document. What is odd about its values is not noted with them: they may be secrets.
-func Decode(d *documents.Draft) *Registry {
+func Decode(d *documents.RawDocument) *Registry {
 	d.Source.Secret = true
 	r := &Registry{Document: d.Document, latest: make(map[text.Untrusted]text.Untrusted)}
 	r.Legacy = !d.Has("deployments_v2") && d.Has("services", "deployments")

@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"restate-lint/snapshots/reading"
+	"restate-lint/analyze/timeline"
+	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/serverlog"
-	"restate-lint/snapshots/timeline"
 )
 
 // noise is what a server with many services writes all day: a level, a module, a text and two fields. One in four is a known message.
@@ -162,7 +162,7 @@ func init() {
 	if file == "" {
 		return
 	}
-	logs, _, err := reading.Gather(nil, file)
+	logs, _, err := load.ReadAll(nil, file)
 	stories := timeline.Each(logs)
 	if err != nil || len(stories) != 1 || len(stories[0].Told(35)) == 0 {
 		fmt.Fprintln(os.Stderr, len(stories), err)

@@ -11,9 +11,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// Join puts together what each server wrote: into rotated files, standard output and standard error, or what a tool split up. All logs are of
+// Merge puts together what each server wrote: into rotated files, standard output and standard error, or what a tool split up. All logs are of
 // one cluster. Logs that were joined before stay as they are.
-func Join(logs []*Log) (joined []*Log) {
+func Merge(logs []*Log) (joined []*Log) {
 	turn := func(l *Log) Time { // standard error comes last: it fits anywhere
 		if l.OnlyWarns() {
 			return 1 << 62
@@ -173,8 +173,8 @@ func (l *Log) overlaps(other *Log) bool {
 // sameClock is how far apart two logs may say the same thing although their clocks agree.
 const sameClock = 700 * Millisecond
 
-// A landmark stands in several logs: a node says that it works or stops, and others that they heard of it.
-type landmark struct {
+// A syncPoint stands in several logs: a node says that it works or stops, and others that they heard of it.
+type syncPoint struct {
 	node  cluster.GenerationalNodeID
 	stops bool
 }
@@ -182,7 +182,7 @@ type landmark struct {
 // compareClocks finds out how far the clock of each log is ahead of the others, and corrects its times. Each is compared with all before it.
 // The one in the middle is taken to be right.
 func compareClocks(logs []*Log) {
-	agreed, ahead := make(map[landmark]Time), make(map[*Log]Time)
+	agreed, ahead := make(map[syncPoint]Time), make(map[*Log]Time)
 	for _, log := range logs {
 		var differences []Time
 		said := log.landmarks()
@@ -212,10 +212,10 @@ func compareClocks(logs []*Log) {
 }
 
 // landmarks are when a log has each first.
-func (l *Log) landmarks() map[landmark]Time {
-	first, died := make(map[landmark]Time), make(map[cluster.GenerationalNodeID]bool)
+func (l *Log) landmarks() map[syncPoint]Time {
+	first, died := make(map[syncPoint]Time), make(map[cluster.GenerationalNodeID]bool)
 	for _, m := range l.Messages {
-		mark := landmark{m.Peer, m.Kind == Stopping || m.Kind == PeerStopping}
+		mark := syncPoint{m.Peer, m.Kind == Stopping || m.Kind == PeerStopping}
 		if m.Kind == Up || m.Kind == Stopping {
 			mark.node = m.By.Node
 		}
@@ -298,8 +298,8 @@ func (l *Log) troubles(final *Process) []Message {
 	return slices.Collect(maps.Values(all))
 }
 
-// Alone are the names of the servers that look for a cluster and have not joined one; "The server" for one without a name.
-func Alone(logs []*Log) (names []string) {
+// UnjoinedServers are the names of the servers that look for a cluster and have not joined one; "The server" for one without a name.
+func UnjoinedServers(logs []*Log) (names []string) {
 	for _, log := range logs {
 		for _, p := range log.Processes {
 			if p.looks {

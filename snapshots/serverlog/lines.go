@@ -186,8 +186,8 @@ const (
 
 // What the names of such fields contain.
 var (
-	maybeNames = text.Pattern(`(?i)task|stream|app|file|path|node|computer|service|job|^source`)
-	sureNames  = text.Pattern(`(?i)host|pod|container|instance|machine|unit|ident`)
+	maybeNames = text.LazyRegexp(`(?i)task|stream|app|file|path|node|computer|service|job|^source`)
+	sureNames  = text.LazyRegexp(`(?i)host|pod|container|instance|machine|unit|ident`)
 )
 
 // A parser reads names and values: JSON, also cut off or as Ruby prints it, and pairs such as pod=n1.

@@ -221,8 +221,8 @@ func reasonOf(message string) Reason {
 }
 
 var (
-	behindReason = text.Pattern(`(?s)(?:(://)|\n|","|"}| restate\.error\.code|\\n).*`)
-	noReason     = text.Pattern("^(([^:]|:[^ ])*(failed|error): )+|[^ -~]|[`$\\\\<>#]")
+	behindReason = text.LazyRegexp(`(?s)(?:(://)|\n|","|"}| restate\.error\.code|\\n).*`)
+	noReason     = text.LazyRegexp("^(([^:]|:[^ ])*(failed|error): )+|[^ -~]|[`$\\\\<>#]")
 )
 
 // reasonIn is what an error message says itself behind the parts that only say what failed. Addresses and paths are left out.
@@ -262,14 +262,14 @@ var clues = sync.OnceValue(func() *[1 << 14]*clue {
 	return &table
 })
 
-// A skimmer finds the lines that need not be read. Its places are offsets in the file.
-type skimmer struct {
+// A prefilter finds the lines that need not be read. Its places are offsets in the file.
+type prefilter struct {
 	next        int64 // the line that comes next
 	from, known int64 // nothing is known between them
 }
 
 // skip returns how many bytes of whole lines can be left out of a text that begins with the next line.
-func (s *skimmer) skip(text []byte) int {
+func (s *prefilter) skip(text []byte) int {
 	if s.next > s.known {
 		s.from, s.known = s.next, s.next+int64(untilKnown(text))
 	}

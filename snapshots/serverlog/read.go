@@ -74,7 +74,7 @@ func HasLog(source *text.Source) bool {
 type reader struct {
 	*output
 	parser
-	skimmer
+	prefilter
 	writers map[string]*writer
 	current *writer
 	offset  int64    // of the line

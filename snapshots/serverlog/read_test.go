@@ -20,7 +20,7 @@ import (
 // logsOf returns the logs of an incident, by name.
 func logsOf(t testing.TB, incident string) map[string][]byte {
 	t.Helper()
-	tree := archives.NewTree(os.DirFS("../testdata/incidents/"+incident), new(archives.Memory))
+	tree := archives.NewTree(os.DirFS("../testdata/incidents/"+incident), new(archives.Cache))
 	logs := make(map[string][]byte)
 	for _, name := range []string{"n1.log", "n2.log", "n3.log"} {
 		content, err := fs.ReadFile(tree, "logs.tar.gz/"+name)
@@ -34,11 +34,11 @@ func logsOf(t testing.TB, incident string) map[string][]byte {
 
 func read(t testing.TB, content []byte) []*Log {
 	t.Helper()
-	logs, err := Read(text.Held("server.log", content))
+	logs, err := Read(text.FromBytes("server.log", content))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Join(logs)
+	return Merge(logs)
 }
 
 // bare is a log without what tells where it stood.
@@ -322,7 +322,7 @@ func TestManyLogsKeepFewMessages(t *testing.T) {
 
 func TestALineThatIsTooLongIsSaid(t *testing.T) {
 	const message = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:2\n"
-	logs, err := Read(text.Held("n1.log", []byte(message+strings.Repeat("x", longestLine+1))))
+	logs, err := Read(text.FromBytes("n1.log", []byte(message+strings.Repeat("x", longestLine+1))))
 	if len(logs) != 1 || err == nil || !strings.Contains(err.Error(), "the rest was not read") {
 		t.Errorf("%d logs, %v", len(logs), err)
 	}

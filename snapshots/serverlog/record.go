@@ -38,7 +38,7 @@ func shown(name string) string {
 }
 
 // invocation matches the id of an invocation.
-var invocation = text.Pattern(`\binv_[0-9A-Za-z]{1,64}\b`)
+var invocation = text.LazyRegexp(`\binv_[0-9A-Za-z]{1,64}\b`)
 
 // read hands out what a record tells: nothing, or a message for each partition or log that it is about.
 func (r record) read(f *form, m Message, keep func(Message)) {

@@ -130,7 +130,7 @@ func (w *writer) settle(next start) {
 }
 
 // fieldName matches what stands around the name of a field in the formats json and pretty.
-var fieldName = text.Pattern(`["{},]*[{,]"([\w.]+)":"?|\n([\w.]+): `)
+var fieldName = text.LazyRegexp(`["{},]*[{,]"([\w.]+)":"?|\n([\w.]+): `)
 
 // message takes over a whole message, if it has a time.
 func (w *writer) message(s start) {

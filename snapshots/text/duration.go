@@ -15,7 +15,7 @@ type unit struct {
 }
 
 var (
-	durationPart = Pattern(`^(\d{1,9})(?:[.,](\d{1,9}))? ?([a-zµ]+),? *`)
+	durationPart = LazyRegexp(`^(\d{1,9})(?:[.,](\d{1,9}))? ?([a-zµ]+),? *`)
 	units        = []unit{
 		{24 * time.Hour, strings.Fields("d day days")},
 		{time.Hour, strings.Fields("h hr hrs hour hours")},

@@ -44,7 +44,7 @@ func (s *Source) Lines(positions []Position) ([]Line, error) {
 		order[i] = i
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(positions[a].Offset, positions[b].Offset) })
-	var w Window
+	var w Scanner
 	w.Reset(f)
 	number, start := 1, int64(0) // of the line that the window is at
 	for _, i := range order {

@@ -84,8 +84,8 @@ func FuzzWindow(f *testing.F) {
 		f.Add([]byte(text), uint8(3))
 	}
 	f.Fuzz(func(t *testing.T, text []byte, size uint8) {
-		small := &Window{room: make([]byte, 1+int(size))}
-		var large Window
+		small := &Scanner{room: make([]byte, 1+int(size))}
+		var large Scanner
 		small.Reset(bytes.NewReader(text))
 		large.Reset(bytes.NewReader(text))
 		for {

@@ -34,8 +34,8 @@ func NewSource(fsys fs.FS, name string) *Source {
 	return &Source{Name: Untrusted(name), fsys: fsys, file: name}
 }
 
-// Held returns a text in memory as a source.
-func Held(name string, content []byte) *Source {
+// FromBytes returns a text in memory as a source.
+func FromBytes(name string, content []byte) *Source {
 	return &Source{Name: Untrusted(name), Size: int64(len(content)), held: content}
 }
 

@@ -98,7 +98,7 @@ func Shorten(s string, most int) string {
 	return s[:most] + "…"
 }
 
-// Pattern is a regular expression that is compiled when it is needed, and not at every start of the program.
-func Pattern(text string) func() *regexp.Regexp {
+// LazyRegexp is a regular expression that is compiled when it is needed, and not at every start of the program.
+func LazyRegexp(text string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(text) })
 }

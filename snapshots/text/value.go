@@ -35,8 +35,8 @@ const (
 	InvalidValue
 )
 
-// An Oddity is a value that is not as Restate writes it. Reading goes on behind it.
-type Oddity struct {
+// An Anomaly is a value that is not as Restate writes it. Reading goes on behind it.
+type Anomaly struct {
 	Kind OddityKind
 	At   Position
 	// What names the value in Restate's words, such as "storage state of N3".
@@ -61,19 +61,19 @@ type Value struct {
 	parent, step string // its JSON pointer, relative to its document
 	optional     bool   // nothing is odd if it is missing or null
 	source       *Source
-	oddities     *[]Oddity
+	oddities     *[]Anomaly
 	row          *Row // that it is in; nil in a document
 }
 
 // Parse validates the text of a value at an offset. Raw control characters in strings are tolerated, as an oddity.
-func Parse(raw []byte, source *Source, offset int64, pointer, what string, oddities *[]Oddity) (Value, error) {
+func Parse(raw []byte, source *Source, offset int64, pointer, what string, oddities *[]Anomaly) (Value, error) {
 	v := Value{parent: pointer, what: what, source: source, oddities: oddities}
 	if !utf8.Valid(raw) {
 		at := 0
 		for r, size := utf8.DecodeRune(raw); r != utf8.RuneError || size > 1; r, size = utf8.DecodeRune(raw[at:]) {
 			at += size
 		}
-		v.Add(Oddity{Kind: InvalidUTF8, At: source.At(offset+int64(at), pointer), Value: strconv.QuoteToASCII(string(raw[at : at+1])), Want: "UTF-8"})
+		v.Add(Anomaly{Kind: InvalidUTF8, At: source.At(offset+int64(at), pointer), Value: strconv.QuoteToASCII(string(raw[at : at+1])), Want: "UTF-8"})
 	}
 	if !gjson.ValidBytes(raw) {
 		clean, at := blankControls(raw)
@@ -81,7 +81,7 @@ func Parse(raw []byte, source *Source, offset int64, pointer, what string, oddit
 			return v, ErrNotJSON
 		}
 		raw = clean
-		v.Add(Oddity{Kind: ControlCharacter, At: source.At(offset+int64(at), pointer), Want: "an escape such as \\u001b"})
+		v.Add(Anomaly{Kind: ControlCharacter, At: source.At(offset+int64(at), pointer), Want: "an escape such as \\u001b"})
 	}
 	v.Result = gjson.ParseBytes(raw)
 	v.Index += int(offset)
@@ -142,7 +142,7 @@ func (v Value) IsNull() bool { return v.Type == gjson.Null }
 func (v Value) LeftOut() bool { return v.optional && v.IsNull() }
 
 // Add notes an oddity: at the value and with its name where it states neither.
-func (v Value) Add(oddity Oddity) {
+func (v Value) Add(oddity Anomaly) {
 	if v.InRow() {
 		v.row.Problems = append(v.row.Problems, v.what+" is "+oddity.Value)
 		return
@@ -162,7 +162,7 @@ func (v Value) Add(oddity Oddity) {
 // Invalid notes that something else belongs here, unless the value was left out.
 func (v Value) Invalid(want string) {
 	if !v.LeftOut() {
-		v.Add(Oddity{Kind: InvalidValue, Value: Shown(v.Result), Want: want})
+		v.Add(Anomaly{Kind: InvalidValue, Value: Shown(v.Result), Want: want})
 	}
 }
 
@@ -240,7 +240,7 @@ func (o *Object) read() {
 			break
 		}
 		if seen[key.Str] {
-			o.child(key, o.inside, key.Str).Add(Oddity{Kind: DuplicateKey, Value: strconv.Quote(key.Str)})
+			o.child(key, o.inside, key.Str).Add(Anomaly{Kind: DuplicateKey, Value: strconv.Quote(key.Str)})
 		} else {
 			seen[key.Str], fields = true, append(fields, field{key.Str, result})
 		}
@@ -249,7 +249,7 @@ func (o *Object) read() {
 }
 
 // NewObject returns an object whose fields are added one by one.
-func NewObject(source *Source, offset int64, pointer, what string, oddities *[]Oddity) *Object {
+func NewObject(source *Source, offset int64, pointer, what string, oddities *[]Anomaly) *Object {
 	v := Value{Result: gjson.Result{Index: int(offset)}, parent: pointer, what: what, source: source, oddities: oddities}
 	return &Object{Value: v, Found: true, inside: pointer + "/"}
 }
@@ -324,7 +324,7 @@ const maxColumns = 1000
 
 // Read consumes the value that comes next as the row of this number. Found is false if it is no valid object. It reports whether the row before had
 // the same columns, as most have.
-func (r *Row) Read(w *Window, source *Source, number int) (same bool, err error) {
+func (r *Row) Read(w *Scanner, source *Source, number int) (same bool, err error) {
 	w.Peek()
 	before := r.fields
 	r.Object = Object{Value: Value{Result: gjson.Result{Index: int(w.Offset())}, source: source, row: r}, Found: true, fields: before[:0]}
@@ -398,7 +398,7 @@ func (v Value) Quoted() (*Object, error) {
 	if strings.Count(v.Str, "[")+strings.Count(v.Str, "{") > maxDepth { // gjson validates recursively
 		return nil, ErrTooDeep
 	}
-	var oddities []Oddity
+	var oddities []Anomaly
 	inner, err := Parse([]byte(v.Str), v.source, 0, v.Pointer(), v.Name(), &oddities)
 	if err != nil {
 		return nil, fmt.Errorf("%q is not JSON", Shorten(v.Str, 80))
@@ -423,7 +423,7 @@ func (v Value) UpTo(most uint64) (n uint64, ok bool) {
 		v.Invalid("an integer of 0 to " + strconv.FormatUint(most, 10))
 		return 0, false
 	case rounded:
-		v.Add(Oddity{Kind: RoundedNumber, Value: Shown(v.Result)})
+		v.Add(Anomaly{Kind: RoundedNumber, Value: Shown(v.Result)})
 	}
 	return n, ok
 }
@@ -481,7 +481,7 @@ func ReportRounded(numbers ...Value) {
 		}
 	}
 	for _, v := range large {
-		v.Add(Oddity{Kind: RoundedNumber, Value: Shown(v.Result)})
+		v.Add(Anomaly{Kind: RoundedNumber, Value: Shown(v.Result)})
 	}
 }
 
@@ -541,6 +541,6 @@ func Enum[T ~string](v Value, known []T, leftOut T) T {
 		}
 		list[i] = string(word)
 	}
-	v.Add(Oddity{Kind: UnknownValue, Value: v.Text().Quoted(), Want: "one of " + strings.Join(list, ", ")})
+	v.Add(Anomaly{Kind: UnknownValue, Value: v.Text().Quoted(), Want: "one of " + strings.Join(list, ", ")})
 	return T(v.Text().String())
 }

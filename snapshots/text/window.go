@@ -36,9 +36,9 @@ type SyntaxError struct {
 
 func (e *SyntaxError) Error() string { return fmt.Sprintf("byte %d: %s", e.Offset, e.What) }
 
-// A Window slides over a source and cuts it into JSON values without ever holding more than one of them. It checks only what
+// A Scanner slides over a source and cuts it into JSON values without ever holding more than one of them. It checks only what
 // cutting needs (strings, brackets, depth); whoever keeps a value validates it.
-type Window struct {
+type Scanner struct {
 	r    io.Reader
 	buf  []byte
 	pos  int    // the next unread byte in buf
@@ -49,22 +49,22 @@ type Window struct {
 }
 
 // Reset begins with another source, whose first byte r reads next. The zero Window may be reset.
-func (w *Window) Reset(r io.Reader) {
+func (w *Scanner) Reset(r io.Reader) {
 	if held, ok := r.(inMemory); ok {
-		*w = Window{buf: held.text, end: len(held.text), err: io.EOF, room: w.room}
+		*w = Scanner{buf: held.text, end: len(held.text), err: io.EOF, room: w.room}
 		return
 	}
 	if w.room == nil {
 		w.room = make([]byte, 64<<10)
 	}
-	*w = Window{r: r, buf: w.room, room: w.room}
+	*w = Scanner{r: r, buf: w.room, room: w.room}
 }
 
 // Offset is the place of the next unread byte in the source.
-func (w *Window) Offset() int64 { return w.base + int64(w.pos) }
+func (w *Scanner) Offset() int64 { return w.base + int64(w.pos) }
 
 // Err is what kept the source from being read to its end, or nil.
-func (w *Window) Err() error {
+func (w *Scanner) Err() error {
 	if w.err == nil || errors.Is(w.err, io.EOF) {
 		return nil
 	}
@@ -73,7 +73,7 @@ func (w *Window) Err() error {
 
 // fill reads at least one more byte, after it has moved what is unread to the front. It reports by how much, and whether there
 // is more to look at.
-func (w *Window) fill() (shift int, more bool) {
+func (w *Scanner) fill() (shift int, more bool) {
 	if w.err != nil {
 		return 0, false
 	}
@@ -104,7 +104,7 @@ func (w *Window) fill() (shift int, more bool) {
 }
 
 // Ahead returns what comes next without consuming it: n bytes or more, unless the source ends before.
-func (w *Window) Ahead(n int) []byte {
+func (w *Scanner) Ahead(n int) []byte {
 	for w.end-w.pos < n {
 		if _, more := w.fill(); !more {
 			break
@@ -114,11 +114,11 @@ func (w *Window) Ahead(n int) []byte {
 }
 
 // Advance consumes bytes that Ahead returned, or gives back what Value did.
-func (w *Window) Advance(n int) { w.pos += n }
+func (w *Scanner) Advance(n int) { w.pos += n }
 
 // Line consumes the next line, with its end. It is valid until the window moves; of one that is longer than a value may be, the
 // beginning.
-func (w *Window) Line() []byte {
+func (w *Scanner) Line() []byte {
 	for from := 0; ; {
 		if i := bytes.IndexByte(w.buf[w.pos+from:w.end], '\n'); i >= 0 {
 			line := w.buf[w.pos : w.pos+from+i+1]
@@ -135,7 +135,7 @@ func (w *Window) Line() []byte {
 }
 
 // failure turns the end of the input into the error that a reader in the middle of a value must give.
-func (w *Window) failure() error {
+func (w *Scanner) failure() error {
 	if w.err == nil || errors.Is(w.err, io.EOF) || errors.Is(w.err, io.ErrUnexpectedEOF) {
 		return ErrTruncated
 	}
@@ -143,7 +143,7 @@ func (w *Window) failure() error {
 }
 
 // Peek skips white space and returns the next byte without consuming it; ok is false at the end of the source.
-func (w *Window) Peek() (c byte, ok bool) {
+func (w *Scanner) Peek() (c byte, ok bool) {
 	for {
 		for ; w.pos < w.end; w.pos++ {
 			if c := w.buf[w.pos]; c != ' ' && c != '\n' && c != '\t' && c != '\r' {
@@ -157,7 +157,7 @@ func (w *Window) Peek() (c byte, ok bool) {
 }
 
 // Fields calls read for each field of the object that comes next, with its name and where that stands. Read must consume the value.
-func (w *Window) Fields(read func(name string, at int64) error) error {
+func (w *Scanner) Fields(read func(name string, at int64) error) error {
 	return w.Each('{', MaxElements, func(int) error {
 		raw, at, err := w.Value()
 		if err != nil {
@@ -182,7 +182,7 @@ func (w *Window) Fields(read func(name string, at int64) error) error {
 
 // Each calls read for each element of the array that comes next, or for each field of the object: what opens it says which. Read must consume the
 // element. Any other value has none. It is an error if there are more than most.
-func (w *Window) Each(opener byte, most int, read func(n int) error) error {
+func (w *Scanner) Each(opener byte, most int, read func(n int) error) error {
 	if c, _ := w.Peek(); c != opener {
 		return w.Skip()
 	}
@@ -211,7 +211,7 @@ func (w *Window) Each(opener byte, most int, read func(n int) error) error {
 }
 
 // Value cuts the next value and returns its bytes, valid until the window moves, and its offset.
-func (w *Window) Value() (raw []byte, at int64, err error) {
+func (w *Scanner) Value() (raw []byte, at int64, err error) {
 	length, err := w.span(true)
 	raw, at = w.buf[w.pos:w.pos+length], w.Offset()
 	w.pos += length
@@ -219,7 +219,7 @@ func (w *Window) Value() (raw []byte, at int64, err error) {
 }
 
 // Skip passes over the next value without holding it.
-func (w *Window) Skip() error {
+func (w *Scanner) Skip() error {
 	length, err := w.span(false)
 	w.pos += length
 	return err
@@ -257,7 +257,7 @@ func restOfString(text []byte, escaped bool) (length int, escapes, closed bool) 
 
 // span measures the next value, and moves to its start. With keep the whole value is in buf afterwards and the length is its size;
 // without, pos has moved and the length is what is left of it.
-func (w *Window) span(keep bool) (length int, err error) {
+func (w *Scanner) span(keep bool) (length int, err error) {
 	w.Peek()
 	var closers [maxDepth]byte
 	depth, i := 0, w.pos

@@ -16,14 +16,14 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"restate-lint/internal/testrocksdb"
+	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/stores"
-	"restate-lint/snapshots/stores/restatectl"
+	"restate-lint/snapshots/stores/valuejson"
 )
 
 // captured are the databases that real servers left behind.
-var captured = os.DirFS("../rocksdb/testdata")
+var captured = os.DirFS("../../internal/rocksdb/testdata")
 
 // readOne reads directories that make one store.
 func readOne(t testing.TB, fsys fs.FS, dirs ...string) *stores.Store {
@@ -38,7 +38,7 @@ func readOne(t testing.TB, fsys fs.FS, dirs ...string) *stores.Store {
 // printed is a value as restatectl would print it.
 func printed(t testing.TB, v stores.Value) string {
 	t.Helper()
-	value, err := restatectl.New(v.Key, v.Payload)
+	value, err := valuejson.New(v.Key, v.Payload)
 	if err != nil {
 		t.Fatalf("%s: %v", v.Key, err)
 	}

@@ -5,8 +5,8 @@ import (
 	"io/fs"
 	"path"
 
-	"restate-lint/internal/wording"
-	"restate-lint/snapshots/stores/rocksdb"
+	"restate-lint/snapshots/internal/rocksdb"
+	"restate-lint/snapshots/wording"
 )
 
 // A directory is one with a RocksDB database.
@@ -47,3 +47,12 @@ func readMarker(value []byte) (name string, id uint32, err error) {
 	}
 	return name, id, err
 }
+
+// IsIntact reports whether a directory holds a RocksDB database that opens without problems.
+func IsIntact(fsys fs.FS, name string) bool {
+	db, err := rocksdb.Open(fsys, name)
+	return err == nil && len(db.Problems()) == 0
+}
+
+// ErrNoDatabase is returned for a directory without a RocksDB database.
+var ErrNoDatabase = rocksdb.ErrNone

@@ -6,10 +6,10 @@ import (
 	"runtime"
 	"testing"
 
-	"restate-lint/internal/testrocksdb"
+	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/internal/rocksdb"
 	"restate-lint/snapshots/stores"
-	"restate-lint/snapshots/stores/rocksdb"
 )
 
 // seedValues calls add for the values of a family of a captured database, for their halves, and for each with a wrong bit.

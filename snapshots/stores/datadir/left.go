@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/internal/rocksdb"
+	"restate-lint/snapshots/internal/wire"
 	"restate-lint/snapshots/stores"
-	"restate-lint/snapshots/stores/rocksdb"
-	"restate-lint/snapshots/stores/wire"
 )
 
 // A Record is one of a log. Written is when it was, in nanoseconds since the epoch; 0 if that is not known.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"restate-lint/internal/testrocksdb"
+	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/stores"
 )

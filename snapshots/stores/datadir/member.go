@@ -10,10 +10,10 @@ import (
 	"github.com/tidwall/gjson"
 	"github.com/zeebo/xxh3"
 
+	"restate-lint/snapshots/internal/flexbuffers"
+	"restate-lint/snapshots/internal/wire"
 	"restate-lint/snapshots/stores"
-	"restate-lint/snapshots/stores/flexbuffers"
-	"restate-lint/snapshots/stores/restatectl"
-	"restate-lint/snapshots/stores/wire"
+	"restate-lint/snapshots/stores/valuejson"
 )
 
 // The keys in the column family metadata of a metadata server.
@@ -229,7 +229,7 @@ func hash(v stores.Value) uint64 {
 
 // clusterOf reads what a nodes_config says of which cluster it is; nothing where it does not say.
 func clusterOf(payload []byte) (name string, fingerprint uint64) {
-	value, err := restatectl.New("nodes_config", payload)
+	value, err := valuejson.New("nodes_config", payload)
 	if err != nil {
 		return "", 0
 	}

@@ -1,0 +1,462 @@
+package health_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"golang.org/x/tools/txtar"
+	"pgregory.net/rapid"
+
+	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/testcluster"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/disks"
+	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/stores"
+)
+
+// A sample is a real capture, with what is known about its cluster: "# what is wrong", then lines "fact: value".
+type sample struct {
+	name  string
+	path  string
+	facts map[string]string
+	read  func(t *testing.T, reversed bool) *snapshots.Snapshot
+}
+
+func samples(t *testing.T, folder string) (list []sample) {
+	t.Helper()
+	paths, err := filepath.Glob("testdata/" + folder + "/*.txtar")
+	if err != nil || len(paths) == 0 {
+		t.Fatal("no samples", err)
+	}
+	for _, path := range paths {
+		archive, err := txtar.ParseFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		list = append(list, *newSample(t, path, archive))
+	}
+	return list
+}
+
+func newSample(t *testing.T, path string, archive *txtar.Archive) *sample {
+	t.Helper()
+	fsys, err := txtar.FS(archive)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &sample{path: path, name: strings.TrimSuffix(filepath.Base(path), ".txtar"), facts: make(map[string]string)}
+	for line := range strings.Lines(string(archive.Comment)) {
+		if fact, value, ok := strings.Cut(line, ":"); ok && line[0] != '#' {
+			s.facts[fact] = strings.TrimSpace(value)
+		}
+	}
+	s.read = func(t *testing.T, reversed bool) *snapshots.Snapshot {
+		t.Helper()
+		var files []string
+		for _, file := range archive.Files {
+			files = append(files, file.Name)
+		}
+		if reversed {
+			slices.Reverse(files)
+		}
+		snapshot, err := load.Read(s.name, fsys, files...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return snapshot
+	}
+	return s
+}
+
+func TestConditionOfRealClusters(t *testing.T) {
+	for _, s := range samples(t, "captures") {
+		t.Run(s.name, func(t *testing.T) {
+			c := health.Assess(s.read(t, false))
+			if want := s.facts["service"]; want != "" && string(c.Service) != want {
+				t.Errorf("service is %s, want %s: %s", c.Service, want, c.Headline)
+			}
+			if want := s.facts["data"]; want != "" && string(c.Data) != want {
+				t.Errorf("data is %s, want %s: %s", c.Data, want, c.Headline)
+			}
+			if c.Service == health.Outage && len(c.Steps) == 0 {
+				t.Error("an outage without a step")
+			}
+			if want := s.facts["step"]; want != "" && (len(c.Steps) == 0 || !strings.Contains(c.Steps[0].Command.String(), want)) {
+				t.Errorf("the first step is not %q: %+v", want, c.Steps)
+			}
+			if a, b := encoded(t, c), encoded(t, health.Assess(s.read(t, true))); a != b {
+				t.Errorf("the order of files matters:\n%s\n%s", a, b)
+			}
+		})
+	}
+}
+
+func encoded(t *testing.T, c *health.Status) string {
+	t.Helper()
+	text, err := json.Marshal(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// In each trial some nodes of a running cluster were killed at once, and all partitions were asked some seconds later. "either" names those for which
+// that depends on the order in which the cluster notices the deaths.
+func TestPredictionsAgreeWithTrials(t *testing.T) {
+	for _, s := range samples(t, "trials") {
+		t.Run(s.name, func(t *testing.T) {
+			var killed []cluster.NodeID
+			for name := range strings.FieldsSeq(s.facts["killed"]) {
+				id, err := cluster.ParseNodeID(name)
+				if err != nil {
+					t.Fatal(err)
+				}
+				killed = append(killed, id)
+			}
+			c := health.Assess(s.read(t, false), killed...)
+			stopped, undecided := strings.Trim(fmt.Sprint(c.Partitions.Stopped), "[]"), strings.Trim(fmt.Sprint(c.Partitions.Undecided), "[]")
+			if stopped != s.facts["stopped"] || undecided != s.facts["either"] {
+				t.Errorf("partitions %s stop (undecided: %v), want %s", stopped, c.Partitions.Undecided, s.facts["stopped"])
+			}
+			if majority := c.Metadata.State != health.Stopped; fmt.Sprint(majority) != s.facts["metadata"] {
+				t.Errorf("metadata majority: %t", majority)
+			}
+		})
+	}
+}
+
+// The headline case: nobody could read the metadata store, and the nodes' memory tells all.
+func TestOutageWithoutMetadata(t *testing.T) {
+	list := samples(t, "captures")
+	i := slices.IndexFunc(list, func(s sample) bool { return s.name == "faults-1.8.1-9-n3-n5-dead" })
+	c := health.Assess(list[i].read(t, false))
+	if !slices.Equal(c.Logs.Stopped, []cluster.LogID{0, 1}) || !slices.Equal(c.Partitions.Stopped, []cluster.PartitionID{0, 1}) || c.Basis != health.Observed {
+		t.Errorf("got %s", encoded(t, c))
+	}
+	want := "Start N3 or N5 (n2) with the existing data directory. One node is enough to end the outage."
+	if len(c.Steps) == 0 || c.Steps[0].Do.String() != want || c.Steps[0].Warning.String() == "" {
+		t.Errorf("got steps %+v", c.Steps)
+	}
+}
+
+func TestMoreSilentNodesMakeNothingBetter(t *testing.T) {
+	for _, s := range slices.Concat(samples(t, "captures"), samples(t, "trials")) {
+		t.Run(s.name, func(t *testing.T) {
+			snapshot := s.read(t, false)
+			var nodes []cluster.NodeID
+			for node := range snapshot.Nodes.All() {
+				if !node.Removed {
+					nodes = append(nodes, node.ID)
+				}
+			}
+			conditions := make([]*health.Status, 1<<len(nodes))
+			for set := range conditions {
+				var silent []cluster.NodeID
+				for i, id := range nodes {
+					if set>>i&1 == 1 {
+						silent = append(silent, id)
+					}
+				}
+				conditions[set] = health.Assess(snapshot, silent...)
+				for i := range nodes {
+					if set>>i&1 == 1 {
+						compare(t, conditions[set&^(1<<i)], conditions[set])
+					}
+				}
+			}
+		})
+	}
+}
+
+func TestMoreSilentNodesMakeNothingBetterInMadeUpClusters(t *testing.T) {
+	rapid.Check(t, func(r *rapid.T) {
+		number := func(most int, name string) int { return rapid.IntRange(0, most).Draw(r, name) }
+		made := testcluster.Cluster{
+			Seed: uint64(number(1000, "seed")), Nodes: 1 + number(7, "nodes"), Removed: number(2, "removed"), Zones: number(3, "zones"),
+			Members: 1 + number(6, "members"), SealedEvery: number(3, "sealed"), Unknown: number(2, "unknown"),
+		}
+		snapshot, err := load.Read("made-up", made.FS(), files(made.FS())...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var silent []cluster.NodeID
+		before := health.Assess(snapshot)
+		for _, i := range rapid.Permutation([]int{1, 2, 3, 4, 5, 6, 7, 8}).Draw(r, "silent") {
+			silent = append(silent, cluster.NodeID(i))
+			after := health.Assess(snapshot, silent...)
+			compare(t, before, after)
+			before = after
+		}
+	})
+}
+
+func files(fsys fs.FS) (names []string) {
+	_ = fs.WalkDir(fsys, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			names = append(names, name)
+		}
+		return err
+	})
+	return names
+}
+
+// Whatever is missing from a capture, or damaged, there is a condition.
+func TestDamagedCapturesHaveACondition(t *testing.T) {
+	paths, err := filepath.Glob("testdata/*/*.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	rapid.Check(t, func(r *rapid.T) {
+		archive, err := txtar.ParseFile(rapid.SampledFrom(paths).Draw(r, "capture"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		damaged := fstest.MapFS{}
+		for _, file := range archive.Files {
+			switch rapid.IntRange(0, 3).Draw(r, "damage") {
+			case 0:
+				continue
+			case 1:
+				file.Data = file.Data[:rapid.IntRange(0, len(file.Data)).Draw(r, "length")]
+			case 2:
+				word := rapid.SampledFrom([]string{"N1", "N2", "replicated", "read-write", "leader", "member", "node", "1"}).Draw(r, "word")
+				other := rapid.SampledFrom([]string{"N3", "", "sealed", "data-loss", "null", "4294967295", "[]"}).Draw(r, "other")
+				file.Data = bytes.ReplaceAll(file.Data, []byte(word), []byte(other))
+			}
+			damaged[file.Name] = &fstest.MapFile{Data: file.Data}
+		}
+		if snapshot, err := load.Read("damaged", damaged, files(damaged)...); err == nil {
+			if c := health.Assess(snapshot, 1); c.Headline.String() == "" {
+				r.Error("no headline")
+			}
+		}
+	})
+}
+
+// Where the list of nodes is missing, it is said what is there instead.
+func TestWithoutNodesItIsSaidWhatIsThere(t *testing.T) {
+	for file, want := range map[string]string{
+		"restate.toml":        "This is the configuration of a server. How the cluster is, only a capture shows.",
+		"bifrost_config.json": "The capture does not show which nodes the cluster has.",
+	} {
+		text := map[string]string{
+			"restate.toml":        "cluster-name = \"c\"\nauto-provision = true\n",
+			"bifrost_config.json": `{"version":2,"config":{"default_provider":{"replicated":{"replication_property":"{node: 2}"}}},"logs":[]}`,
+		}[file]
+		snapshot, err := load.Read("c", fstest.MapFS{file: {Data: []byte(text)}}, file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c := health.Assess(snapshot); c.Headline.String() != want || c.Service != health.UndecidedService {
+			t.Errorf("%s: %s: %s", file, c.Service, c.Headline)
+		}
+	}
+}
+
+// A healthy cluster stays one that nothing is known to be wrong with, wherever one of its documents was cut.
+func TestCutDocumentsMakeNoOutage(t *testing.T) {
+	dir := os.DirFS("../../snapshots/testdata/captures/healthy-3node-1.7.12")
+	for _, cut := range []string{"metadata/nodes_config.json", "metadata/bifrost_config.json", "metadata/partition_table.json", "metadata/pp_epoch_0.json"} {
+		for part := range 20 {
+			damaged := fstest.MapFS{}
+			for _, name := range files(dir) {
+				text, err := fs.ReadFile(dir, name)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if name == cut {
+					text = text[:len(text)*part/20]
+				}
+				damaged[name] = &fstest.MapFile{Data: text}
+			}
+			snapshot, err := load.Read("cut", damaged, files(damaged)...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if c := health.Assess(snapshot); c.Service == health.Outage || c.Data == health.AtRisk || len(c.Steps) > 0 {
+				t.Errorf("%s cut after %d %%: %s, %s: %s", cut, part*5, c.Service, c.Data, c.Headline)
+			}
+		}
+	}
+}
+
+func BenchmarkOf(b *testing.B) {
+	made := testcluster.Cluster{Nodes: 9, Logs: 4096, Segments: 8}
+	snapshot, err := load.Read("made-up", made.FS(), files(made.FS())...)
+	if err != nil {
+		b.Fatal(err)
+	}
+	for b.Loop() {
+		health.Assess(snapshot, 1)
+	}
+}
+
+// compare reports what is better with more silent nodes.
+func compare(t *testing.T, fewer, more *health.Status) {
+	t.Helper()
+	worse := []string{"working", "degraded", "undecided", "outage"}
+	states := []health.State{health.Works, health.NoRedundancy, health.Undecided, health.Stopped}
+	if slices.Index(worse, string(fewer.Service)) > slices.Index(worse, string(more.Service)) {
+		t.Errorf("service is %s without %v and %s without %v", fewer.Service, fewer.Unresponsive, more.Service, more.Unresponsive)
+	}
+	if fewer.Data != more.Data {
+		t.Errorf("data is %s without %v and %s without %v", fewer.Data, fewer.Unresponsive, more.Data, more.Unresponsive)
+	}
+	if slices.Index(states, fewer.Metadata.State) > slices.Index(states, more.Metadata.State) {
+		t.Errorf("metadata is %s without %v and %s without %v", fewer.Metadata.State, fewer.Unresponsive, more.Metadata.State, more.Unresponsive)
+	}
+	for _, id := range fewer.Logs.Stopped {
+		if !slices.Contains(more.Logs.Stopped, id) {
+			t.Errorf("log %d is stopped without %v and not without %v", id, fewer.Unresponsive, more.Unresponsive)
+		}
+	}
+	if (fewer.Metadata.State == health.Stopped) != (more.Metadata.State == health.Stopped) {
+		return // a partition can go on because the metadata majority is lost: see Of
+	}
+	for _, id := range fewer.Partitions.Stopped {
+		if state := more.Partitions.State(id); state != health.Stopped && state != health.Undecided { // too few workers may be left to replace replicas
+			t.Errorf("partition %d is stopped without %v and not without %v", id, fewer.Unresponsive, more.Unresponsive)
+		}
+	}
+}
+
+// Both replicas of partition 2 and two of the three copies of its old segment are on N3 and N4. Its log still takes records.
+func TestNewReplicasNeedOldRecords(t *testing.T) {
+	all := samples(t, "captures")
+	s := all[slices.IndexFunc(all, func(s sample) bool { return s.name == "removed-node-1.7.12-0-before" })].read(t, false)
+	c := health.Assess(s, 3, 4)
+	if !slices.Equal(c.Logs.Stopped, []cluster.LogID{0}) || !slices.Equal(c.Partitions.Stopped, []cluster.PartitionID{0, 2}) {
+		t.Errorf("logs %v and partitions %v are stopped", c.Logs.Stopped, c.Partitions.Stopped)
+	}
+}
+
+// Disks that were not copied may be lost.
+func TestMissingDisksLeaveTheDataOpen(t *testing.T) {
+	made := testcluster.Cluster{Nodes: 3, Logs: 4}
+	s, err := load.Read("made-up", made.FS(), files(made.FS())...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Markers, s.Live = []*disks.Marker{{}}, new(snapshots.Live)
+	for id := range cluster.NodeID(3) {
+		s.Stores = append(s.Stores, &stores.Store{Kind: stores.LogServer})
+		s.Live.Loglets = append(s.Live.Loglets, snapshots.LogletWorker{Node: cluster.GenerationalNodeID{ID: id + 1}})
+		whole := id == 2
+		if c := health.Assess(s); (c.Service == health.Working) != whole || (c.Data == health.Safe) != whole || strings.Contains(c.Headline.String(), "N3 is missing") == whole {
+			t.Errorf("%d disks: %s, data %s: %s", id+1, c.Service, c.Data, c.Headline)
+		}
+	}
+}
+
+// Nodes take others for alive for some seconds. A metadata store that does not answer shows that some are not.
+func TestSilentMetadataStoreIsAnOutage(t *testing.T) {
+	made := testcluster.Cluster{Nodes: 3, Logs: 4}
+	s, err := load.Read("made-up", made.FS(), files(made.FS())...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	request := snapshots.Request{Key: string(snapshots.NodesConfig), Kind: snapshots.NodesConfig}
+	for _, failed := range []bool{false, true} {
+		request.Failed = failed
+		s.Manifest = &snapshots.Manifest{Requests: []snapshots.Request{request}}
+		if c := health.Assess(s); (c.Service == health.Outage) != failed || (c.Metadata.State == health.Stopped) != failed {
+			t.Errorf("the store failed: %v, and the cluster is %s: %s", failed, c.Service, c.Headline)
+		}
+	}
+}
+
+// An entry that cannot be read may be a metadata member or none, and two of them may decide.
+func TestUnreadableNodesLeaveTheMetadataMajorityOpen(t *testing.T) {
+	made := testcluster.Cluster{Nodes: 5, Logs: 4}
+	for unreadable, want := range map[int]health.State{0: health.Works, 1: health.Works, 3: health.Undecided, 5: health.Undecided} {
+		fsys := fstest.MapFS{}
+		for _, name := range files(made.FS()) {
+			data, err := fs.ReadFile(made.FS(), name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if strings.Contains(name, "nodes_config") {
+				data = bytes.Replace(data, []byte(`"Node":`), []byte(`"Other":`), unreadable)
+			}
+			fsys[name] = &fstest.MapFile{Data: data}
+		}
+		s, err := load.Read("made-up", fsys, files(fsys)...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c := health.Assess(s); c.Metadata.State != want || want == health.Undecided && c.Service != health.UndecidedService {
+			t.Errorf("with %d unreadable nodes the metadata store is %s, want %s: %s", unreadable, c.Metadata.State, want, c.Headline)
+		}
+	}
+}
+
+// The metadata is of one cluster, the tables are of another one. What both say together is true of neither.
+func TestDocumentsOfTwoClustersShowNeither(t *testing.T) {
+	stored, err := txtar.ParseFile("testdata/gray/disk-full-1-n3-full.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	said, err := txtar.ParseFile("testdata/gray/copies-without-bucket-1-n4-back.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	in := func(folder string) func(txtar.File) bool {
+		return func(f txtar.File) bool { return !strings.HasPrefix(f.Name, folder) }
+	}
+	mixed := &txtar.Archive{Files: slices.Concat(slices.DeleteFunc(stored.Files, in("metadata/")), slices.DeleteFunc(said.Files, in("restatectl/")))}
+	c := health.Assess(newSample(t, "mixed", mixed).read(t, false), 1)
+	if c.Service != health.UndecidedService || c.ToleratesNodeFailure() || !strings.Contains(c.Headline.String(), "two clusters") || len(c.Steps) != 1 {
+		t.Errorf("got %s", encoded(t, c))
+	}
+}
+
+// Every rolling restart has nodes that start again while the cluster is captured.
+func TestANodeThatStartsAgainOnceStaysUp(t *testing.T) {
+	for _, test := range []struct {
+		first, last int
+		uptime      string // of the first one
+		restarts    bool
+	}{{4, 4, "2h 5m", false}, {4, 5, "2h 5m", false}, {4, 5, "9s", true}, {4, 6, "2h 5m", true}} {
+		nodes := func(seenBy string, generation int) string {
+			var rows []string
+			for id := 1; id <= 3; id++ {
+				run := 4
+				if id == 3 {
+					run = generation
+				}
+				rows = append(rows, fmt.Sprintf(`{%s"plain_node_id":"N%d","gen_node_id":"N%d:%d","state":"alive"}`, seenBy, id, id, run))
+			}
+			return "[" + strings.Join(rows, ",") + "]"
+		}
+		made := testcluster.Cluster{Nodes: 3, Logs: 4}
+		fsys := fstest.MapFS{
+			"seen-by-N1.json": {Data: []byte(nodes(`"seen_by":"N1",`, test.first))},
+			"sql-nodes.json":  {Data: []byte(nodes("", test.last))},
+			"status.txt":      {Data: fmt.Appendf(nil, " NODE-ID  NAME  UPTIME  ROLES\n N1:4     n1    3h      admin\n N2:4     n2    3h      admin\n N3:%d     n3    %-6s  admin\n", test.first, test.uptime)},
+		}
+		for _, name := range files(made.FS()) {
+			data, err := fs.ReadFile(made.FS(), name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			fsys[name] = &fstest.MapFile{Data: data}
+		}
+		s, err := load.Read("made-up", fsys, files(fsys)...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c := health.Assess(s); c.IsWeak(3) != test.restarts {
+			t.Errorf("N3:%d, up for %s, then N3:%d: %s", test.first, test.uptime, test.last, c.Headline)
+		}
+	}
+}

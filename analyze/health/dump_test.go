@@ -1,0 +1,148 @@
+package health_test
+
+import (
+	"fmt"
+	"io/fs"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"golang.org/x/tools/txtar"
+
+	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/testdump"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+func ofDump(t *testing.T, dump testdump.Dump, capture fs.FS) *snapshots.Snapshot {
+	t.Helper()
+	const name = "restate-status-orders-20261201T030000Z.json"
+	s, err := load.Read("capture", fstest.MapFS{name: &fstest.MapFile{Data: dump.Of(capture)}}, name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func captureOf(t *testing.T, path string) fs.FS {
+	t.Helper()
+	archive, err := txtar.ParseFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	capture, err := txtar.FS(archive)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return capture
+}
+
+// A cluster is the same, whoever saved its documents and tables.
+func TestDumpsTellWhatCapturesTell(t *testing.T) {
+	for _, s := range slices.Concat(samples(t, "captures"), samples(t, "gray")) {
+		capture := captureOf(t, s.path)
+		var files []string
+		for _, name := range []string{
+			"metadata/nodes_config.json", "metadata/bifrost_config.json", "metadata/partition_table.json", "restatectl/sql-partitions.json", "restatectl/sql-nodes.json",
+			"restatectl/sql-logs.json", "restatectl/sql-partition_state.json", "restatectl/sql-partition_replica_set.json", "restatectl/sql-loglet_workers.json",
+		} {
+			if _, err := fs.Stat(capture, name); err == nil {
+				files = append(files, name)
+			}
+		}
+		if !slices.Contains(files, "restatectl/sql-nodes.json") {
+			continue
+		}
+		t.Run(s.name, func(t *testing.T) {
+			same, err := load.Read("capture", capture, files...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got, want := encoded(t, health.Assess(ofDump(t, testdump.Dump{}, capture))), encoded(t, health.Assess(same)); got != want {
+				t.Errorf("got\n%s\nwant\n%s", got, want)
+			}
+		})
+	}
+}
+
+// Five samples tell a leader that is behind from one that stopped.
+func TestLeadersThatMoveDidNotStop(t *testing.T) {
+	capture := captureOf(t, "testdata/gray/disk-full-4-n3-restarted.txtar")
+	all := []cluster.PartitionID{0, 1, 2, 3}
+	for name, test := range map[string]struct {
+		dump    testdump.Dump
+		stopped []cluster.PartitionID
+	}{
+		"nothing happens": {testdump.Dump{}, nil},
+		"busy":            {testdump.Dump{Written: 5_000, Applied: 5_000}, nil},
+		"far behind":      {testdump.Dump{Written: 500_000, Applied: 1}, nil},
+		"stopped":         {testdump.Dump{Written: 1}, all},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if c := health.Assess(ofDump(t, test.dump, capture)); !slices.Equal(c.Partitions.Stopped, test.stopped) {
+				t.Errorf("%v are stopped: %s", c.Partitions.Stopped, c.Headline)
+			}
+		})
+	}
+}
+
+// A node that answers may have a metadata server that does not.
+func TestSilentMetadataServersDoNotCountAsAlive(t *testing.T) {
+	whole := string(testdump.Dump{}.Of(captureOf(t, "testdata/gray/disk-full-4-n3-restarted.txtar")))
+	for _, test := range []struct {
+		silent, without []cluster.NodeID
+		want            health.State
+	}{
+		{nil, nil, health.Works},
+		{[]cluster.NodeID{2}, nil, health.NoRedundancy},
+		{[]cluster.NodeID{2}, []cluster.NodeID{2}, health.NoRedundancy},
+		{[]cluster.NodeID{2}, []cluster.NodeID{1}, health.Undecided},
+		{[]cluster.NodeID{1, 2, 3}, nil, health.Undecided},
+	} {
+		dump := whole
+		for _, id := range test.silent {
+			dump = regexp.MustCompile(fmt.Sprintf(`"%d":\{"Ok":"[^"]*"\}`, id)).ReplaceAllString(dump, fmt.Sprintf(`"%d":{"Err":"connect timed out"}`, id))
+		}
+		s, err := load.Read("dump", fstest.MapFS{"a.json": {Data: []byte(dump)}}, "a.json")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := health.Assess(s, test.without...).Metadata; got.State != test.want {
+			t.Errorf("%v do not answer, without %v: %+v", test.silent, test.without, got)
+		}
+	}
+}
+
+// What a cluster costs grows with its nodes, and not with each two of them.
+func TestLargeClustersWithoutAnyConnection(t *testing.T) {
+	allocated := func(nodes int) uint64 {
+		var entries, rows, warnings []string
+		for id := 1; id <= nodes; id++ {
+			entries = append(entries, fmt.Sprintf(`[%d,{"Node":{"name":"n%[1]d","current_generation":[%[1]d,1],"roles":["worker"]}}]`, id))
+			rows = append(rows, fmt.Sprintf(`{"gen_node_id":"N%d:1","plain_node_id":"N%[1]d","state":"alive"}`, id))
+			warnings = append(warnings, fmt.Sprintf(`"N%d: timed out"`, id))
+		}
+		dump := fmt.Sprintf(`{"written_by":"1","nodes_config":{"version":1,"cluster_name":"c","nodes":[%s]},"tables":{"nodes":{"Ok":[%s]}},"warnings":[%s]}`,
+			strings.Join(entries, ","), strings.Join(rows, ","), strings.Join(warnings, ","))
+		s, err := load.Read("dump", fstest.MapFS{"a.json": {Data: []byte(dump)}}, "a.json")
+		if err != nil {
+			t.Fatal(err)
+		}
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		c := health.Assess(s)
+		runtime.ReadMemStats(&after)
+		if len(c.Impaired) < nodes/2 {
+			t.Errorf("%d of %d nodes are weak", len(c.Impaired), nodes)
+		}
+		return after.TotalAlloc - before.TotalAlloc
+	}
+	if few, many := allocated(500), allocated(2000); many > 8*few {
+		t.Errorf("500 nodes take %d KB, and 2,000 take %d KB", few>>10, many>>10)
+	}
+}

@@ -1,0 +1,80 @@
+package health_test
+
+import (
+	"io/fs"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"restate-lint/analyze/health"
+	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/wording"
+)
+
+// People capture by hand what they think of, at different times. Less is known then, and nothing else.
+func TestPartsOfCapturesSayNothingElse(t *testing.T) {
+	const status = ` NODE-ID  NAME  UPTIME   ROLES
+ N1:2     n1    7m 59s   admin
+ N2       n2    offline  admin
+ N3:1     n3    7m 58s   admin
+ N4:1     n4    7m 58s   worker
+`
+	whole := func(name string) bool { return name != "capture.json" }
+	for _, test := range []struct {
+		capture string
+		keep    func(name string) bool
+		change  []string // patterns, each with its replacement
+		want    string   // how the headline begins
+		silent  string
+	}{
+		{"faults-1.8.1-1-n2-killed", whole, nil, "N2 is dead.", "N2"},
+		{"faults-1.8.1-1-n2-killed", func(name string) bool { return strings.HasPrefix(name, "metadata/") }, nil, "N2 does not answer.", "N2"},
+		{"removed-node-1.7.12-0-before", whole, nil, "Any one node can be lost.", ""},
+		{"removed-node-1.7.12-0-before", func(name string) bool {
+			return whole(name) && !strings.Contains(name, "pp_epoch") && !strings.Contains(name, "sql-partition")
+		}, nil, "The capture does not show how the partitions are.", ""},
+		{"removed-node-1.7.12-0-before", whole, []string{ // the list of nodes was captured before N4 joined
+			`\[4,\{"Node".*?"worker_state":"active"\}\}\}\],`, "", `,"n4":4`, "", `"version":17,"cluster`, `"version":13,"cluster`,
+		}, "Any one node can be lost.", ""},
+		{"removed-node-1.7.12-0-before", whole, []string{`("name":"n[2-9]","roles":\[)"http-ingress",`, "$1"}, "Only N1 accepts requests.", ""},
+	} {
+		files := make(fstest.MapFS)
+		capture := captureOf(t, "testdata/captures/"+test.capture+".txtar")
+		err := fs.WalkDir(capture, ".", func(name string, entry fs.DirEntry, err error) error {
+			if err == nil && !entry.IsDir() && test.keep(name) {
+				data, err := fs.ReadFile(capture, name)
+				files[name] = &fstest.MapFile{Data: data}
+				return err
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !test.keep("restatectl/sql-nodes.json") {
+			files["status.txt"] = &fstest.MapFile{Data: []byte(status)}
+		}
+		for i := 0; i < len(test.change); i += 2 {
+			pattern, found := regexp.MustCompile(test.change[i]), false
+			for _, file := range files {
+				found = found || pattern.Match(file.Data)
+				file.Data = pattern.ReplaceAll(file.Data, []byte(test.change[i+1]))
+			}
+			if !found {
+				t.Errorf("%s: nothing like %s", test.capture, pattern)
+			}
+		}
+		var names []string
+		for name := range files {
+			names = append(names, name)
+		}
+		s, err := load.Read("c", files, names...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c := health.Assess(s); !strings.HasPrefix(c.Headline.String(), test.want) || wording.Joined(c.Unresponsive, ",") != test.silent || len(c.Impaired) > 0 {
+			t.Errorf("%s: want %q, got %q, silent %v, weak %v", test.capture, test.want, c.Headline, c.Unresponsive, c.Impaired)
+		}
+	}
+}

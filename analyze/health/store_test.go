@@ -1,0 +1,123 @@
+package health_test
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"golang.org/x/tools/txtar"
+
+	"restate-lint/analyze/health"
+	"restate-lint/internal/testing/testcluster"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+// networkSample is a capture of a cluster with a bad network, with files that it lacks, or that are changed.
+func networkSample(t *testing.T, name string, change func(files fstest.MapFS)) *snapshots.Snapshot {
+	t.Helper()
+	data, err := os.ReadFile("testdata/network/" + name + ".txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	archive, err := txtar.FS(txtar.Parse(data))
+	if err != nil {
+		t.Fatal(err)
+	}
+	changed := make(fstest.MapFS)
+	for _, file := range files(archive) {
+		content, err := fs.ReadFile(archive, file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		changed[file] = &fstest.MapFile{Data: content}
+	}
+	change(changed)
+	s, err := load.Read(name, changed, files(changed)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// N4 became a tombstone while it was a member of the metadata store. With N3 killed as well, the store had no leader: three of its four members are needed.
+func TestTheMetadataStoreSaysWhoItsMembersAre(t *testing.T) {
+	const servers = `Metadata service
+ NODE  STATUS  VERSION  LEADER  MEMBERS       APPLIED  COMMITTED  TERM  LOG-LENGTH  SNAP-INDEX  SNAP-SIZE
+ N1    Member  v5       N1      [N1,N2,N3,N4] 83       83         3     83          0           0 B
+`
+	s := networkSample(t, "removed-metadata-member-1-all-run", func(files fstest.MapFS) {
+		files["restatectl/metadata-servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
+	})
+	if now := health.Assess(s).Metadata; now.State != health.NoRedundancy || now.Members != 4 || now.Needed != 3 {
+		t.Errorf("the metadata store is %+v", now)
+	}
+	if said := health.Assess(s).Headline.String(); !strings.Contains(said, "N4 was removed, and still counts in the metadata store.") {
+		t.Errorf("the headline is %q", said)
+	}
+	if then := health.Assess(s, 3).Metadata; then.State != health.Stopped {
+		t.Errorf("without N3 it is %+v", then)
+	}
+}
+
+// N1 does not reach etcd, and the others do. When N2 was killed, the partitions that it led did not go on through N1.
+func TestNodesWithoutTheMetadataStoreTakeOverNothing(t *testing.T) {
+	answeredAfter := func(n1Seconds string) *snapshots.Snapshot {
+		return networkSample(t, "etcd-cut-off-from-n1", func(files fstest.MapFS) {
+			var answers strings.Builder
+			for node, seconds := range map[string]string{"N1": n1Seconds, "N2": "0", "N3": "0"} {
+				answers.WriteString(`{"command":"restatectl metadata get --key nodes_config","at":"2026-12-23T04:00:00Z","through":"` + node + `","exit":0,"seconds":` + seconds + "},")
+			}
+			files["capture.json"].Data = bytes.Replace(files["capture.json"].Data, []byte(`"asked":[`), []byte(`"asked":[`+answers.String()), 1)
+		})
+	}
+	if reached := health.Assess(answeredAfter("0")); reached.Headline.String() != "Any one node can be lost." {
+		t.Errorf("all nodes reach etcd: %s", reached.Headline)
+	}
+	s := answeredAfter("13")
+	now := health.Assess(s)
+	if len(now.Impaired) != 1 || now.Impaired[0].Node != 1 || now.Impaired[0].Fault != health.NoStore {
+		t.Errorf("weak are %+v", now.Impaired)
+	}
+	if then := health.Assess(s, 2); !slices.Equal(then.Partitions.Stopped, []cluster.PartitionID{1, 3}) {
+		t.Errorf("without N2, partitions %v stop, and %v are undecided", then.Partitions.Stopped, then.Partitions.Undecided)
+	}
+}
+
+// In a large cluster with many cuts, nobody tries what each of them means for each partition.
+func TestManyCutsInALargeCluster(t *testing.T) {
+	const nodes = 200
+	made := testcluster.Cluster{Nodes: nodes, Logs: 64}.FS().(fstest.MapFS)
+	var rows, asked []string
+	for by := 1; by <= nodes; by++ {
+		var missed []string
+		for of := 1; of <= nodes; of++ {
+			state := "alive"
+			if of == by+1 || of == by-1 {
+				state, missed = "dead", append(missed, fmt.Sprintf("WARNING (partial results): N%d: External error: tcp connect error", of))
+			}
+			rows = append(rows, fmt.Sprintf(`{"seen_by":"N%d","plain_node_id":"N%d","gen_node_id":"N%d:1","state":%q}`, by, of, of, state))
+		}
+		asked = append(asked, fmt.Sprintf(`{"command":"restatectl sql --json SELECT 'N%d' AS reached_by, count(*) FROM config","at":"2026-12-23T02:39:16Z","exit":0,"seconds":1,"error":%q}`,
+			by, strings.Join(missed, " ")))
+	}
+	made["seen.json"] = &fstest.MapFile{Data: []byte("[" + strings.Join(rows, ",\n") + "]")}
+	made["capture.json"] = &fstest.MapFile{Data: []byte(`{"captured_at":"2026-12-23T02:39:15Z","node":"N1","asked":[` + strings.Join(asked, ",\n") + "]}")}
+	s, err := load.Read("large", made, files(made)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var c *health.Status
+	if made := testing.AllocsPerRun(1, func() { c = health.Assess(s) }); made > 10*nodes*nodes {
+		t.Errorf("it takes %.0f allocations", made)
+	}
+	if len(c.Impaired) < nodes/2 || c.Service == health.Working {
+		t.Errorf("%d nodes miss each other: %s", len(c.Impaired), c.Headline)
+	}
+}

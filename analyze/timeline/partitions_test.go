@@ -1,0 +1,82 @@
+package timeline_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"restate-lint/analyze/timeline"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/serverlog"
+	"restate-lint/snapshots/text"
+)
+
+// readLog reads the lines of n1, each with the seconds at which it was written.
+func readLog(t *testing.T, lines ...string) []*serverlog.Log {
+	t.Helper()
+	return readLogOf(t, 1, lines...)
+}
+
+func readLogOf(t *testing.T, node int, lines ...string) []*serverlog.Log {
+	t.Helper()
+	joined := fmt.Sprintf("0 INFO restate_node: My Node ID is N%d:1 node_name=n%[1]d cluster_name=c", node)
+	var log strings.Builder
+	for _, line := range append([]string{joined}, lines...) {
+		seconds, rest, _ := strings.Cut(line, " ")
+		after, err := time.ParseDuration(seconds + "s")
+		if err != nil {
+			t.Fatal(err)
+		}
+		log.WriteString(time.Date(2026, 12, 22, 7, 0, 0, 0, time.UTC).Add(after).Format("2006-01-02T15:04:05.000000Z") + "  " + rest + "\n")
+	}
+	logs, err := serverlog.Read(text.FromBytes(fmt.Sprintf("n%d.log", node), []byte(log.String())))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return serverlog.Merge(logs)
+}
+
+const (
+	leads = "10 INFO restate_worker::partition::leadership: Processor became leader of epoch e2 partition_id=0"
+	froze = "40 WARN restate_node::failure_detector: Severe lag (19.5s) was detected in failure detector internal timer"
+)
+
+// A node that stood still leads again at once if nobody replaced it.
+func TestFrozenLeaderGoesOnLeading(t *testing.T) {
+	p := timeline.New(readLog(t, leads, froze, "90 INFO restate_worker: Rebalancing the memory budget")).Partitions[0]
+	if len(p.Silent) != 1 || p.Silent[0].To-p.Silent[0].From != 19500*serverlog.Millisecond {
+		t.Errorf("got %+v", p.Silent)
+	}
+}
+
+// Without the log of the new leader nobody knows when it began.
+func TestLeaderThatIsOnlyHeardOf(t *testing.T) {
+	p := timeline.New(readLog(t, leads, froze,
+		"41 INFO restate_worker::partition::leadership: Every reign must end. Spent 31s as leader. Conceding to N3:1 at epoch e3 partition_id=0")).Partitions[0]
+	if len(p.Silent) != 0 || len(p.Unknown) == 0 || p.Unknown[0].From.UTC().Second() != 20 {
+		t.Errorf("silent: %+v, unknown: %+v", p.Silent, p.Unknown)
+	}
+}
+
+// Servers up to 1.7.2 do not say who leads, but the order of the replicas does.
+func TestReplicasTellTheLeader(t *testing.T) {
+	for release, leads := range map[string]string{"1.6.2": "[N1, N2]", "1.7.2": "[N2, N1]", "1.7.12": "neither"} {
+		for _, replicas := range []string{"[N1, N2]", "[N2, N1]"} {
+			logs := readLog(t, froze, "45 INFO restate_admin: Transitioned from partition configuration v1 to v2 partition_id=0 old_replica_set="+replicas+" new_replica_set=[N2, N3]")
+			logs[0].Processes[0].Release, _ = cluster.ParseRelease(release)
+			if silent := timeline.New(logs).Partitions[0].Silent; len(silent) == 1 != (replicas == leads) {
+				t.Errorf("%s, %s: %+v", release, replicas, silent)
+			}
+		}
+	}
+}
+
+// It does not matter who led a partition if no node runs.
+func TestNothingAnswersWhenTheOnlyServerHasStopped(t *testing.T) {
+	got := timeline.New(readLog(t, "20 INFO restate_server::signal: Received signal, starting shutdown. signal=SIGTERM",
+		"20.1 INFO restate_worker: Partition processor stopped partition_id=0"))
+	if got.Headline != "Partition 0 has not answered since 07:00:20." {
+		t.Error(got.Headline)
+	}
+}

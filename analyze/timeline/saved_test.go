@@ -1,0 +1,46 @@
+package timeline_test
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"restate-lint/analyze/timeline"
+	"restate-lint/internal/testing/testincident"
+	"restate-lint/snapshots/load"
+)
+
+// Tools put times, names or JSON around lines, turn them round, cut them up or take them apart. The story stays the same.
+func TestSavedLogsTellTheSameStory(t *testing.T) {
+	const saved = "../../snapshots/testdata/saved-logs/"
+	content, err := os.ReadFile(saved + "truth.json")
+	var truths map[string]testincident.Truth
+	if err == nil {
+		err = json.Unmarshal(content, &truths)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, how := range []string{
+		"journalctl-export/pretty", "journalctl-one-host/compact", "logrotate/json", "otel-file/json", "podman-logs-names/pretty", "rsyslog/pretty",
+		"rsyslog-imfile/json", "pm2-json/pretty", "stern-json/pretty", "svlogd/compact", "victorialogs-jsonline/json", "victorialogs-syslog/pretty",
+	} {
+		t.Run(how, func(t *testing.T) {
+			logs, _, err := load.ReadAll(nil, saved+"logs.tar.zst/"+how)
+			if err != nil {
+				t.Fatal(err)
+			}
+			truth, got := truths[filepath.Base(how)], timeline.New(logs)
+			for i := range got.Partitions { // the servers were stopped soon after
+				got.Partitions[i].Silent = slices.DeleteFunc(got.Partitions[i].Silent, func(s timeline.Interval) bool { return s.To == 0 })
+			}
+			truth.Check(t, got, true, 1500*time.Millisecond)
+			if len(got.Nodes) != 3 {
+				t.Errorf("found %d nodes", len(got.Nodes))
+			}
+		})
+	}
+}

@@ -1,0 +1,268 @@
+package config_test
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/golden/config"
+	"restate-lint/rules"
+	"restate-lint/snapshots"
+)
+
+const whole = `# everything that can be said
+version: 1
+profile: nightly
+rules:
+  ghost-node: off
+  deployment-address-local: note
+  log-not-trimmed:
+    severity: error
+    options: {max-segments: 100}
+  node-keeps-restarting:
+    options:
+      times-others: 5
+      min-starts: 7
+profiles:
+- name: nightly
+  summary: what the job looks at
+  rules: ["*"]
+  skip: [node-keeps-restarting, snapshot-*]
+  documents: [nodes_config, pp_epoch_N]
+  fail_on: never
+  show: warning
+  require_complete: true
+- name: plain
+  summary: everything
+suppressions:
+- rule: nodeset-*
+  entity: log/*/segment/*/node/N4
+  snapshot: prod-*
+  reason: >
+    N4 was drained
+    before
+  owner: storage
+  expires: 2027-01-31
+- {rule: "*", entity: "**/node/N5", reason: known}
+`
+
+func TestParse(t *testing.T) {
+	file, err := config.Parse("f", []byte(whole))
+	if err != nil {
+		t.Fatal(err)
+	}
+	at := func(line, column int) config.Position { return config.Position{Line: line, Column: column} }
+	want := &config.File{
+		Name:    "f",
+		Version: 1,
+		Profile: config.Value[string]{Is: "nightly", Position: at(3, 10)},
+		Rules: map[string]config.Value[config.Rule]{
+			"ghost-node":               {Position: at(5, 15), Is: config.Rule{Severity: "off"}},
+			"deployment-address-local": {Position: at(6, 29), Is: config.Rule{Severity: "note"}},
+			"log-not-trimmed":          {Position: at(8, 5), Is: config.Rule{Severity: "error", Options: map[string]int64{"max-segments": 100}}},
+			"node-keeps-restarting":    {Position: at(11, 5), Is: config.Rule{Options: map[string]int64{"min-starts": 7, "times-others": 5}}},
+		},
+		Profiles: []config.Value[analyze.Profile]{
+			{Position: at(15, 3), Is: analyze.Profile{Name: "nightly", Summary: "what the job looks at", Rules: []string{"*"}, Skip: []string{"node-keeps-restarting", "snapshot-*"},
+				Documents: []snapshots.Kind{snapshots.NodesConfig, snapshots.EpochMetadata}, FailOn: "never", Show: "warning", RequireComplete: true}},
+			{Position: at(23, 3), Is: analyze.Profile{Name: "plain", Summary: "everything", FailOn: "error", Show: "note"}},
+		},
+		Suppressions: []config.Value[config.Suppression]{
+			{Position: at(26, 3), Is: config.Suppression{Rule: "nodeset-*", Entity: "log/*/segment/*/node/N4", Capture: "prod-*", Reason: "N4 was drained before", Owner: "storage", Expires: "2027-01-31"}},
+			{Position: at(34, 3), Is: config.Suppression{Rule: "*", Entity: "**/node/N5", Reason: "known"}},
+		},
+	}
+	if !reflect.DeepEqual(file, want) {
+		t.Errorf("got  %+v\nwant %+v", file, want)
+	}
+	if file.FindProfile("nightly") != &file.Profiles[0].Is || file.FindProfile("ci") != analyze.FindProfile("ci") || file.FindProfile("none") != nil {
+		t.Error("a profile is not found, or one that is not there")
+	}
+	settings := file.Settings()
+	if s := settings["node-keeps-restarting"]; s.Severity != 0 || s.Options["min-starts"] != 7 || s.Options["times-others"] != 5 {
+		t.Errorf("got %+v", s)
+	}
+	if s := settings["log-not-trimmed"]; s.Severity != lint.Error {
+		t.Errorf("got %+v", s)
+	}
+	if !file.Off("ghost-node") || file.Off("log-not-trimmed") || file.Off("trim-gap") {
+		t.Error("the wrong rules are off")
+	}
+}
+
+// How lines end, and whether the file says in which order bytes come, changes nothing.
+func TestParseReadsEveryLayout(t *testing.T) {
+	want, err := config.Parse("f", []byte(whole))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, text := range map[string]string{
+		"CRLF":            strings.ReplaceAll(whole, "\n", "\r\n"),
+		"byte order mark": "\ufeff" + whole,
+		"no last newline": strings.TrimSuffix(whole, "\n"),
+		"marked document": whole + "...\n",
+	} {
+		got, err := config.Parse("f", []byte(text))
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+		} else if !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}
+
+func TestTheZeroConfigurationChangesNothing(t *testing.T) {
+	var none config.File
+	if none.Off("trim-gap") || len(none.Settings()) != 0 || none.FindProfile("ci") == nil {
+		t.Error("no file is not the same as an empty one")
+	}
+	for name, text := range map[string][]byte{"starter": config.Starter, "empty sections": []byte("version: 1\nrules:\nprofiles:\nsuppressions:\n")} {
+		file, err := config.Parse("f", text)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if !reflect.DeepEqual(file, &config.File{Name: "f", Version: 1}) {
+			t.Errorf("%s: it says %+v", name, file)
+		}
+	}
+}
+
+// uncommented is the starter with everything that stands there as a comment in force.
+func uncommented() []byte {
+	lines := strings.Split(string(config.Starter), "\n")
+	body := false
+	for i, line := range lines {
+		body = body || line == "version: 1"
+		indent := line[:len(line)-len(strings.TrimLeft(line, " "))]
+		rest, isComment := strings.CutPrefix(strings.TrimLeft(line, " "), "# ")
+		if body && isComment && (indent != "" || strings.HasPrefix(rest, "profile: ")) {
+			lines[i] = indent + rest
+		}
+	}
+	return []byte(strings.Join(lines, "\n"))
+}
+
+func TestWhatTheStarterSaysInCommentsIsRight(t *testing.T) {
+	file, err := config.Parse("f", uncommented())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if file.Profile.Is == "" || len(file.Rules) != 3 || len(file.Profiles) != 1 || len(file.Suppressions) != 1 || file.Suppressions[0].Is.Expires == "" {
+		t.Errorf("got %+v", file)
+	}
+}
+
+// Each archive in testdata/wrong is a configuration that is wrong, and the messages about it.
+func TestWhatIsWrongIsSaidWithItsPlace(t *testing.T) {
+	paths, err := filepath.Glob("testdata/wrong/*.txtar")
+	if err != nil || len(paths) == 0 {
+		t.Fatal(err, "no cases")
+	}
+	for _, path := range paths {
+		t.Run(strings.TrimSuffix(filepath.Base(path), ".txtar"), func(t *testing.T) {
+			archive, err := txtar.ParseFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			_, err = config.Parse("my.yaml", archive.Files[0].Data)
+			if err == nil {
+				t.Fatal("it is accepted")
+			}
+			if update() {
+				archive.Files = append(archive.Files[:1], txtar.File{Name: "problems", Data: []byte(err.Error() + "\n")})
+				if err := os.WriteFile(path, txtar.Format(archive), 0o600); err != nil {
+					t.Fatal(err)
+				}
+				return
+			}
+			if got, want := err.Error()+"\n", string(archive.Files[1].Data); got != want {
+				t.Errorf("got:\n%s\nwant:\n%s", got, want)
+			}
+		})
+	}
+}
+
+func TestTextsAreKeptAsWritten(t *testing.T) {
+	for _, text := range []string{"1_0", "1.10", "0012", "0x1F", "+5", "1e3"} {
+		file, err := config.Parse("f", []byte("version: 1\nsuppressions:\n- {rule: '*', entity: "+text+", reason: "+text+", owner: '"+text+"'}\n"))
+		if err != nil {
+			t.Fatal(text, err)
+		}
+		if s := file.Suppressions[0].Is; s.Entity != text || s.Reason != text || s.Owner != text {
+			t.Errorf("%s: got %+v", text, s)
+		}
+	}
+}
+
+func TestProblemsAreValues(t *testing.T) {
+	_, err := config.Parse("my.yaml", []byte("version: 1\nrules: {x: off}\nprofile: none\n"))
+	all, ok := err.(interface{ Unwrap() []error })
+	if !ok || len(all.Unwrap()) != 2 {
+		t.Fatalf("got %#v", err)
+	}
+	var first *config.Problem
+	if !errors.As(all.Unwrap()[0], &first) || first.File != "my.yaml" || first.Line != 2 {
+		t.Errorf("got %+v", first)
+	}
+}
+
+func TestWhatIsNotTextIsRefused(t *testing.T) {
+	for want, text := range map[string][]byte{
+		"is not UTF-8":          []byte("version: 1 # \xff"),
+		"is larger than":        bytes.Repeat([]byte("#\n"), 200<<10),
+		"is empty":              {},
+		"nested too deeply":     bytes.Repeat([]byte("["), 50<<10),
+		"merge-conflict marker": []byte("version: 1\n<<<<<<< HEAD\nprofile: ci\n=======\n>>>>>>> theirs\n"),
+	} {
+		if _, err := config.Parse("f", text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+	_, err := config.Parse("f\x1b[2J", []byte("version: \x1b[2J1\n"))
+	if err == nil || strings.ContainsRune(err.Error(), '\x1b') {
+		t.Errorf("got %q", err)
+	}
+}
+
+func FuzzParse(f *testing.F) {
+	f.Add([]byte(whole))
+	f.Add(config.Starter)
+	f.Add(uncommented())
+	paths, _ := filepath.Glob("testdata/wrong/*.txtar")
+	for _, path := range paths {
+		if archive, err := txtar.ParseFile(path); err == nil {
+			f.Add(archive.Files[0].Data)
+		}
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		file, err := config.Parse("f", text)
+		if err != nil {
+			message := err.Error()
+			if message == "" || strings.Trim(message, "\x1b\x07\x00\u202e") != message {
+				t.Errorf("got %q", message)
+			}
+			return
+		}
+		for _, s := range file.Suppressions {
+			if s.Is.Reason == "" || s.Line == 0 {
+				t.Errorf("a suppression without reason or line: %+v", s)
+			}
+			s.Is.Matches("snapshot", "nodeset-removed-node", "log/0/segment/1/node/N4")
+		}
+		for id, rule := range file.Rules {
+			for name, value := range rule.Is.Options {
+				if option := rules.Find(id).Option(name); value < option.Min || value > option.Max {
+					t.Errorf("%s: %s is %d", id, name, value)
+				}
+			}
+		}
+	})
+}

@@ -1,0 +1,38 @@
+package config_test
+
+import (
+	"fmt"
+	"log"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/golden/config"
+	"restate-lint/rules"
+	"restate-lint/snapshots/load"
+)
+
+// A test of one's own dump that heeds the configuration of the command line.
+func Example() {
+	snapshot, err := load.Open("../../snapshots/testdata/captures/removed-node-1.7.12/4-tombstone")
+	if err != nil {
+		log.Fatal(err)
+	}
+	file, err := config.Read("testdata/example.yaml", "example.yaml")
+	if err != nil {
+		log.Fatal(err)
+	}
+	rule := []*lint.Rule{rules.Find("nodeset-removed-node")}
+	for _, today := range []string{"2027-01-31", "2027-02-01"} {
+		result := analyze.Check(snapshot, rule, analyze.Options{Settings: file.Settings()})
+		account := config.NewAccount(file, today)
+		account.Apply(result)
+		fmt.Println(today, analyze.NewReport("1", result).Summary.Suppressed, "suppressed")
+		for _, remark := range account.Remarks() {
+			fmt.Println(remark)
+		}
+	}
+	// Output:
+	// 2027-01-31 6 suppressed
+	// 2027-02-01 0 suppressed
+	// example.yaml:8: the suppression of nodeset-* at log/*/segment/*/node/N4 expired on 2027-01-31, and 6 findings count again
+}

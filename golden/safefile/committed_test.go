@@ -1,0 +1,121 @@
+package safefile_test
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"restate-lint/golden/safefile"
+)
+
+func TestConflictsAreFoundInAnyLineEnding(t *testing.T) {
+	for text, want := range map[string]int{
+		"a\n<<<<<<< HEAD\n":             2,
+		"a\r\n\r\n=======\r\n":          3,
+		">>>>>>>":                       1,
+		"||||||| base\n":                1,
+		"<<<<<<<<":                      0,
+		"  <<<<<<< HEAD\n":              0,
+		"======= and more\n\"=======\"": 0,
+	} {
+		if got := safefile.ConflictLine([]byte(text)); got != want {
+			t.Errorf("%q: line %d, want %d", text, got, want)
+		}
+	}
+}
+
+func directory(t *testing.T) (*os.Root, string) {
+	t.Helper()
+	dir := t.TempDir()
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = root.Close() })
+	return root, dir
+}
+
+func TestReadIsBounded(t *testing.T) {
+	root, dir := directory(t)
+	if err := os.WriteFile(filepath.Join(dir, "file"), bytes.Repeat([]byte("x"), 1<<20+1), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if text, err := safefile.Read(root, "file", 1<<20+1); err != nil || len(text) != 1<<20+1 {
+		t.Error(len(text), err)
+	}
+	if _, err := safefile.Read(root, "file", 1<<20); err == nil || !strings.Contains(err.Error(), "more than 1024 KiB") {
+		t.Error(err)
+	}
+	if _, err := safefile.Read(root, "none", 1); !errors.Is(safefile.Reason(err), fs.ErrNotExist) {
+		t.Error(err)
+	}
+	if _, err := safefile.Read(root, "../../internal/file", 1); err == nil || strings.Contains(safefile.Reason(err).Error(), "parent") {
+		t.Error(safefile.Reason(err))
+	}
+}
+
+func TestWriteKeepsPermissionsAndHeedsThem(t *testing.T) {
+	root, dir := directory(t)
+	path := filepath.Join(dir, "file")
+	for _, mode := range []fs.FileMode{0o640, 0o600} {
+		if err := os.WriteFile(path, nil, mode); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Chmod(path, mode); err != nil {
+			t.Fatal(err)
+		}
+		if err := safefile.Write(root, "file", []byte("new"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		info, err := os.Stat(path)
+		if err != nil || info.Mode() != mode {
+			t.Errorf("%v became %v, %v", mode, info.Mode(), err)
+		}
+	}
+	if err := os.Chmod(path, 0o400); err != nil {
+		t.Fatal(err)
+	}
+	if err := safefile.Write(root, "file", []byte("newer"), 0o600); err == nil || err.Error() != "is read-only" {
+		t.Error(err)
+	}
+	if text, err := os.ReadFile(path); err != nil || string(text) != "new" {
+		t.Errorf("%s, %v", text, err)
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil || len(entries) != 1 || entries[0].Name() != "file" {
+		t.Error(entries, err)
+	}
+}
+
+func TestADirectoryIsNotReplaced(t *testing.T) {
+	root, dir := directory(t)
+	if err := os.Mkdir(filepath.Join(dir, "file"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := safefile.Write(root, "file", nil, 0o600); err == nil {
+		t.Error("a directory was replaced")
+	}
+	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 1 {
+		t.Error(entries, err)
+	}
+}
+
+func TestWhatIsNoFileStays(t *testing.T) {
+	root, dir := directory(t)
+	socket, err := net.Listen("unix", filepath.Join(dir, "socket"))
+	if err != nil {
+		t.Skip(err)
+	}
+	defer func() { _ = socket.Close() }()
+	if err := safefile.Write(root, "socket", []byte("x"), 0o600); err == nil || err.Error() != "is not a regular file" {
+		t.Error(err)
+	}
+	if info, err := os.Lstat(filepath.Join(dir, "socket")); err != nil || info.Mode().IsRegular() {
+		t.Errorf("it was replaced: %v", err)
+	}
+}

@@ -1,0 +1,32 @@
+package redact_test
+
+import (
+	"testing"
+	"testing/fstest"
+
+	"golang.org/x/tools/txtar"
+
+	"restate-lint/internal/redact"
+	"restate-lint/internal/testing/testdump"
+	"restate-lint/snapshots/load"
+)
+
+// A dump has reports of nodes in protobuf, as texts.
+func TestDumpsAreRedacted(t *testing.T) {
+	archive, err := txtar.ParseFile("../../analyze/health/testdata/gray/disk-full-4-n3-restarted.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	capture, err := txtar.FS(archive)
+	if err != nil {
+		t.Fatal(err)
+	}
+	files := fstest.MapFS{"restate-status.json": {Data: testdump.Dump{}.Of(capture)}}
+	redacted, err := redact.New(load.Capture{Name: "dump", FS: files, Files: []string{"restate-status.json"}}, "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(redacted.Files) != 2 {
+		t.Errorf("%d files", len(redacted.Files))
+	}
+}

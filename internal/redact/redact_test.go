@@ -1,0 +1,219 @@
+package redact_test
+
+import (
+	"bytes"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"pgregory.net/rapid"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/internal/redact"
+	"restate-lint/rules"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/load"
+)
+
+// captures are real ones, also of databases, and of a bucket with documents in bilrost.
+func captures(t *testing.T) []load.Capture {
+	t.Helper()
+	found, err := load.Find("../../snapshots/testdata/captures/...", "../../snapshots/testdata/outage.tar.gz",
+		"../../snapshots/testdata/stores/...", "../../snapshots/internal/objectstore/testdata/bucket")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return found
+}
+
+func textOf(c *redact.Capture) string {
+	var text strings.Builder
+	for _, f := range c.Files {
+		text.WriteString(f.Name + "\n" + string(f.Content))
+	}
+	return text.String()
+}
+
+// New itself proves that the reports are the same.
+func TestNoNameOfAClusterIsLeft(t *testing.T) {
+	for _, capture := range captures(t) {
+		t.Run(capture.Name, func(t *testing.T) {
+			redacted, err := redact.New(capture, "test")
+			if err != nil {
+				t.Fatal(err)
+			}
+			s, err := capture.Read()
+			if err != nil {
+				t.Fatal(err)
+			}
+			names := []snapshots.Untrusted{s.ClusterName()}
+			for _, service := range s.Registry.Services() {
+				names = append(names, service.Name)
+			}
+			for _, name := range names {
+				if name != "" && strings.Contains(textOf(redacted), string(name)) {
+					t.Errorf("%s is left", name)
+				}
+			}
+		})
+	}
+}
+
+// Whatever stands in a text, it does not come out: only words that the program knows do.
+func TestMarkersNeverComeOut(t *testing.T) {
+	inString := regexp.MustCompile(`"[^"\\]*"`)
+	all := captures(t)
+	rapid.Check(t, func(t *rapid.T) {
+		texts, _, err := rapid.SampledFrom(all).Draw(t, "capture").Texts()
+		if err != nil {
+			t.Fatal(err)
+		}
+		marker := rapid.StringMatching(`[a-z]{2}[0-9][A-Z][a-z0-9]{6,20}`).Draw(t, "marker")
+		file := rapid.IntRange(0, len(texts)-1).Draw(t, "file")
+		content := texts[file].Content
+		if places := inString.FindAllIndex(content, -1); len(places) > 0 {
+			at := rapid.SampledFrom(places).Draw(t, "place")
+			text := marker
+			if rapid.Bool().Draw(t, "within") {
+				text = string(content[at[0]+1:at[1]-1]) + rapid.SampledFrom([]string{"", " ", "-", "_", "/", ".", "@", "://", "\\n"}).Draw(t, "behind") + marker
+			}
+			texts[file].Content = slices.Concat(content[:at[0]+1], []byte(text), content[at[1]-1:])
+		}
+		archive, err := redact.Archive(texts)
+		if err != nil {
+			t.Fatal(err)
+		}
+		found, err := load.FindWith(bytes.NewReader(archive), "-")
+		if err != nil || len(found) != 1 {
+			t.Skip("no capture any more")
+		}
+		redacted, err := redact.New(found[0], "test")
+		if err == nil && strings.Contains(strings.ToLower(textOf(redacted)), strings.ToLower(marker)) {
+			t.Errorf("%s came out", marker)
+		}
+	})
+}
+
+// What is left of a capture still gives the finding, fits into a message, and is a case for the tests of the rule. It has nothing that the shared capture has not.
+func TestSmallCapturesGiveTheSameFinding(t *testing.T) {
+	for _, capture := range captures(t) {
+		t.Run(capture.Name, func(t *testing.T) {
+			redacted, err := redact.New(capture, "test")
+			if err != nil {
+				t.Fatal(err)
+			}
+			s, err := capture.Read()
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, f := range analyze.Check(s, rules.All(), analyze.Options{}).Findings {
+				if f.Severity != lint.Error {
+					continue
+				}
+				small, err := redacted.Minimize(f.Rule)
+				if err != nil || len(small) > 8<<10 || !bytes.Contains(small, []byte("\n-- want --\nerror "+f.Rule+"@")) {
+					t.Errorf("%s: %d bytes, %v:\n%.2000s", f.Rule, len(small), err, small)
+				}
+				shared := textOf(redacted)
+				files, _, _ := bytes.Cut(small, []byte("\n-- want --\n"))
+				for _, value := range regexp.MustCompile(`"[^"\\]*"`).FindAll(files, -1) {
+					if !strings.Contains(shared, string(value)) {
+						t.Errorf("%s is not in the shared capture", value)
+					}
+				}
+				break
+			}
+		})
+	}
+}
+
+// What people have in their files. None of the secrets may come out, and the capture must not be refused.
+func TestWhatPeopleHaveInTheirFiles(t *testing.T) {
+	files := map[string]string{
+		"nodes_config.json": `{"version":4,"cluster_name":"Campaign","name_lookup":{"acme-db-1":1},"nodes":[[1,{"Node":{"name":"acme-db-1","address":"http://10-0-3-17.acme.pod.cluster.local:5122/","binary_version":"1.9.0-rc.1","current_generation":[1,1],"location":"eu-central.a","roles":["worker","admin"]}}]]}`,
+		"schema_registry.json": `{"version":1,"deployments_v2":[{"id":"dp_13qJM9hFjpdqxfsNyJLtTrP","ty":{"Http":{"address":"https://peter:83920174@203.0.113.7.nip.io:9080/?token=83920175"}},
+			"delivery_options":{"additional_headers":{"X-Acme-Token":"abc","x-n":83920176}},"supported_protocol_versions":{"start":5,"end":7},
+			"services":[{"name":"Budget","revision":1,"public":true,"handlers":[{"name":"greet"}]}]}],
+			"subscriptions":[{"id":"sub_12345678901234567890","source":"kafka://x/y","sink":{"Invocation":{"event_invocation_target_template":{"Service":{"name":"Budget","handler":"greet"}}}},
+			"metadata":{"sasl.password":"83920177"}}],"kafka_clusters":{"orders":{"properties":{"ssl.key.password":83920178}}}}`,
+		"pp_epoch_0.json": `{"version":3,"epoch":2,"leader_metadata":{"partition_id":0,"node_id":[1,1]},"placement_policy":{"freeze":{"reason":"Target budget review of customer 4711815"}}}`,
+		"restate.toml": "cluster-name = \"Campaign\"\nrocksdb-total-memroy-size = \"6GB\"\naws-session-token = \"\"\"\n83920179\n83920180\"\"\"\n" +
+			"# 2025-03-04 203.0.113.7:5122 is the node of Anna, +49 170 5551234, card 4111 1111 1111 1111\n# net 2001:db8:aa:bb::/64, gateway 2001:db8:aa:bb::1, 10.244.3.7-5122, mac 02:42:ac:1f:9b:07\n" +
+			"[metadata-client]\nbackoff-policy = { type = \"exponential\", initial-interval = \"100ms\", factor = 2.0 }\n[worker]\ninitial-interval = \"10ms\"\n",
+		"n1.log": `{"timestamp":"2026-12-22T07:19:37.345291Z","level":"INFO","fields":{"message":"Starting Restate Server 1.8.1 (20efb1b x86_64-unknown-linux-musl 2026-10-21)","node_name":"acme-db-1"},"target":"restate_server"}
+{"timestamp":"2026-12-22T07:19:38.345291Z","level":"WARN","fields":{"message":"Something about arn:aws:iam::839201810000:role/acme, \\x61\\x63\\x6d\\x65 %61%63%6d%65 password=83920182"},"target":"restate_server"}
+`,
+	}
+	redacted := redactedFiles(t, files)
+	out := drawn.ReplaceAllString(strings.ToLower(textOf(redacted)), "name")
+	for _, secret := range []string{
+		"839201", "acme", "campaign", "budget", "peter", "anna", "customer", "203.0.113", "10-0-3", "10.244", "2001:db8", "02:42", "4111", "5551234", "eu-central", "x61", "%61", "orders",
+	} {
+		if i := strings.Index(out, secret); i >= 0 {
+			t.Errorf("%q came out: …%s…", secret, out[max(i-60, 0):min(i+60, len(out))])
+		}
+	}
+}
+
+// drawn matches a replacement, whose digits may be those of a secret by chance.
+var drawn = regexp.MustCompile(`\b(name|node|host|cluster|service|handler|secret)\d{6}\b`)
+
+func redactedFiles(t *testing.T, files map[string]string) *redact.Capture {
+	t.Helper()
+	capture := load.Capture{Name: "capture", Files: slices.Sorted(maps.Keys(files))}
+	held := fstest.MapFS{}
+	for name, content := range files {
+		held[name] = &fstest.MapFile{Data: []byte(content)}
+	}
+	capture.FS = held
+	redacted, err := redact.New(capture, "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return redacted
+}
+
+const oneNode = `{"version":4,"cluster_name":"c","name_lookup":{"n1":1},"nodes":[[1,{"Node":{"name":"n1","address":"http://n1:5122/","current_generation":[1,1],"roles":["worker"]}}]]}`
+
+// Replacements that follow from the capture would let anybody try out passwords, until the same ones come out.
+func TestReplacementsDoNotFollowFromTheCapture(t *testing.T) {
+	files := map[string]string{"nodes_config.json": oneNode}
+	if one, other := redactedFiles(t, files), redactedFiles(t, files); maps.Equal(one.Names, other.Names) {
+		t.Errorf("twice %v", one.Names)
+	}
+}
+
+// A server that does not start is a good reason to share a capture, whatever it says.
+func TestServersThatFailCanBeShared(t *testing.T) {
+	for _, why := range []string{"the table of acme is odd", "node has been preempted by acme"} {
+		log := ""
+		for _, at := range []string{"2026-12-22T07:19:3", "2026-12-22T07:19:5"} {
+			log += at + `7.345291Z  INFO restate_server: Starting Restate Server 1.8.1 (20efb1b) node_name="n1"` + "\n" +
+				at + "8.345291Z ERROR restate_server: Restate application failed error=" + why + "\n"
+		}
+		if out := textOf(redactedFiles(t, map[string]string{"nodes_config.json": oneNode, "logs/n1.log": log})); strings.Contains(out, "acme") {
+			t.Error(out)
+		}
+	}
+}
+
+func TestADocumentThatIsTooLargeStaysSo(t *testing.T) {
+	large := strings.Replace(oneNode, "{", `{"notes":"`+strings.Repeat("x", 8<<20)+`",`, 1)
+	if size := len(redactedFiles(t, map[string]string{"nodes_config.json": large}).Files[0].Content); size != len(large) {
+		t.Errorf("%d bytes became %d", len(large), size)
+	}
+}
+
+// A server binds to no name: with one in the place of its address, the shared capture would have a fault that the cluster has not.
+func TestAnIPAddressStaysOne(t *testing.T) {
+	for _, line := range []string{`bind-address = "10.1.2.3:5122"`, `bind-address = "[fd00::7]:5122"`, `bind-ip = "10.1.2.3"`, `bind-ip = "fd00::7"`} {
+		out := textOf(redactedFiles(t, map[string]string{"restate.toml": "cluster-name = \"c\"\n" + line + "\n"}))
+		if !regexp.MustCompile(`'240(\.\d+){3}(:5122)?'`).MatchString(out) {
+			t.Errorf("%s became %s", line, out)
+		}
+	}
+}

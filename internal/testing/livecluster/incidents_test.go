@@ -1,0 +1,231 @@
+//go:build unix
+
+package livecluster
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"restate-lint/internal/testing/testincident"
+	"restate-lint/snapshots/cluster"
+)
+
+// TestIncidents breaks clusters in random ways while clients ask every partition all the time, and compares what the clients saw with what
+// `restate-lint timeline` makes of the logs. See eachTrial for its settings. There are two more:
+//
+//	SERVER     the release of the servers; one at random if it is not set
+//	INCIDENTS  a directory for the logs
+func TestIncidents(t *testing.T) {
+	eachTrial(t, func(t *testing.T, seed uint64) {
+		random := rand.New(rand.NewPCG(seed, 1))
+		server := []string{"1.6.2", "1.7.2", "1.7.12", "1.8.1"}[random.IntN(4)]
+		if chosen := os.Getenv("SERVER"); chosen != "" {
+			server = chosen
+		}
+		var settings []string
+		for _, format := range []string{"pretty", "json", "compact"} {
+			settings = append(settings, fmt.Sprintf("log-format = %q\n", format))
+		}
+		c := launchOn(newNetwork(t, seed), t, server, 3, settings, "--num-partitions", fmt.Sprint(partitions), "--log-replication", "2", "--partition-replication", "2")
+		c.WaitHealthy()
+		i := &incident{server: server, trial: &trial{T: t, Rand: random, Cluster: c, partitions: partitions, keys: make(map[uint64][]string)}, answers: make(map[uint64][]time.Time)}
+		i.Serve()
+		i.findKeys()
+		i.say("Restate %s", server)
+		i.run()
+	})
+}
+
+// An incident is a trial with clients that never stop asking.
+type incident struct {
+	*trial
+	server  string // its release
+	lock    sync.Mutex
+	answers map[uint64][]time.Time // when each partition answered
+}
+
+func (i *incident) run() {
+	done, asking := make(chan struct{}), sync.WaitGroup{}
+	for partition := range i.keys {
+		asking.Go(func() { i.watch(partition, done) })
+	}
+	time.Sleep(15 * time.Second)
+	for range 4 {
+		i.harm()
+		i.waitForAnswers()
+		time.Sleep(time.Duration(15+i.IntN(15)) * time.Second)
+	}
+	close(done)
+	asking.Wait()
+	i.compare()
+}
+
+// waitForAnswers waits until all partitions answer. After the loss of all nodes that takes old releases more than a minute, and a busy machine longer.
+func (i *incident) waitForAnswers() {
+	repaired := time.Now()
+	for time.Since(repaired) < 5*time.Minute {
+		time.Sleep(time.Second)
+		i.lock.Lock()
+		answered := 0
+		for _, answers := range i.answers {
+			if len(answers) > 0 && answers[len(answers)-1].After(repaired) && time.Since(answers[len(answers)-1]) < 2*time.Second {
+				answered++
+			}
+		}
+		i.lock.Unlock()
+		if answered == len(i.keys) {
+			return
+		}
+	}
+	i.Error("not all partitions answer, although all was repaired five minutes ago")
+}
+
+// watch asks a partition five times a second, through each node in turn. It takes many keys: requests with the same key wait for each other, also for those
+// of an outage that nobody waits for any more.
+func (i *incident) watch(partition uint64, done chan struct{}) {
+	client := http.Client{Timeout: 2 * time.Second}
+	var waiting sync.WaitGroup
+	defer waiting.Wait()
+	for turn := 0; ; turn++ {
+		select {
+		case <-done:
+			return
+		case <-time.After(200 * time.Millisecond):
+		}
+		key := i.keys[partition][turn%len(i.keys[partition])]
+		waiting.Go(func() {
+			for k := range i.nodes { // a refused connection is tried at the next node at once
+				asked, node := time.Now(), i.nodes[(turn+k)%len(i.nodes)]
+				response, err := client.Post(fmt.Sprintf("http://%s:%d/Greeter/%s/greet", node.host, node.ingress, key), "application/json", strings.NewReader(`"hello"`))
+				if err == nil {
+					response.Body.Close()
+				}
+				if err == nil && response.StatusCode == http.StatusOK {
+					i.lock.Lock()
+					i.answers[partition] = append(i.answers[partition], time.Now())
+					i.lock.Unlock()
+				}
+				if err == nil || time.Since(asked) > time.Second {
+					return
+				}
+			}
+		})
+	}
+}
+
+// harm does something to nodes, and repairs it.
+func (i *incident) harm() {
+	id := 1 + i.IntN(3)
+	other := 1 + id%3
+	away := time.Duration(3+i.IntN(25)) * time.Second
+	pause := func(what string) {
+		i.say("%s: %s for %v", time.Now().UTC().Format("15:04:05.000"), what, away)
+		time.Sleep(away)
+	}
+	signal := func(id int, signal syscall.Signal) {
+		if err := i.node(id).server.Process.Signal(signal); err != nil {
+			i.Fatal(err)
+		}
+	}
+	switch i.IntN(7) {
+	case 0:
+		i.Kill(id)
+		pause(fmt.Sprintf("n%d killed", id))
+		i.Restart(id)
+	case 1:
+		i.Kill(id)
+		i.Kill(other)
+		pause(fmt.Sprintf("n%d and n%d killed", id, other))
+		i.Restart(id)
+		time.Sleep(time.Duration(i.IntN(10)) * time.Second)
+		i.Restart(other)
+	case 2:
+		i.Stop(id)
+		pause(fmt.Sprintf("n%d stopped", id))
+		i.Restart(id)
+	case 3:
+		signal(id, syscall.SIGSTOP)
+		pause(fmt.Sprintf("n%d frozen", id))
+		signal(id, syscall.SIGCONT)
+	case 4:
+		i.say("%s: all nodes restarted one after the other", time.Now().UTC().Format("15:04:05.000"))
+		for id := range i.nodes {
+			i.Stop(id + 1)
+			i.Restart(id + 1)
+			time.Sleep(time.Duration(5+i.IntN(10)) * time.Second)
+		}
+	case 5:
+		for id := range i.nodes {
+			i.Kill(id + 1)
+		}
+		pause("all nodes killed")
+		for id := range i.nodes {
+			i.Restart(id + 1)
+		}
+	case 6:
+		for peer := range i.nodes {
+			if peer+1 != id && !i.network.cut(id, peer+1) {
+				return // only root can do it, on Linux
+			}
+		}
+		pause(fmt.Sprintf("n%d cut off", id))
+		for peer := range i.nodes {
+			if peer+1 != id {
+				i.network.mend(id, peer+1)
+			}
+		}
+	}
+}
+
+// compare reads the logs. INCIDENTS keeps them, with what the clients saw.
+func (i *incident) compare() {
+	dir := i.TempDir()
+	if keep := os.Getenv("INCIDENTS"); keep != "" {
+		dir = filepath.Join(keep, filepath.Base(i.Name()))
+		if err := os.MkdirAll(dir, 0o750); err != nil {
+			i.Fatal(err)
+		}
+	}
+	truth := make(testincident.Truth)
+	for partition, answers := range i.answers {
+		if silent := time.Since(answers[len(answers)-1]); silent > 5*time.Second {
+			i.Errorf("partition %d has not answered for %v, although all was repaired", partition, silent)
+		}
+		for k := 1; k < len(answers); k++ {
+			if answers[k].Sub(answers[k-1]) > testincident.Shortest {
+				truth[cluster.PartitionID(partition)] = append(truth[cluster.PartitionID(partition)], testincident.Silence{From: answers[k-1].UTC(), To: answers[k].UTC()})
+			}
+		}
+	}
+	saved, err := json.MarshalIndent(truth, "", "  ")
+	if err == nil {
+		err = os.WriteFile(filepath.Join(dir, "truth.json"), saved, 0o600)
+	}
+	for id := range i.nodes {
+		log := i.Cluster.Log(id + 1)
+		content, failure := os.ReadFile(log)
+		if failure == nil {
+			failure = os.WriteFile(filepath.Join(dir, filepath.Base(log)), content, 0o600)
+		}
+		err = errors.Join(err, failure)
+	}
+	if err != nil {
+		i.Fatal(err)
+	}
+	i.T.Logf("without answers: %s", saved)
+	mustFind := testincident.MustFind(i.server)
+	if i.server == "1.6.2" || i.server == "1.7.2" {
+		mustFind = testincident.Roughly
+	}
+	truth.Compare(i.T, testincident.Logs(i.T, dir), mustFind)
+}

@@ -1,0 +1,414 @@
+//go:build unix
+
+package livecluster
+
+import (
+	"archive/tar"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"math/big"
+	"math/bits"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"golang.org/x/tools/txtar"
+
+	"restate-lint/analyze/health"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+// TestTrials kills nodes of random clusters, and compares what still answers with what `restate-lint whatif` says of the capture just before.
+//
+//	TRIALS  how many clusters, 1 if it is not set
+//	SEED    of the first one; the next ones follow it
+//	FAULT   of TestHalfBrokenTrials: one of faults, or several with commas
+//	KEEP    a directory for the captures of all trials, in the form of analyze/health/testdata/trials
+func TestTrials(t *testing.T) {
+	eachTrial(t, func(t *testing.T, seed uint64) { newTrial(t, seed, nil).run() })
+}
+
+func eachTrial(t *testing.T, run func(*testing.T, uint64)) {
+	t.Helper()
+	trials, seed := 1, uint64(time.Now().Unix())
+	for name, read := range map[string]func(string) error{
+		"TRIALS": func(value string) (err error) { trials, err = strconv.Atoi(value); return err },
+		"SEED":   func(value string) (err error) { seed, err = strconv.ParseUint(value, 10, 64); return err },
+	} {
+		if value := os.Getenv(name); value != "" && read(value) != nil {
+			t.Fatalf("%s is %q, not a number", name, value)
+		}
+	}
+	for range trials {
+		t.Run(fmt.Sprintf("SEED=%d", seed), func(t *testing.T) { run(t, seed) })
+		seed++
+	}
+}
+
+// TestHalfBrokenTrials is the same for clusters in which a node half works when the others are killed.
+func TestHalfBrokenTrials(t *testing.T) {
+	eachTrial(t, func(t *testing.T, seed uint64) {
+		trial := newTrial(t, seed, newNetwork(t, seed))
+		trial.weakens = true
+		trial.run()
+	})
+}
+
+// A trial is one random cluster.
+type trial struct {
+	*testing.T
+	*rand.Rand
+	*Cluster
+	seed       uint64
+	partitions int
+	keys       map[uint64][]string // some of each partition
+	bucket     *bucket
+	weakens    bool // something half breaks before nodes are killed
+	gaps       bool // logs have lost what no snapshot has: new copies never get ready
+	oneCopy    bool // of each record
+	killed     int  // how many nodes, at once
+	story      []string
+}
+
+func (t *trial) say(format string, args ...any) {
+	t.story = append(t.story, fmt.Sprintf(format, args...))
+	t.T.Log(t.story[len(t.story)-1])
+}
+
+func (t *trial) oneIn(n int) bool { return t.IntN(n) == 0 }
+
+func newTrial(test *testing.T, seed uint64, network *network) *trial {
+	t := &trial{T: test, Rand: rand.New(rand.NewPCG(seed, 0)), seed: seed, keys: make(map[uint64][]string), bucket: newBucket(test, network.host(gateway))}
+	nodes := 3 + t.IntN(4)
+	t.partitions = 4 + t.IntN(5)
+	metadata := []int{1, 3, 3, nodes, nodes}[t.IntN(5)]
+	admins, zones := nodes, 0
+	if t.oneIn(2) {
+		admins = 1 + t.IntN(2)
+	}
+	if t.oneIn(3) {
+		zones = 2 + t.IntN(2)
+	}
+	logs, replicas := fmt.Sprint(1+t.IntN(min(3, nodes-1))), fmt.Sprint(1+t.IntN(3))
+	if zones > 0 {
+		logs, replicas = "{zone: 2}", "{zone: 2}"
+	}
+	t.oneCopy = logs == "1"
+	provision := []string{"--num-partitions", fmt.Sprint(t.partitions), "--log-replication", logs, "--partition-replication", replicas}
+	if t.oneIn(2) { // more nodes to choose from: some logs can then be written and not sealed
+		provision = append(provision, "--log-default-nodeset-size", fmt.Sprint(nodes))
+	}
+	var settings []string
+	for i := range nodes {
+		roles := []string{"http-ingress", "worker", "log-server"}
+		if i == nodes-1 && nodes > 3 && t.oneIn(3) {
+			roles = roles[:1+t.IntN(2)]
+		}
+		if i < admins {
+			roles = append(roles, "admin")
+		}
+		if i < metadata {
+			roles = append(roles, "metadata-server")
+		}
+		text := fmt.Sprintf("roles = [\"%s\"]\n", strings.Join(roles, `", "`))
+		if zones > 0 {
+			text += fmt.Sprintf("location = \"region.z%d\"\n", i%zones)
+		}
+		settings = append(settings, text+t.bucket.settings())
+	}
+	t.say("%d nodes, metadata servers N1 to N%d, admins N1 to N%d, %d zones, last one with %s: provision %s",
+		nodes, metadata, admins, zones, strings.Split(settings[nodes-1], "\n")[0], strings.Join(provision, " "))
+	t.Cluster = launchOn(network, test, "1.8.1", metadata, settings, provision...)
+	return t
+}
+
+func (t *trial) run() {
+	t.Serve()
+	t.findKeys()
+	t.waitForAll()
+	if t.oneIn(3) {
+		t.trim()
+	}
+	if t.oneIn(2) {
+		t.failOver()
+	}
+	var weak []int
+	var before []cluster.PartitionID
+	if t.weakens {
+		weak = t.weaken()
+		able := slices.DeleteFunc(t.running(), func(n *node) bool { return !strings.Contains(n.settings, `"admin"`) }) // only these answer queries
+		if len(able) == 0 {
+			t.Skip("nobody can be asked")
+		}
+		if t.network != nil && t.oneIn(2) {
+			t.witness = 1 + slices.Index(t.nodes, able[t.IntN(len(able))])
+			t.say("captured on N%d", t.witness)
+		}
+		before = t.silent()
+	}
+	capture := t.capture()
+	killed := slices.DeleteFunc(t.Perm(len(t.nodes)), func(i int) bool { return slices.Contains(weak, i) })
+	killed = killed[:1+t.IntN(min(4, len(killed)))]
+	if t.weakens {
+		killed = killed[:1]
+	}
+	slices.Sort(killed)
+	var names []cluster.NodeID
+	for _, i := range killed {
+		names = append(names, cluster.NodeID(i+1))
+		_ = t.nodes[i].server.Process.Kill()
+	}
+	for _, i := range killed {
+		t.Kill(i + 1)
+	}
+	if len(t.running()) == 0 {
+		t.Skip("nobody is left to ask")
+	}
+	t.killed = len(names)
+	t.say("killed %v", names)
+	now, said := t.whatIf(capture, names)
+	if t.weakens && !t.foresaw(now, before, weak) {
+		t.Errorf("partitions %v did not answer, and check said %v (undecided: %v)", before, now.Partitions.Stopped, now.Partitions.Undecided)
+	}
+	time.Sleep(22 * time.Second)
+	// A busy machine takes longer: what differs is asked again.
+	var stopped []cluster.PartitionID
+	var majority, agree bool
+	for range 3 {
+		stopped, majority = t.silent(), t.hasMajority()
+		if agree = t.foresaw(said, stopped, weak) && (t.weakens || majority == (said.Metadata.State != health.Stopped)); agree {
+			break
+		}
+		t.say("partitions %v stopped, metadata majority: %v", stopped, majority)
+	}
+	capture.Comment = fmt.Appendf(nil, "# SEED=%d: %s\nkilled: %s\nmetadata: %v\nstopped: %s\nbefore: %s\n",
+		t.seed, strings.Join(t.story, "; "), strings.Trim(fmt.Sprint(names), "[]"), majority, strings.Trim(fmt.Sprint(stopped), "[]"), strings.Trim(fmt.Sprint(before), "[]"))
+	if keep := os.Getenv("KEEP"); keep != "" {
+		name := filepath.Join(keep, fmt.Sprintf("%d.txtar", t.seed))
+		if err := os.WriteFile(name, txtar.Format(capture), 0o600); err != nil {
+			t.Error(err)
+		}
+		t.T.Log("the capture is in", name)
+	}
+	if !agree {
+		t.Errorf("without %v, partitions %v stopped, and whatif said %v (undecided: %v); metadata majority: %v, and whatif said %s; KEEP=DIRECTORY keeps the capture",
+			names, stopped, said.Partitions.Stopped, said.Partitions.Undecided, majority, said.Metadata.State)
+	}
+}
+
+// foresaw reports whether a condition named the partitions that stopped. What a capture of a half-broken cluster cannot tell is no mistake, nor is what
+// depends on the order in which the cluster controller notices several deaths, or on whether a new replica gets records that have one copy.
+// A node that nobody reaches can still lead, if it reaches the others: nobody
+// should count on that.
+func (t *trial) foresaw(said *health.Status, stopped []cluster.PartitionID, weak []int) bool {
+	if !t.weakens && (t.killed < 2 && !t.oneCopy || said.Metadata.State == health.Stopped) && len(said.Partitions.Undecided) > 0 {
+		return false
+	}
+	if said.Basis == health.SingleObserver { // one that was cut off knows nothing of the others
+		return true
+	}
+	leads := slices.ContainsFunc(weak, func(i int) bool { return t.nodes[i].advertised != "" })
+	for id := range cluster.PartitionID(t.partitions) {
+		state := said.Partitions.State(id)
+		if silent := slices.Contains(stopped, id); silent && state != health.Stopped && state != health.Undecided || !silent && state == health.Stopped && !leads {
+			return false
+		}
+	}
+	return true
+}
+
+// findKeys finds a key of every partition. The id of an invocation begins with the hash of its key, last byte first and in base 62.
+func (t *trial) findKeys() {
+	t.Eventually("find keys of all partitions", func() error {
+		for i := range 20 * t.partitions {
+			key := fmt.Sprintf("key-%d", i)
+			id, err := t.ask(t.nodes[0], key)
+			if err != nil {
+				return err
+			}
+			hash, _ := new(big.Int).SetString(strings.TrimPrefix(id, "inv_1")[:11], 62)
+			partition, _ := bits.Mul64(bits.ReverseBytes64(hash.Uint64()), uint64(t.partitions))
+			t.keys[partition] = append(t.keys[partition], key)
+		}
+		if len(t.keys) < t.partitions {
+			return fmt.Errorf("there are keys of %d partitions only", len(t.keys))
+		}
+		return nil
+	})
+}
+
+// ask sends one request, perhaps with one more header, and returns the id of its invocation.
+func (t *trial) ask(n *node, key string, header ...string) (string, error) {
+	request, err := http.NewRequest(http.MethodPost, fmt.Sprintf("http://%s:%d/Greeter/%s/greet", n.host, n.ingress, key), strings.NewReader(`"hello"`))
+	if err != nil {
+		return "", err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	if len(header) == 2 {
+		request.Header.Set(header[0], header[1])
+	}
+	response, err := (&http.Client{Timeout: 10 * time.Second}).Do(request)
+	if err != nil {
+		return "", err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode != http.StatusOK {
+		err = fmt.Errorf("%s: %s", response.Status, text)
+	}
+	return response.Header.Get("X-Restate-Id"), err
+}
+
+// silent returns the partitions that answer no node.
+func (t *trial) silent() []cluster.PartitionID {
+	answered := make([]bool, t.partitions)
+	var asking sync.WaitGroup
+	var lock sync.Mutex
+	for partition, keys := range t.keys {
+		key := keys[0]
+		for _, n := range t.running() {
+			asking.Go(func() {
+				_, err := t.ask(n, key)
+				lock.Lock()
+				defer lock.Unlock()
+				answered[partition] = answered[partition] || err == nil
+			})
+		}
+	}
+	asking.Wait()
+	silent := []cluster.PartitionID{}
+	for partition, ok := range answered {
+		if !ok {
+			silent = append(silent, cluster.PartitionID(partition))
+		}
+	}
+	return silent
+}
+
+func (t *trial) hasMajority() bool {
+	_, err := t.try("metadata", "get", "--key", "nodes_config")
+	return err == nil
+}
+
+func (t *trial) waitForAll() {
+	t.Eventually("get answers from all partitions after "+t.story[len(t.story)-1], func() error {
+		if silent := t.silent(); len(silent) > 0 {
+			return fmt.Errorf("partitions %v are silent", silent)
+		}
+		return t.atRest()
+	})
+}
+
+// atRest is an error while nodes come or go, or partitions are not where they should be.
+func (t *trial) atRest() error {
+	want := fmt.Sprintf(`[{"alive":%d,"leaders":%d,"late":0}]`, len(t.running()), t.partitions)
+	got, err := t.try("sql", "--json", fmt.Sprintf(`SELECT (SELECT count(*) FROM nodes WHERE state = 'alive') AS alive,
+		(SELECT count(DISTINCT partition_id) FROM partition_state WHERE lower(effective_mode) = 'leader') AS leaders,
+		(SELECT count(*) FROM partition_state WHERE replay_status <> 'active' AND %t) AS late`, !t.gaps))
+	if err == nil && strings.TrimSpace(got) != want {
+		err = fmt.Errorf("it is %s, not %s", got, want)
+	}
+	return err
+}
+
+// failOver moves leaders and sequencers. The node may stay dead.
+func (t *trial) failOver() {
+	id := 1 + t.IntN(len(t.nodes))
+	t.Kill(id)
+	time.Sleep(time.Duration(8+t.IntN(10)) * time.Second)
+	if len(t.silent()) == 0 && t.oneIn(4) {
+		t.say("N%d was dead before", id)
+		return
+	}
+	t.say("N%d was dead for some time", id)
+	t.Restart(id)
+	t.waitForAll()
+	time.Sleep(time.Duration(t.IntN(20)) * time.Second)
+}
+
+// trim trims all logs. The repository may lack the snapshots afterwards.
+func (t *trial) trim() {
+	t.Eventually("create snapshots", func() error {
+		_, err := t.try("snapshots", "create", "--trim-log")
+		return err
+	})
+	t.Eventually("trim all logs", func() error {
+		got, err := t.try("sql", "--json", "SELECT count(DISTINCT log_id) AS trimmed FROM loglet_workers WHERE trim_point > 0")
+		if want := fmt.Sprintf(`[{"trimmed":%d}]`, t.partitions); err == nil && strings.TrimSpace(got) != want {
+			err = fmt.Errorf("it is %s, not %s", got, want)
+		}
+		return err
+	})
+	if t.oneIn(2) {
+		t.say("the logs are trimmed, and only partition 0 has a snapshot")
+		t.bucket.clear()
+		t.gaps = true
+		return
+	}
+	t.say("the logs are trimmed")
+}
+
+// capture returns the documents that whatif reads, of a moment at which nothing moved.
+func (t *trial) capture() *txtar.Archive {
+	wanted := []string{"nodes_config.json", "bifrost_config.json", "partition_table.json", "nodes.json", "logs.json", "partitions.json", "partition_state.json", "loglet_workers.json", "config.json", "status.txt", "capture.json"}
+	moving := func() string {
+		state, _ := t.try("sql", "--json", "SELECT partition_id, plain_node_id, effective_mode FROM partition_state ORDER BY 1, 2")
+		logs, _ := t.try("metadata", "get", "--key", "bifrost_config")
+		return state + logs
+	}
+	archive := new(txtar.Archive)
+	for range 5 {
+		before := moving()
+		files := tar.NewReader(bytes.NewReader(t.Capture("sh")))
+		for archive.Files = nil; ; {
+			header, err := files.Next()
+			if errors.Is(err, io.EOF) {
+				break
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			if name := path.Base(header.Name); slices.Contains(wanted, strings.TrimPrefix(name, "sql-")) || strings.HasPrefix(name, "pp_epoch_") || strings.HasPrefix(name, "seen-by-") {
+				data, err := io.ReadAll(files)
+				if err != nil {
+					t.Fatal(err)
+				}
+				_, name, _ := strings.Cut(header.Name, "/")
+				archive.Files = append(archive.Files, txtar.File{Name: name, Data: data})
+			}
+		}
+		if before == moving() {
+			break
+		}
+	}
+	archive.Files = append(archive.Files, t.bucket.documents()...)
+	return archive
+}
+
+// whatIf returns the condition of the captured cluster, and the one without some of its nodes.
+func (t *trial) whatIf(capture *txtar.Archive, killed []cluster.NodeID) (before, after *health.Status) {
+	fsys, err := txtar.FS(capture)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var names []string
+	for _, file := range capture.Files {
+		names = append(names, file.Name)
+	}
+	s, err := load.Read("trial", fsys, names...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return health.Assess(s), health.Assess(s, killed...)
+}

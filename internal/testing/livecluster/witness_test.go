@@ -1,0 +1,80 @@
+//go:build unix
+
+package livecluster
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+// captured captures the cluster, and tells how long that took.
+func captured(t *testing.T, c *Cluster) (*snapshots.Snapshot, time.Duration) {
+	t.Helper()
+	start := time.Now()
+	archive := c.Capture("sh")
+	took := time.Since(start)
+	found, err := load.FindWith(bytes.NewReader(archive), "-")
+	if err != nil || len(found) != 1 {
+		t.Fatalf("%d captures: %v", len(found), err)
+	}
+	s, err := found[0].Read()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s, took
+}
+
+// patience is how long the script waits for an answer.
+const patience = 3 * time.Second
+
+// A node that hangs takes connections and never answers. The script waits for it once, and not with every question.
+func TestCaptureWaitsOnceForNodesThatHang(t *testing.T) {
+	c := Start(t, "1.8.1", 3, "")
+	healthy, usual := captured(t, c)
+	for id := cluster.NodeID(1); id <= 3; id++ {
+		if views := viewsBy(healthy, id); len(views) < 3 || healthy.Observations.Uptime(id) == 0 || healthy.Observations.Restarted(id) {
+			t.Errorf("%v saw %v, and runs for %v", id, views, healthy.Observations.Uptime(id))
+		}
+	}
+	c.Freeze(2)
+	c.Freeze(3)
+	c.Eventually("see N1 alone", func() error {
+		if output, _ := c.try("sql", "--json", "SELECT state FROM nodes"); strings.Count(output, "dead") < 2 {
+			return errors.New(output)
+		}
+		return nil
+	})
+	s, took := captured(t, c)
+	if took > 5*usual+4*patience { // there are some twenty questions
+		t.Errorf("it took %v, and %v while all nodes answered", took, usual)
+	}
+	if s.Manifest.Node != 1 || !s.Manifest.MetadataStoreUnresponsive() || len(viewsBy(s, 1)) < 3 || len(viewsBy(s, 2)) > 0 {
+		t.Errorf("%v answered; N1 saw %v, N2 %v", s.Manifest.Node, viewsBy(s, 1), viewsBy(s, 2))
+	}
+	for _, id := range []cluster.NodeID{2, 3} {
+		hangs := false
+		for _, sight := range s.Observations {
+			hangs = hangs || sight.Target.ID == id && sight.Reason == snapshots.TimedOut
+		}
+		if !hangs {
+			t.Errorf("nothing says that %v hangs: %+v", id, s.Observations)
+		}
+	}
+}
+
+// viewsBy are the states that a node saw.
+func viewsBy(s *snapshots.Snapshot, by cluster.NodeID) (states []snapshots.NodeState) {
+	for _, sight := range s.Observations {
+		if sight.Observer == by {
+			states = append(states, sight.State)
+		}
+	}
+	return states
+}

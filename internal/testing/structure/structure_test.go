@@ -1,0 +1,107 @@
+// Package structure tests the architecture of the module: the direction of imports, and that the
+// program links no test code.
+package structure
+
+import (
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/go/packages"
+)
+
+const (
+	module = "restate-lint"
+	root   = "../../.."
+)
+
+// layers lists the top-level folders from top to bottom. "." is package main.
+var layers = []string{".", "internal", "golden", "rules", "analyze", "snapshots"}
+
+// layerOf returns the index in layers of a directory relative to the module root, or -1.
+func layerOf(dir string) int {
+	top, _, _ := strings.Cut(dir, "/")
+	return slices.Index(layers, top)
+}
+
+// forEachSourceFile calls visit with the path and the content of every Go file that is not a test.
+// It ignores build constraints, so the files of all platforms are visited.
+func forEachSourceFile(t *testing.T, visit func(name string, source []byte)) {
+	t.Helper()
+	tree, visited := os.DirFS(root), 0
+	err := fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && name != "." && (entry.Name() == "testdata" || entry.Name()[0] == '.'):
+			return fs.SkipDir
+		case !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go"):
+			return nil
+		}
+		source, err := fs.ReadFile(tree, name)
+		if err == nil {
+			visited++
+			visit(name, source)
+		}
+		return err
+	})
+	if err != nil || visited == 0 {
+		t.Fatalf("visited %d files: %v", visited, err)
+	}
+}
+
+// Tests are exempt: they may run real rules and import internal/testing.
+func TestImports_RunDownwards(t *testing.T) {
+	forEachSourceFile(t, func(name string, source []byte) {
+		file, err := parser.ParseFile(token.NewFileSet(), name, source, parser.ImportsOnly)
+		if err != nil {
+			t.Fatal(err)
+		}
+		own := layerOf(path.Dir(name))
+		if own < 0 {
+			t.Errorf("%s is in none of the top-level folders %v", name, layers)
+		}
+		for _, spec := range file.Imports {
+			imported, _ := strconv.Unquote(spec.Path.Value)
+			if dir, ok := strings.CutPrefix(imported, module+"/"); ok && layerOf(dir) < own {
+				t.Errorf("%s imports %s, but imports must run %s", name, dir, strings.Join(layers, " → "))
+			}
+		}
+	})
+}
+
+func TestProgram_LinksNoTestCode(t *testing.T) {
+	config := &packages.Config{Mode: packages.NeedName | packages.NeedImports | packages.NeedDeps, Dir: root}
+	program, err := packages.Load(config, ".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	testOnly := regexp.MustCompile(`^testing|goldie|go-diff|go-internal|/rapid$|^` + module + `/(internal/testing/|.*test$)`)
+	linked := 0
+	packages.Visit(program, nil, func(p *packages.Package) {
+		linked++
+		if testOnly.MatchString(p.PkgPath) {
+			t.Errorf("the program links %s", p.PkgPath)
+		}
+	})
+	if linked < 100 {
+		t.Errorf("found only %d packages", linked)
+	}
+}
+
+// Renaming a file over another also replaces devices, pipes and symbolic links. Package safefile
+// guards against that, so no other package may rename files.
+func TestRename_OnlyInSafefile(t *testing.T) {
+	forEachSourceFile(t, func(name string, source []byte) {
+		if path.Base(path.Dir(name)) != "safefile" && strings.Contains(string(source), ".Rename(") {
+			t.Errorf("%s renames a file: use safefile.Write", name)
+		}
+	})
+}

@@ -1,0 +1,166 @@
+package storescan
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/stores/valuejson"
+)
+
+// below returns the files of a folder, with a prefix.
+func below(t testing.TB, files fstest.MapFS, dir, prefix string) fstest.MapFS {
+	t.Helper()
+	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		text, err := os.ReadFile(path.Join(dir, name))
+		files[path.Join(prefix, name)] = &fstest.MapFile{Data: text}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+func names(files fstest.MapFS) (all []string) {
+	for name := range files {
+		all = append(all, name)
+	}
+	slices.Sort(all)
+	return all
+}
+
+// sequential is a file system whose files can only be read from their beginning on, like large ones in an archive.
+type sequential struct{ fstest.MapFS }
+
+type onlyReader struct{ file fs.File }
+
+func (s sequential) Open(name string) (fs.File, error) {
+	f, err := s.MapFS.Open(name)
+	if _, isDir := f.(fs.ReadDirFile); isDir || err != nil {
+		return f, err
+	}
+	return onlyReader{f}, nil
+}
+
+func (o onlyReader) Read(b []byte) (int, error) { return o.file.Read(b) }
+func (o onlyReader) Stat() (fs.FileInfo, error) { return o.file.Stat() }
+func (o onlyReader) Close() error               { return o.file.Close() }
+
+// What a real store holds is, byte for byte, what restatectl printed of the same cluster.
+func TestDocumentsAreWhatWasCaptured(t *testing.T) {
+	for name, c := range map[string]struct {
+		files    fstest.MapFS
+		kind     stores.Kind
+		captured string
+		format   string
+	}{
+		"bucket": {below(t, fstest.MapFS{}, "../../testdata/stores/object-store-metadata-1.7.12/bucket", "bucket"), stores.ObjectStore,
+			"../../testdata/stores/object-store-metadata-1.7.12/metadata", "Bilrost"},
+		"etcdctl": {fstest.MapFS{"dump.json": below(t, fstest.MapFS{}, "../etcd/testdata/capture", ".")["get-prefix.json"]}, stores.EtcdRange,
+			"../../testdata/captures/etcd-backend-1.7.12/1-healthy/metadata", "output of etcdctl, revision 39"},
+		"metadata server": {below(t, fstest.MapFS{}, "../../testdata/stores/healthy-3node-1.7.12/replicated-metadata-server", "n1"), stores.MetadataServer,
+			"../../testdata/captures/healthy-3node-1.7.12/metadata", "RocksDB, format version 6"},
+	} {
+		for _, fsys := range []fs.FS{c.files, sequential{c.files}} {
+			found := Read(fsys, names(c.files)...)
+			if len(found.Stores) != 1 || len(found.Unread)+len(found.Others) > 0 {
+				t.Fatalf("%s: %+v", name, found)
+			}
+			s := found.Stores[0]
+			if s.Kind != c.kind || s.Format != c.format || len(s.Problems) > 0 || s.Size == 0 {
+				t.Errorf("%s: %+v", name, s)
+			}
+			var keys []string
+			for _, v := range s.Values {
+				keys = append(keys, v.Key)
+				got, err := valuejson.New(v.Key, v.Payload)
+				want, _ := os.ReadFile(path.Join(c.captured, v.Key+".json"))
+				if err != nil || string(got.Text) != string(want) {
+					t.Errorf("%s: %s, %v", name, v.Key, err)
+				}
+			}
+			if captured, _ := os.ReadDir(c.captured); len(captured)-len(keys) > 1 { // one is null
+				t.Errorf("%s: only %v", name, keys)
+			}
+		}
+	}
+}
+
+// Files that belong to no store are returned, and several stores of one capture are told apart.
+func TestStoresAmongOtherFiles(t *testing.T) {
+	files := below(t, fstest.MapFS{}, "../../stores/datadir/testdata/killed-cluster", "data")
+	below(t, files, "../rocksdb/testdata/log-server-killed", "data/n1/log-store")
+	below(t, files, "../../testdata/captures/healthy-3node-1.7.12/metadata", "metadata")
+	others := names(below(t, fstest.MapFS{}, "../../testdata/captures/healthy-3node-1.7.12/metadata", "metadata"))
+	files["notes/LOG"] = &fstest.MapFile{Data: []byte("text")}
+	files["raw/value.bin"] = below(t, fstest.MapFS{}, "../../stores/valuejson/testdata/etcd", ".")["nodes_config.bin"]
+	files["lsn_1/000012.sst"], files["lsn_1/metadata.json"] = &fstest.MapFile{}, &fstest.MapFile{Data: []byte("{}")}
+	files["dynamo.json"] = &fstest.MapFile{Data: []byte(`{"Items":[{"pk":{"S":"nodes_config"}}]}`)}
+	found := Read(files, names(files)...)
+	var got []string
+	for _, s := range found.Stores {
+		got = append(got, fmt.Sprint(s.Kind, ": ", s.Name, " ", len(s.Values)))
+	}
+	if text := strings.Join(got, ", "); text != "replicated metadata server: data/n1/replicated-metadata-server 4, log-server store: data/n1/log-store 0, object store: raw 1" {
+		t.Error(text)
+	}
+	if want := append([]string{"lsn_1/000012.sst", "lsn_1/metadata.json"}, append(others, "notes/LOG")...); !slices.Equal(found.Others, want) {
+		t.Errorf("others %v", found.Others)
+	}
+	if len(found.Unread) != 1 || found.Unread[0].Source != "dynamo.json" {
+		t.Error(found.Unread)
+	}
+	if value := found.Stores[2].Values[0]; value.File != "raw/value.bin" {
+		t.Errorf("%q", value.File)
+	}
+	for name, file := range files {
+		if head := file.Data[:min(len(file.Data), HeadSize)]; !IsStore(name, head, int64(len(file.Data))) != (slices.Contains(found.Others, name) && !strings.HasPrefix(name, "lsn_1/0") && name != "notes/LOG") {
+			t.Errorf("IsStore is wrong about %s", name)
+		}
+	}
+}
+
+// What cannot be printed is told apart from what is wrong with the store.
+func TestDamagedValues(t *testing.T) {
+	values := below(t, fstest.MapFS{}, "../../stores/valuejson/testdata/etcd", ".")
+	text := values["nodes_config.bin"].Data
+	text[strings.Index(string(text), "node-a")] = 0xff
+	found := Read(fstest.MapFS{"nodes_config": {Data: text}, "schema_registry": {Data: []byte("d")}, "pp_epoch_0": {Data: []byte("e\xa2\x67version\x62V9\x65value\x80")}}, "nodes_config", "pp_epoch_0", "schema_registry")
+	s := found.Stores[0]
+	half, err := valuejson.New("nodes_config", s.Values[0].Payload)
+	if err != nil || !strings.HasPrefix(string(half.Text), "{\n  \"version\": 8") || len(found.Stores) != 2 {
+		t.Errorf("%v %+v", err, found)
+	}
+	if half.Err == nil || !strings.Contains(half.Err.Error(), "not UTF-8") {
+		t.Error(half.Err)
+	}
+	if s := found.Stores[1]; len(s.Deleted) != 1 || len(s.Problems) != 1 || s.Problems[0].Key != "pp_epoch_0" {
+		t.Errorf("%+v", s)
+	}
+}
+
+func FuzzRead(f *testing.F) {
+	for name, file := range below(f, fstest.MapFS{}, "../../testdata/stores/object-store-metadata-1.7.12/bucket", ".") {
+		f.Add(path.Base(name), file.Data)
+	}
+	f.Add("000032.log", below(f, fstest.MapFS{}, "../rocksdb/testdata/raft-crash", ".")["000032.log"].Data)
+	f.Fuzz(func(t *testing.T, name string, text []byte) {
+		if !fs.ValidPath(name) || name == "." {
+			return
+		}
+		found := Read(fstest.MapFS{name: {Data: text}}, name)
+		if len(found.Stores)+len(found.Unread)+len(found.Others) == 0 {
+			t.Error("the file is gone")
+		}
+	})
+}

@@ -1,0 +1,43 @@
+package load
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	multierror "github.com/hashicorp/go-multierror"
+)
+
+func TestLogsAreFoundBehindOtherThings(t *testing.T) {
+	const (
+		message = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:1 node_name=n1 cluster_name=c\n"
+		sidecar = "[2026-12-22 07:19:38.364][1][info] all dependencies initialized. starting workers\n"
+	)
+	utf16 := "\xff\xfe"
+	for _, c := range message {
+		utf16 += string(c) + "\x00"
+	}
+	tree(t, map[string]string{
+		"logs/emptied.log": strings.Repeat("\x00", 200_000) + message, "logs/mixed.log": strings.Repeat(sidecar, 2000) + message,
+		"logs/late.log": strings.Repeat(sidecar, 20_000) + message, "logs/sidecar.log": sidecar, "logs/notes.txt": "restate_node",
+		"logs/powershell.txt": utf16, "logs/db/000004.log": "\x01\x02\x00\x03",
+	})
+	logs, _, err := ReadAll(nil, "logs")
+	var names []string
+	for _, log := range logs {
+		names = append(names, string(log.Source.Name))
+	}
+	if !slices.Equal(names, []string{"emptied.log", "mixed.log"}) {
+		t.Errorf("read %q", names)
+	}
+	want := []string{
+		"logs/late.log: skipped, as it has no message of a Restate server",
+		"logs/powershell.txt: UTF-16, as PowerShell writes it: save it as UTF-8",
+		"logs/sidecar.log: skipped, as it has no message of a Restate server",
+	}
+	var problems *multierror.Error
+	if !errors.As(err, &problems) || !slices.Equal(strings.Split(problems.Error(), "\n"), want) {
+		t.Errorf("got %v, want %q", err, want)
+	}
+}

@@ -1,0 +1,44 @@
+package load
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// Damaged rows before the first sound one are not all told of.
+func TestDamagedLinesAreBounded(t *testing.T) {
+	s, _ := read(map[string]string{"a.jsonl": strings.Repeat(`{"plain_node_id":"N1","state":x}`+"\n", 1000)})
+	if gaps := slices.DeleteFunc(s.Gaps, func(g snapshots.Gap) bool { return g.Source == "" }); len(gaps) == 0 || len(gaps) > 20 {
+		t.Errorf("%d gaps", len(gaps))
+	}
+}
+
+// A log server may trim behind the end of its segment. What it says of one loglet says nothing of the next one.
+func TestATrimPointStaysWithinItsSegment(t *testing.T) {
+	segment := func(base, index int) string {
+		return fmt.Sprintf(`[%d,{"index":%d,"kind":"replicated","params":"{\"loglet_id\":%[2]d,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[1]}"}]`, base, index)
+	}
+	for _, test := range []struct {
+		loglet string
+		offset uint32
+		want   cluster.LSN
+	}{{"0_0", 4294967295, 99}, {"0_0", 7, 16}, {"0_0", 90, 99}, {"0_1", 4294967295, 100 + 4294967295 - 1}} {
+		s, err := read(map[string]string{
+			"b.json": `{"version":1,"config":null,"logs":[[0,{"chain":[` + segment(10, 0) + "," + segment(100, 1) + `]}]]}`,
+			"l.json": fmt.Sprintf(`[{"plain_node_id":"N1","loglet_id":%q,"trim_point":%d}]`, test.loglet, test.offset),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for log := range s.Logs.All() {
+			if point := s.Live.TrimPoint(log); point.LSN != test.want {
+				t.Errorf("%s, %d: trimmed up to %d, want %d", test.loglet, test.offset, point.LSN, test.want)
+			}
+		}
+	}
+}

@@ -1,0 +1,221 @@
+package load
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"restate-lint/snapshots"
+)
+
+// The founding case: the unknown node N9 in the tail of log 1 is found on its line, at its very digit.
+func TestPositionOfAnUnknownNode(t *testing.T) {
+	s, err := Open("../testdata/captures/unknown-node-1.7.12/b-tail-segment")
+	if err != nil {
+		t.Fatal(err)
+	}
+	found := false
+	for log := range s.Logs.All() {
+		tail := len(log.Segments) - 1
+		if log.ID != 1 {
+			continue
+		}
+		for k, member := range log.Segments[tail].Placement.Nodeset {
+			if member != 9 {
+				continue
+			}
+			found = true
+			at := log.MemberAt(tail, k)
+			lines, err := at.Source.Lines([]snapshots.Position{at})
+			if err != nil {
+				t.Fatal(err)
+			}
+			line := lines[0]
+			if at.Source.Name != "metadata/bifrost_config.json" || line.At.Line != 40 || !bytes.HasPrefix(line.Text[line.At.Column-line.Start:], []byte("9]")) {
+				t.Errorf("found at %s:%d:%d %s", at.Source.Name, line.At.Line, line.At.Column, line.Text[line.At.Column-line.Start:])
+			}
+			if want := fmt.Sprintf("%s/1/chain/%d/1/params", log.At().Pointer, tail); at.Pointer != want {
+				t.Errorf("pointer %s, want %s", at.Pointer, want)
+			}
+		}
+	}
+	if !found {
+		t.Error("N9 is not there")
+	}
+}
+
+// Every position within every capture's segments is where a search by line and regular expression finds it.
+func TestPositionsInSegments(t *testing.T) {
+	params := regexp.MustCompile(`^ *"params": (.*)$`)
+	fields := map[string]*regexp.Regexp{
+		"loglet id":   regexp.MustCompile(`\\"loglet_id\\":()`),
+		"sequencer":   regexp.MustCompile(`\\"sequencer\\":()`),
+		"replication": regexp.MustCompile(`\\"replication\\":()`),
+	}
+	nodeset := regexp.MustCompile(`\\"nodeset\\":\[([0-9,]*)\]`)
+	for name, document := range captured(t, "bifrost_config.json") {
+		s, err := read(map[string]string{"b.json": string(document)})
+		if err != nil || s.Logs == nil {
+			t.Errorf("%s: no logs", name)
+			continue
+		}
+		var decoded map[string]any
+		if err := json.Unmarshal(document, &decoded); err != nil {
+			t.Fatal(name, err)
+		}
+		lines := strings.Split(string(document), "\n")
+		next := 0 // the first line behind the segment before
+		check := func(what string, at snapshots.Position, column int) {
+			t.Helper()
+			got, err := at.Source.Lines([]snapshots.Position{at})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got[0].At.Line != int64(next+1) || got[0].At.Column != int64(column+1) {
+				t.Errorf("%s: %s at %d:%d, want %d:%d", name, what, got[0].At.Line, got[0].At.Column, next+1, column+1)
+			}
+		}
+		for _, log := range asWritten(s.Logs) {
+			for i, segment := range log.Segments {
+				for !params.MatchString(lines[next]) {
+					next++
+				}
+				line := lines[next]
+				at := log.ParamsAt(i)
+				check("parameters", at, params.FindStringSubmatchIndex(line)[2])
+				var want any
+				if err := json.Unmarshal([]byte(params.FindStringSubmatch(line)[1]), &want); err != nil {
+					t.Fatal(name, err)
+				}
+				if got := resolve(t, decoded, at.Pointer); got != want {
+					t.Errorf("%s: %s leads to %v, want %v", name, at.Pointer, got, want)
+				}
+				if segment.Placement != nil {
+					for what, at := range map[string]snapshots.Position{"loglet id": log.LogletAt(i), "sequencer": log.SequencerAt(i), "replication": log.ReplicationAt(i)} {
+						check(what, at, fields[what].FindStringSubmatchIndex(line)[2])
+					}
+					column := nodeset.FindStringSubmatchIndex(line)[2]
+					for k, member := range segment.Placement.Nodeset {
+						check(fmt.Sprint(member), log.MemberAt(i, k), column)
+						column += len(strconv.Itoa(int(member))) + 1
+					}
+				}
+				next++
+			}
+		}
+	}
+}
+
+// resolve follows a JSON pointer.
+func resolve(t *testing.T, v any, pointer string) any {
+	t.Helper()
+	for _, step := range strings.Split(pointer, "/")[1:] {
+		switch of := v.(type) {
+		case map[string]any:
+			v = of[strings.NewReplacer("~1", "/", "~0", "~").Replace(step)]
+		case []any:
+			i, err := strconv.Atoi(step)
+			if err != nil || i >= len(of) {
+				t.Fatalf("%s leads nowhere", pointer)
+			}
+			v = of[i]
+		default:
+			t.Fatalf("%s leads nowhere", pointer)
+		}
+	}
+	return v
+}
+
+// Positions within parameters are right whatever is escaped before them, and when a field is not there they are those
+// of the parameters.
+func TestPositionsBehindEscapes(t *testing.T) {
+	for _, params := range []string{
+		`{\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[9]}`,
+		`{\u0022a\u0022:\"\u00e4\\n\\\"\\u00e4\",\"b\":\"ä€\",\n \"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[9]}`,
+		`{\"\ud83d\ude00\":1,\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[9]}`,
+	} {
+		document := `{"version":1,"logs":[[0,{"chain":["x",[1,{"kind":"replicated","index":0,"params":"` + params + `"}]]}]]}`
+		s, _ := read(map[string]string{"b.json": document})
+		for log := range s.Logs.All() {
+			if len(log.Segments) != 2 || log.Segments[1].Placement == nil {
+				t.Fatalf("%s: got %v, %v", params, log.Segments, log.Defects)
+			}
+			for name, at := range map[string]snapshots.Position{"9]": log.MemberAt(1, 0), `\"N1:1`: log.SequencerAt(1), `{\"node`: log.ReplicationAt(1)} {
+				if exact := exactly(t, at); !strings.HasPrefix(document[exact.Offset:], name) {
+					t.Errorf("%s: %.20s stands where %s belongs", params, document[exact.Offset:], name)
+				}
+			}
+			if at := log.SegmentAt(1).Inside("1.params", "missing"); exactly(t, at) != exactly(t, log.ParamsAt(1)) {
+				t.Errorf("what is missing is at %v", at)
+			}
+			// The first element of the chain is no segment, and keeps its place.
+			if at := log.SegmentAt(1); at.Pointer != "/logs/0/1/chain/1" || document[at.Offset] != '[' {
+				t.Errorf("the segment is at %v", at)
+			}
+		}
+	}
+}
+
+// exactly is a position with its line and its exact offset.
+func exactly(t testing.TB, at snapshots.Position) snapshots.Position {
+	t.Helper()
+	lines, err := at.Source.Lines([]snapshots.Position{at})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return lines[0].At
+}
+
+// FuzzRead reads any bytes as a file of any name: it must end, within bounds, and never panic.
+func FuzzRead(f *testing.F) {
+	for _, name := range []string{"bifrost_config.json", "nodes_config.json", "partition_table.json", "pp_epoch_0.json", "schema_registry.json"} {
+		document := captured(f, name)[victim]
+		f.Add(document, name)
+		f.Add(document[:len(document)/2], "x")
+		f.Add(append(bytes.Clone(document), document...), "x.json")
+	}
+	f.Add([]byte(pointer), "snapshots/c/7/latest.json")
+	f.Add([]byte("601\tc/7/latest.json\n602\tc/7/"+oneFolder+"/metadata.json\n"), "listing.txt")
+	f.Add([]byte("\xef\xbb\xbf\x1b[0mINFO\nnull\n[]{}"), "nodes_config.json")
+	f.Fuzz(func(t *testing.T, text []byte, name string) {
+		if !fs.ValidPath(name) || name == "." {
+			name = "b.json"
+		}
+		s, err := Read("test", fstest.MapFS{name: {Data: text}}, name)
+		if (err == nil) != (len(s.Documents) > 0 || s.OnlySettings()) {
+			t.Errorf("%d documents, error %v", len(s.Documents), err)
+		}
+		for _, gap := range s.Gaps {
+			if strings.Contains(gap.Reason, "crash") {
+				t.Error(gap)
+			}
+		}
+		inside := func(at snapshots.Position) bool {
+			return at.Source != nil && at.Offset >= 0 && at.Offset < int64(len(text))
+		}
+		for _, oddity := range s.Oddities {
+			if oddity.Document == nil || !inside(oddity.At) {
+				t.Errorf("an oddity is nowhere: %+v", oddity)
+			}
+		}
+		for _, log := range asWritten(s.Logs) {
+			for i, segment := range log.Segments {
+				places := []snapshots.Position{log.SegmentAt(i), log.ParamsAt(i), log.SequencerAt(i)}
+				if segment.Placement != nil {
+					places = append(places, log.MemberAt(i, len(segment.Placement.Nodeset)-1))
+				}
+				for _, at := range places {
+					if at = exactly(t, at); !inside(at) {
+						t.Errorf("a position is nowhere: %+v", at)
+					}
+				}
+			}
+		}
+	})
+}

@@ -1,0 +1,173 @@
+package serverconfig
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"restate-lint/snapshots/text"
+)
+
+// summary has a line for each server, with its settings by the lines of the manifest that they stand in.
+func summary(file string, servers []*Server) string {
+	var summary strings.Builder
+	for _, s := range servers {
+		c := s.Container
+		fmt.Fprintf(&summary, "%s: %d of %v, %d bytes, open %v, lost %q, renamed %v, nowhere %q\n", c.Name, c.Nodes, c.Release, c.Memory, c.Open, c.Lost, c.Renamed, c.Nowhere)
+		for name, value := range s.All() {
+			fmt.Fprintf(&summary, "  %d: %s = %v\n", strings.Count(file[:s.At(name).Offset], "\n")+1, s.Spelt(name, name), value)
+		}
+	}
+	return summary.String()
+}
+
+func TestServersOfComposeFilesAndManifests(t *testing.T) {
+	for name, want := range map[string]string{
+		"compose.yml": `a: 1 of 1.8.1, 536870912 bytes, open false, lost "", renamed true, nowhere ""
+  15: auto-provision = true
+  2: RESTATE_CLUSTER_NAME = orders
+  3: RESTATE_DEFAULT_REPLICATION = 2
+  13: RESTATE_NODE_NAME = a
+b: 2 of 1.8.1, 0 bytes, open true, lost "", renamed true, nowhere ""
+  22: RESTATE_ADVERTISED_ADDRESS = <nil>
+  30: auto-provision = false
+  21: RESTATE_CLUSTER_NAME = orders
+  23: RESTATE_LOCATION = <nil>
+`,
+		"statefulset.yaml": `restate: 3 of 1.7.12, 2147483648 bytes, open false, lost "the container", renamed false, nowhere ""
+  29: RESTATE_ADVERTISED_ADDRESS = http://$(POD_IP):5122
+  8: cluster-name = orders
+  11: metadata-client.addresses = [http://restate:5122/]
+  27: RESTATE_NODE_NAME = $(POD_NAME)
+`,
+		"cluster.yaml": `orders: 3 of 1.7.12, 0 bytes, open true, lost "", renamed false, nowhere ""
+  18: auto-provision = true
+  14: RESTATE_AWS_REGION = <nil>
+  2: cluster-name = orders
+`,
+		"values.yaml": `restate: 3 of 1.8.1, 1073741824 bytes, open false, lost "", renamed false, nowhere ""
+  6: RESTATE_CLUSTER_NAME = orders
+`,
+		"other.yml": "",
+	} {
+		file, err := os.ReadFile(filepath.Join("testdata", name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		servers, err := ReadManifest(text.FromBytes(name, file), file)
+		if got := summary(string(file), servers); err != nil || got != want {
+			t.Errorf("%s: %v\n%s\nwant\n%s", name, err, got, want)
+		}
+	}
+}
+
+// Shells, files of variables and units of systemd quote in different ways.
+func TestVariablesAreReadWithoutTheirQuotes(t *testing.T) {
+	const want = "map[cluster-name:a b metadata-client.addresses:[http://n1:5122 http://n2:5122] node-name:n1 roles:[worker admin]]"
+	for _, file := range []string{
+		`docker run -e RESTATE_NODE_NAME=n1 -e RESTATE_CLUSTER_NAME="a b" -e 'RESTATE_ROLES=["worker","admin"]' \
+			-e "RESTATE_METADATA_CLIENT__ADDRESSES=[\"http://n1:5122\", \"http://n2:5122\"]" restatedev/restate`,
+		"RESTATE_NODE_NAME='n1'\nRESTATE_CLUSTER_NAME='a b'\nRESTATE_ROLES=[\"worker\",\"admin\"]\n" +
+			"RESTATE_METADATA_CLIENT__ADDRESSES='[\"http://n1:5122\",\"http://n2:5122\"]'\n",
+		`Environment="RESTATE_NODE_NAME=n1" "RESTATE_CLUSTER_NAME=a b" RESTATE_ROLES=[worker,admin]
+			Environment=RESTATE_METADATA_CLIENT__ADDRESSES=[http://n1:5122,http://n2:5122]`,
+	} {
+		servers := ReadVariables(text.FromBytes("file", nil), []byte(file), false)
+		if len(servers) != 1 {
+			t.Errorf("%s\n%d servers", file, len(servers))
+		} else if got := fmt.Sprint(maps.Collect(servers[0].All())); got != want {
+			t.Errorf("%s\n%s, want\n%s", file, got, want)
+		}
+	}
+}
+
+// A capture may have the names of all variables. A file with their values is something else.
+func TestNamesOfVariablesHaveNoValues(t *testing.T) {
+	for file, want := range map[string]int{"RESTATE_NODE_NAME RESTATE_ROLES\n": 2, "RESTATE_NODE_NAME=n1\nRESTATE_ROLES=[worker]\n": 0} {
+		if got := len(ReadNames([]byte(file))); got != want {
+			t.Errorf("%s%d names, want %d", file, got, want)
+		}
+	}
+}
+
+func TestExpensiveManifestsAreNone(t *testing.T) {
+	const begins = "services:\n  restate: "
+	for name, file := range map[string]string{
+		"deep":    begins + strings.Repeat("[", 100_000),
+		"dashes":  begins + "\n    " + strings.Repeat("- ", 100_000),
+		"keys":    begins + "\n" + strings.Repeat("    a: b\n", 100_000),
+		"aliases": begins + "&a [x]\nb: &b [" + strings.Repeat("*a,", 30) + "]\nc: &c [" + strings.Repeat("*b,", 30) + "]\nd: [" + strings.Repeat("*c,", 30) + "]\n",
+	} {
+		if servers, _ := ReadManifest(text.FromBytes(name, nil), []byte(file)); len(servers) > 0 {
+			t.Errorf("%s: %d servers", name, len(servers))
+		}
+	}
+}
+
+// Aliases and ConfigMaps can be used again and again. The work must not grow with the product.
+func TestUsesOfTheSameAreBounded(t *testing.T) {
+	pod := func(containers, volumes int) []byte {
+		return []byte("kind: ConfigMap\nmetadata: {name: c}\ndata:\n  restate.toml: |\n    roles = []\n    #" + strings.Repeat("x", 1<<18) +
+			"\n---\nkind: Pod\nspec:\n  containers:\n  - &c {image: restate}\n" + strings.Repeat("  - *c\n", containers) +
+			"  volumes:\n  - &v {configMap: {name: c}}\n" + strings.Repeat("  - *v\n", volumes))
+	}
+	if _, err := ReadManifest(text.FromBytes("pod", nil), pod(6000, 6000)); err == nil {
+		t.Error("aliases stand for any amount")
+	}
+	servers, err := ReadManifest(text.FromBytes("pod", nil), pod(100, 100))
+	if err != nil || !servers[0].Has("roles") || servers[100].Has("roles") || !servers[100].Container.Open {
+		t.Error("the ConfigMap is read for each use", err)
+	}
+}
+
+// Brackets count over all lines, unless they stand in comments and texts.
+func TestDeepBracketsAreNotParsed(t *testing.T) {
+	for file, want := range map[string]bool{
+		"a: " + strings.Repeat("[\n", mostNested+1) + strings.Repeat("]\n", mostNested+1):         false,
+		"a: " + strings.Repeat("[ # ]\n", mostNested+1) + strings.Repeat("]\n", mostNested+1):     false,
+		"a: " + strings.Repeat("[']',\n", mostNested+1) + strings.Repeat("]\n", mostNested+1):     false,
+		"a: [\n" + strings.Repeat("[x],\n", 10*mostNested) + "]\n":                                true,
+		"a: |\n" + strings.Repeat("  \\033[1m {\n", 10*mostNested) + strings.Repeat("# [\n", 200): true,
+	} {
+		if got := parseYAML([]byte(file), 0) != nil; got != want {
+			t.Errorf("%.20q: parsed %v, want %v", file, got, want)
+		}
+	}
+}
+
+func FuzzManifest(f *testing.F) {
+	files, err := filepath.Glob("testdata/*.y*ml")
+	if err != nil || len(files) == 0 {
+		f.Fatal(err)
+	}
+	for _, name := range files {
+		file, err := os.ReadFile(name)
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.Add(file)
+		f.Add(file[:len(file)/2])
+	}
+	f.Add([]byte("RESTATE_NODE_NAME=\"\" RESTATE_ROLES=[a,{b=c},\"d\"] RESTATE_BIND_PORT=' '"))
+	f.Fuzz(func(_ *testing.T, file []byte) {
+		source := text.FromBytes("file", file)
+		servers, _ := ReadManifest(source, file)
+		for _, s := range append(servers, ReadVariables(source, file, false)...) {
+			s.Missing()
+			for name := range s.All() {
+				s.At(name)
+			}
+		}
+	})
+}
+
+func TestImpossibleNumbersOfServersCountAsOne(t *testing.T) {
+	for replicas, want := range map[string]int{"0": 0, "3": 3, "-5": 1, "999999999999": 1, "": 1} {
+		if got := nodes(replicas); got != want {
+			t.Errorf("%q: got %d, want %d", replicas, got, want)
+		}
+	}
+}

@@ -1,0 +1,115 @@
+package serverconfig
+
+import (
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
+)
+
+func TestNewNamesMeanTheSame(t *testing.T) {
+	_, newest := Releases()
+	for name, want := range map[string]string{
+		"cluster_name":                               "cluster-name",
+		"worker-snapshots-destination":               "worker.snapshots.destination", // RESTATE_WORKER_SNAPSHOTS_DESTINATION
+		"worker.cleanup-intervall":                   "worker.cleanup-interval",
+		"rocksdb-total-memroy-size":                  "rocksdb-total-memory-size",
+		"log-server.rocksdb-blob-max-size":           "", // not the smallest
+		"worker.snapshot-interval":                   "worker.snapshots.snapshot-interval",
+		"rocksdb-bg-threads":                         "rocksdb-low-priority-threads", // as 1.6.2 says
+		"rocksdb-disable-wal":                        "",
+		"log-server.rocksdb-disable-wal":             "",
+		"worker.storage.rocksdb-max-background-jobs": "",
+		"invoker":                         "worker.invoker",
+		"in-memory":                       "", // the log server would keep nothing
+		"path":                            "",
+		"worker.memory-limit":             "",
+		"experimental-enable-protocol-v6": "",
+		"colour":                          "",
+		"":                                "",
+	} {
+		if got := Renamed(name, newest); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}
+
+// The file has what Restate 1.8.1 took and refused, for one setting of each type.
+func TestValuesAreJudgedAsTheServerDid(t *testing.T) {
+	answers, err := os.ReadFile("testdata/answers.tsv")
+	if err != nil || len(answers) == 0 {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(answers)) {
+		fields := strings.Split(strings.TrimSpace(line), "\t")
+		for _, value := range fields[2:] {
+			file, err := decode([]byte("value = " + value))
+			if err != nil || Find(fields[0]).Refuses(file["value"]) != (fields[1] == "refuses") {
+				t.Errorf("%s: the server %s %s (%v)", fields[0], fields[1], value, err)
+			}
+		}
+	}
+}
+
+func TestVariablesAreReadAsTheServerDoes(t *testing.T) {
+	deep := strings.Repeat("[", 1<<19) + strings.Repeat("]", 1<<19)
+	for written, want := range map[string]any{
+		"1": int64(1), `"1"`: "1", "1.5": 1.5, "1e5": "1e5", "true": true, "True": "True", "": "", "a,b": "a,b", "{node: 2}": "{node: 2}",
+		"[::]:9070": "[::]:9070", "[http://[::1]:5122]": "[http://[::1]:5122]", deep: deep,
+		`[ a , "b,c",]`:                   []any{"a", "b,c"},
+		`[{name="c", brokers=[a:1,b:2]}]`: []any{map[string]any{"name": "c", "brokers": []any{"a:1", "b:2"}}},
+		`[{"name":"c"}]`:                  `[{"name":"c"}]`,
+	} {
+		if got := parse(written); !reflect.DeepEqual(got, want) {
+			t.Errorf("%.50s: got %#.50v", written, got)
+		}
+	}
+}
+
+func TestFilesOfServersAreToldByTheirSettings(t *testing.T) {
+	for file, want := range map[string]bool{
+		`roles = "worker"`:                                    true,
+		"cluster_name = 'a'\ncolour = 'red'":                  true,
+		"[admin]\nbind-address = '9070'":                      true,
+		"[package]\nname = 'restate'":                         false,
+		"log-format = 'text'\n[server]\nhost = 'a'\nport = 1": false,
+		"worker = 4":           false,
+		"[worker]\nqueues = 4": false,
+	} {
+		if got := ReadFile(text.FromBytes("any.conf", nil), []byte(file)) != nil; got != want {
+			t.Errorf("%s\ngot %v", file, got)
+		}
+	}
+}
+
+func TestReleasesBetweenThoseAsked(t *testing.T) {
+	tls := Find("tls") // 1.7.2 does not know it, and 1.7.4 does
+	for patch, want := range map[int]bool{2: false, 3: true, 6: true, 11: true, 12: true} {
+		if got := tls.ReadBy(cluster.Release{Major: 1, Minor: 7, Patch: patch}); got != want {
+			t.Errorf("1.7.%d: got %v", patch, got)
+		}
+	}
+}
+
+// Whatever is in the table can be judged and said.
+func TestEverySettingHasAKnownType(t *testing.T) {
+	for name, s := range known().settings {
+		wrong := []any{int64(-1), "§ §", []any{int64(1)}, map[string]any{}}
+		refused := slices.ContainsFunc(wrong, s.Refuses)
+		if s.Type != "any" && (s.Takes() == "" || !refused) {
+			t.Errorf("%s: takes %q, refuses a wrong value: %v", name, s.Takes(), refused)
+		}
+		table, _ := split(name)
+		for word, needs := range s.Needs {
+			for _, need := range needs {
+				if beside := table + need; word != "table" && Find(beside) == nil || word == "table" && Find(name+"."+need) == nil {
+					t.Errorf("%s = %s needs %s, which is no setting", name, word, need)
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,63 @@
+package valuejson
+
+import (
+	"bytes"
+	"os"
+	"runtime"
+	"testing"
+
+	"github.com/klauspost/compress/zstd"
+	"github.com/tidwall/gjson"
+)
+
+// compact is the registry of a real cluster (Restate 1.8.1) in the compact encoding.
+func compact(t testing.TB) []byte {
+	t.Helper()
+	payload, err := os.ReadFile("testdata/compact/schema_registry")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return payload
+}
+
+func TestADamagedCompactRegistryIsNoRegistry(t *testing.T) {
+	payload := compact(t)
+	for n := range payload {
+		if v, err := New("schema_registry", payload[:n]); err == nil {
+			t.Errorf("cut off at %d: %s", n, v.Text)
+		}
+	}
+	if _, err := New("schema_registry", append(payload, '\n')); err != nil {
+		t.Errorf("a new line behind it: %v", err)
+	}
+}
+
+// A few bytes can state that much follows. Nothing may be allocated for it.
+func TestABombIsNotUnpacked(t *testing.T) {
+	encoder, _ := zstd.NewWriter(nil)
+	bomb := encoder.EncodeAll(bytes.Repeat([]byte{0}, maxSchema), []byte{CodecSchema})
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, err := New("schema_registry", bomb)
+	runtime.ReadMemStats(&after)
+	if allocated := after.TotalAlloc - before.TotalAlloc; err == nil || allocated > 1<<20 {
+		t.Errorf("%v: %d bytes were allocated for %d", err, allocated, len(bomb))
+	}
+}
+
+func FuzzCompactSchema(f *testing.F) {
+	payload := compact(f)
+	encoder, _ := zstd.NewWriter(nil)
+	message, err := schemaDecoder().DecodeAll(payload[1:], nil)
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(message)
+	f.Add([]byte("\x05\x04\x00\x00\x00\x00"))
+	f.Fuzz(func(t *testing.T, message []byte) { // what is packed matters, not how
+		v, err := New("schema_registry", encoder.EncodeAll(message, []byte{CodecSchema}))
+		if err == nil && (!gjson.ValidBytes(v.Text) || len(v.Text) > 100*budget(len(message))) {
+			t.Errorf("%d bytes became %d: %.1000s", len(message), len(v.Text), v.Text)
+		}
+	})
+}
