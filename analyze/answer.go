@@ -7,16 +7,18 @@ import (
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 )
 
 const toolName = "restate-lint"
 
 // A Heading says what an answer is about.
 type Heading struct {
-	SchemaVersion int                 `json:"schema_version"`
-	Tool          Tool                `json:"tool"`
-	Name          snapshots.Untrusted `json:"name"`
-	ClusterName   snapshots.Untrusted `json:"cluster_name"`
+	SchemaVersion int            `json:"schema_version"`
+	Tool          Tool           `json:"tool"`
+	Name          text.Untrusted `json:"name"`
+	ClusterName   text.Untrusted `json:"cluster_name"`
 
 	// Inventory is for people.
 	Inventory Inventory `json:"-"`
@@ -38,13 +40,13 @@ type UndecidedPart struct {
 	// Part is the field that is null or incomplete: "segments", "partitions", "metadata", …
 	Part string `json:"part"`
 	// Missing are the documents that were not captured as a whole.
-	Missing []snapshots.Kind `json:"missing"`
+	Missing []documents.Kind `json:"missing"`
 	Reason  string           `json:"reason"`
 }
 
 type UndecidedParts []UndecidedPart
 
-func (parts *UndecidedParts) Add(part, reason string, missing ...snapshots.Kind) {
+func (parts *UndecidedParts) Add(part, reason string, missing ...documents.Kind) {
 	*parts = append(*parts, UndecidedPart{Part: part, Missing: OrEmpty(missing), Reason: reason})
 }
 

@@ -9,6 +9,8 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 )
 
 // causes says which findings explain which: those of the rules on the left cause those on the right if both are about the same thing. No rule
@@ -120,7 +122,7 @@ func things(now sim.Scenarios, f *lint.Finding, what causeLink) (list []any) {
 		return []any{theCluster}
 	case what == thePlace:
 		for _, related := range slices.Concat(f.Related, []lint.Related{{At: f.At}}) {
-			list = append(list, snapshots.Position{File: related.At.File, Pointer: related.At.Pointer})
+			list = append(list, text.Position{File: related.At.File, Pointer: related.At.Pointer})
 		}
 	case what == theNode && subject.Node != nil:
 		return []any{*subject.Node}
@@ -131,13 +133,13 @@ func things(now sim.Scenarios, f *lint.Finding, what causeLink) (list []any) {
 			list = append(list, id)
 		}
 	case what == theDocument && subject.Document != "":
-		return []any{snapshots.Kind(subject.Document)}
+		return []any{documents.Kind(subject.Document)}
 	case what == theDocument && subject.Log != nil:
-		return []any{snapshots.BifrostConfig}
+		return []any{documents.BifrostConfig}
 	case what == theDocument && subject.Partition != nil:
-		return []any{snapshots.PartitionTable}
+		return []any{documents.PartitionTable}
 	case what == theDocument && subject.Node != nil:
-		return []any{snapshots.NodesConfig}
+		return []any{documents.NodesConfig}
 	case log != nil && (what == theLog || what == theStoppedLog && !writes(now, *log) || what == theClosedLog && writes(now, *log)):
 		return []any{*log}
 	}
@@ -195,7 +197,7 @@ func repairOf(findings ...*lint.Finding) *sim.Repair {
 		case f.Subject.Partition != nil:
 			repair.Unfrozen = append(repair.Unfrozen, *f.Subject.Partition)
 		case f.Rule != "replication-unsatisfiable":
-		case f.Subject.Document == string(snapshots.BifrostConfig):
+		case f.Subject.Document == string(documents.BifrostConfig):
 			repair.LogReplication = true
 		default:
 			repair.PartitionReplication = true
@@ -212,9 +214,9 @@ func works(in sim.Scenarios, f *lint.Finding) bool {
 			return w.LogWritable(*s.Log)
 		case s.Partition != nil:
 			return w.PartitionAvailable(*s.Partition)
-		case s.Document == string(snapshots.BifrostConfig):
+		case s.Document == string(documents.BifrostConfig):
 			return w.CanPlaceSegment()
-		case s.Document == string(snapshots.PartitionTable):
+		case s.Document == string(documents.PartitionTable):
 			return w.CanPlaceReplicas()
 		}
 		return w.HasMetadataQuorum()

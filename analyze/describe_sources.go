@@ -6,12 +6,14 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/text"
 )
 
 // A SourceDescription is a document that was read, or another file that says something about the cluster.
 type SourceDescription struct {
-	Source snapshots.Untrusted `json:"source"`
+	Source text.Untrusted `json:"source"`
 	// Kind is the metadata key, the table, or what else it is, such as "server configuration".
 	Kind    string `json:"kind"`
 	Version uint32 `json:"version,omitempty"`
@@ -19,17 +21,17 @@ type SourceDescription struct {
 	// Store is what the source is a value of; empty for a file.
 	Store string `json:"store,omitempty"`
 	// Instead names the source that is used instead of this one; empty for one that is used.
-	Instead snapshots.Untrusted `json:"used_instead,omitempty"`
+	Instead text.Untrusted `json:"used_instead,omitempty"`
 	// Complete is false when a part could not be read; the gaps say which.
 	Complete bool `json:"complete"`
 }
 
 // A StoreDescription is a store of metadata.
 type StoreDescription struct {
-	Store  snapshots.Untrusted `json:"store"`
-	Kind   string              `json:"kind"`
-	Format string              `json:"format"`
-	Bytes  int64               `json:"bytes"`
+	Store  text.Untrusted `json:"store"`
+	Kind   string         `json:"kind"`
+	Format string         `json:"format"`
+	Bytes  int64          `json:"bytes"`
 	// Values counts the keys of Restate's metadata, Others all that are not; History the older values that are still there.
 	Values  int `json:"values"`
 	History int `json:"older_values"`
@@ -44,14 +46,14 @@ type StoreDescription struct {
 
 // A MetadataServerDescription is the directory of one metadata server.
 type MetadataServerDescription struct {
-	Directory snapshots.Untrusted `json:"directory"`
+	Directory text.Untrusted `json:"directory"`
 	// Node is the node's id and NodeName its name, where the directory says so.
-	Node     cluster.NodeID      `json:"node,omitempty"`
-	NodeName snapshots.Untrusted `json:"node_name,omitempty"`
+	Node     cluster.NodeID `json:"node,omitempty"`
+	NodeName text.Untrusted `json:"node_name,omitempty"`
 	// ClusterName and Fingerprint are by the member's own nodes_config.
-	ClusterName snapshots.Untrusted `json:"cluster_name"`
-	Fingerprint uint64              `json:"cluster_fingerprint,omitempty,string"`
-	Bytes       int64               `json:"bytes"`
+	ClusterName text.Untrusted `json:"cluster_name"`
+	Fingerprint uint64         `json:"cluster_fingerprint,omitempty,string"`
+	Bytes       int64          `json:"bytes"`
 	// LastEntry and Term are those of the last entry of the member's log.
 	LastEntry uint64 `json:"last_entry"`
 	Term      uint64 `json:"term"`
@@ -68,7 +70,7 @@ type MetadataServerDescription struct {
 
 func describeSources(s *snapshots.Snapshot) []SourceDescription {
 	sources := []SourceDescription{}
-	document := func(d *snapshots.Document, instead snapshots.Untrusted) {
+	document := func(d *documents.Document, instead text.Untrusted) {
 		described := SourceDescription{
 			Source: d.Source.Name, Kind: d.Key(), Version: uint32(d.Version), Bytes: d.Source.Size, Instead: instead, Complete: d.Complete,
 		}
@@ -77,23 +79,23 @@ func describeSources(s *snapshots.Snapshot) []SourceDescription {
 		}
 		sources = append(sources, described)
 	}
-	used := make(map[string]*snapshots.Document, len(s.Documents))
+	used := make(map[string]*documents.Document, len(s.Documents))
 	for _, d := range s.Documents {
 		document(d, "")
 		if !d.Kind.Live() {
 			used[d.Key()] = d
 		}
 	}
-	told := make(map[*snapshots.Document]bool)
+	told := make(map[*documents.Document]bool)
 	for _, rival := range s.Rivals {
-		for _, d := range []*snapshots.Document{rival.Kept, rival.Other} {
+		for _, d := range []*documents.Document{rival.Kept, rival.Other} {
 			if kept := used[d.Key()]; kept != nil && kept != d && !told[d] {
 				told[d] = true
 				document(d, kept.Source.Name)
 			}
 		}
 	}
-	other := func(source *snapshots.Source, kind string) {
+	other := func(source *text.Source, kind string) {
 		sources = append(sources, SourceDescription{Source: source.Name, Kind: kind, Bytes: source.Size, Complete: true})
 	}
 	for i, config := range s.Configs {
@@ -134,7 +136,7 @@ func describeServers(s *snapshots.Snapshot, store *stores.Store) (described []Me
 	for i := range raft.Members {
 		m := &raft.Members[i]
 		d := MetadataServerDescription{
-			Directory: s.StoreName(&stores.Store{Name: m.Directory}), NodeName: snapshots.Untrusted(m.NodeName), ClusterName: snapshots.Untrusted(m.Cluster), Fingerprint: m.Fingerprint,
+			Directory: s.StoreName(&stores.Store{Name: m.Directory}), NodeName: text.Untrusted(m.NodeName), ClusterName: text.Untrusted(m.Cluster), Fingerprint: m.Fingerprint,
 			Node: cluster.NodeID(m.NodeID), Bytes: m.Size, LastEntry: m.Last.Index, Term: m.Last.Term, Used: i == raft.Used, Torn: m.Torn != nil, Standby: m.Standby,
 		}
 		for _, conflict := range raft.Conflicts {

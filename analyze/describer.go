@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -93,7 +94,7 @@ func (w *describer) run(id cluster.GenerationalNodeID) *SequencerDescription {
 // member says nothing of a node without an entry, where the nodes configuration was not captured as a whole.
 func (w *describer) member(id cluster.NodeID) cluster.Member {
 	nodes := w.snapshot.Nodes
-	if nodes == nil || nodes.Get(id) == nil && !w.snapshot.Captured(snapshots.NodesConfig) {
+	if nodes == nil || nodes.Get(id) == nil && !w.snapshot.Captured(documents.NodesConfig) {
 		return cluster.Member{Node: id}
 	}
 	return nodes.Member(id)

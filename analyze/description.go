@@ -3,6 +3,7 @@ package analyze
 import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 )
 
 // A View says what of a capture is to be described. The zero value asks for documents and gaps only.
@@ -109,8 +110,8 @@ type MemberDescription struct {
 	StorageState cluster.StorageState `json:"storage_state,omitempty"`
 
 	// What follows is given with a loglet only, and the booleans only if the nodes configuration was captured.
-	Name     snapshots.Untrusted `json:"name,omitempty"`
-	Location cluster.Location    `json:"location,omitzero"`
+	Name     text.Untrusted   `json:"name,omitempty"`
+	Location cluster.Location `json:"location,omitzero"`
 	// Effective tells whether Restate counts the member in quorums; AcceptsWrites and MayAnswer what its state allows.
 	Effective     *bool `json:"effective,omitempty"`
 	AcceptsWrites *bool `json:"accepts_writes,omitempty"`
@@ -180,8 +181,8 @@ type PartitionDescription struct {
 
 // A PolicyDescription is what operators settled for a partition. A reason is nil without a freeze, and may be empty.
 type PolicyDescription struct {
-	PlacementFrozen  *snapshots.Untrusted `json:"placement_frozen,omitempty"`
-	LeadershipFrozen *snapshots.Untrusted `json:"leadership_frozen,omitempty"`
+	PlacementFrozen  *text.Untrusted `json:"placement_frozen,omitempty"`
+	LeadershipFrozen *text.Untrusted `json:"leadership_frozen,omitempty"`
 	// LeaderPinnedTo is the node that is to lead, or the location that it has to be at; empty for any.
 	LeaderPinnedTo string `json:"leader_pinned_to,omitempty"`
 }

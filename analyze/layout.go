@@ -4,6 +4,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 )
 
 // A Layout says where everything runs, and what stops if nodes fail.
@@ -47,9 +48,9 @@ type NodeDescription struct {
 	Node          cluster.NodeID              `json:"node"`
 	Class         cluster.Class               `json:"class"`
 	Liveness      snapshots.NodeState         `json:"liveness,omitempty"` // "alive" or "dead", where the capture says it
-	Name          snapshots.Untrusted         `json:"name,omitempty"`
+	Name          text.Untrusted              `json:"name,omitempty"`
 	Generation    uint32                      `json:"generation,omitempty"`
-	Address       snapshots.Untrusted         `json:"address,omitempty"`
+	Address       text.Untrusted              `json:"address,omitempty"`
 	Roles         []cluster.Role              `json:"roles,omitempty"`
 	Location      cluster.Location            `json:"location,omitzero"`
 	StorageState  cluster.StorageState        `json:"storage_state,omitempty"`

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 )
 
 // A Profile is a choice of rules and thresholds for one kind of work.
@@ -16,7 +16,7 @@ type Profile struct {
 	Rules []string `json:"rules,omitempty"`
 	Skip  []string `json:"skip,omitempty"`
 	// Documents keeps only the rules that need nothing but these; none means any.
-	Documents []snapshots.Kind `json:"documents,omitempty"`
+	Documents []documents.Kind `json:"documents,omitempty"`
 	// FailOn and Show are severities, FailOn also "never".
 	FailOn          string `json:"fail_on"`
 	Show            string `json:"show"`
@@ -40,7 +40,7 @@ var profiles = []Profile{
 	{
 		Name:            "ci",
 		Summary:         "for a CI job: only what the metadata itself shows; a missing document fails",
-		Documents:       []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig, snapshots.PartitionTable, snapshots.EpochMetadata, snapshots.SchemaRegistry},
+		Documents:       []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.EpochMetadata, documents.SchemaRegistry},
 		Skip:            []string{"metadata-views-differ", "no-snapshot-repository"},
 		FailOn:          "error",
 		Show:            "warning",
@@ -65,5 +65,5 @@ func (p *Profile) Selects(rule *lint.Rule) bool {
 	if len(p.Rules) > 0 && !slices.ContainsFunc(p.Rules, matches) || slices.ContainsFunc(p.Skip, matches) {
 		return false
 	}
-	return len(p.Documents) == 0 || !slices.ContainsFunc(rule.Requires, func(kind snapshots.Kind) bool { return !slices.Contains(p.Documents, kind) })
+	return len(p.Documents) == 0 || !slices.ContainsFunc(rule.Requires, func(kind documents.Kind) bool { return !slices.Contains(p.Documents, kind) })
 }

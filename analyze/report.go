@@ -13,6 +13,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 )
 
 // SchemaVersion is the version of the JSON report. Additions keep it; anything else raises it.
@@ -36,7 +37,7 @@ type ReportOf[R any] struct {
 
 // A Failure is a capture that could not be checked: nothing of it could be read, or the program stopped on it.
 type Failure struct {
-	Capture snapshots.Untrusted `json:"snapshot"`
+	Capture text.Untrusted `json:"snapshot"`
 	// Path is as that of a Result.
 	Path   string `json:"path,omitempty"`
 	Reason string `json:"reason"`
@@ -71,12 +72,12 @@ type Summary struct {
 
 // A Result is the report on one capture.
 type Result struct {
-	Name snapshots.Untrusted `json:"name"`
+	Name text.Untrusted `json:"name"`
 	// Path is where the capture lies below the root of its repository, with forward slashes; empty if that is not known.
 	Path string `json:"path,omitempty"`
 	// Archive is the file that holds the whole capture, below that root if it is known; empty where the documents are files of their own.
-	Archive     string              `json:"archive,omitempty"`
-	ClusterName snapshots.Untrusted `json:"cluster_name"`
+	Archive     string         `json:"archive,omitempty"`
+	ClusterName text.Untrusted `json:"cluster_name"`
 	// CapturedAt is when the capture began, in UTC and in whole seconds. It is zero when nothing says it.
 	CapturedAt time.Time      `json:"captured_at,omitzero"`
 	Condition  *health.Status `json:"condition"`
@@ -101,8 +102,8 @@ type Result struct {
 
 // A Document is one document of a capture.
 type Document struct {
-	Kind   string              `json:"kind"` // the metadata key, such as "pp_epoch_0"
-	Source snapshots.Untrusted `json:"source"`
+	Kind   string         `json:"kind"` // the metadata key, such as "pp_epoch_0"
+	Source text.Untrusted `json:"source"`
 	// SHA256 is that of the source, in hexadecimal. It is empty until somebody called Hash.
 	SHA256  string `json:"sha256"`
 	Bytes   int64  `json:"bytes"`
@@ -111,9 +112,9 @@ type Document struct {
 
 // A Gap is something that was not captured, or could not be read.
 type Gap struct {
-	Kind   string              `json:"kind"`
-	Source snapshots.Untrusted `json:"source"`
-	Reason string              `json:"reason"`
+	Kind   string         `json:"kind"`
+	Source text.Untrusted `json:"source"`
+	Reason string         `json:"reason"`
 	// Null is true if the metadata store was asked for the document and has none.
 	Null bool `json:"null,omitempty"`
 	// Damaged is true for what was captured and cannot be read, or not as a whole.
@@ -146,7 +147,7 @@ type Outcome struct {
 	Findings   int `json:"findings"`
 	Suppressed int `json:"suppressed,omitempty"`
 	// Missing are the documents that an undecided rule would have needed.
-	Missing []snapshots.Kind `json:"missing"`
+	Missing []documents.Kind `json:"missing"`
 	// Crash is what a crashed rule panicked with.
 	Crash string `json:"crash,omitempty"`
 }
@@ -172,7 +173,7 @@ func (r *Result) Unsuppressed(yield func(*lint.Finding) bool) {
 
 // Locate fills in the line and column of every position, and reads each source once.
 func (r *Result) Locate() error {
-	var all []*snapshots.Position
+	var all []*text.Position
 	for i := range r.Findings {
 		all = append(all, Places(&r.Findings[i])...)
 	}
@@ -181,7 +182,7 @@ func (r *Result) Locate() error {
 }
 
 // Places are all positions that some findings name.
-func Places(findings ...*lint.Finding) (all []*snapshots.Position) {
+func Places(findings ...*lint.Finding) (all []*text.Position) {
 	for _, f := range findings {
 		all = append(all, &f.At)
 		for i := range f.Related {
@@ -192,8 +193,8 @@ func Places(findings ...*lint.Finding) (all []*snapshots.Position) {
 }
 
 // Locate fills in the line and column of positions, and returns the lines that it could read. It reads each source once.
-func Locate(all []*snapshots.Position) (map[snapshots.Position]snapshots.Line, error) {
-	bySource, found := make(map[*snapshots.Source][]*snapshots.Position), make(map[snapshots.Position]snapshots.Line)
+func Locate(all []*text.Position) (map[text.Position]text.Line, error) {
+	bySource, found := make(map[*text.Source][]*text.Position), make(map[text.Position]text.Line)
 	for _, at := range all {
 		if at.Source != nil {
 			bySource[at.Source] = append(bySource[at.Source], at)
@@ -201,7 +202,7 @@ func Locate(all []*snapshots.Position) (map[snapshots.Position]snapshots.Line, e
 	}
 	var problems error
 	for source, positions := range bySource {
-		wanted := make([]snapshots.Position, len(positions))
+		wanted := make([]text.Position, len(positions))
 		for i, at := range positions {
 			wanted[i] = *at
 		}
@@ -220,7 +221,7 @@ func Locate(all []*snapshots.Position) (map[snapshots.Position]snapshots.Line, e
 // Hash fills in the hash of every document's source.
 func (r *Result) Hash() error {
 	var problems error
-	hashes := make(map[snapshots.Untrusted]string)
+	hashes := make(map[text.Untrusted]string)
 	for i, d := range r.Snapshot.Documents {
 		hash, known := hashes[d.Source.Name]
 		if !known {

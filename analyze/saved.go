@@ -14,7 +14,6 @@ import (
 	"strings"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
@@ -27,18 +26,18 @@ var ErrNotReport = errors.New("not a report of restate-lint")
 
 // DecodeReport reads a report that was saved as JSON, or as a page. It asks only for what two reports are compared by, since a golden has no
 // more: the names of the captures, and the fingerprints and severities of the findings. Properties that are not known are passed over.
-func DecodeReport(text []byte) (*Report, error) {
-	text, err := unpack(text)
+func DecodeReport(content []byte) (*Report, error) {
+	content, err := unpack(content)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotReport, err)
 	}
-	if len(text) > mostSaved {
+	if len(content) > mostSaved {
 		return nil, fmt.Errorf("%w: it is larger than %d MiB", ErrNotReport, mostSaved>>20)
 	}
 	saved := &Report{SchemaVersion: math.MinInt}
-	err = json.Unmarshal(text, saved)
+	err = json.Unmarshal(content, saved)
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return nil, fmt.Errorf("line %d: %w: %w", 1+bytes.Count(text[:syntax.Offset], []byte("\n")), ErrNotReport, err)
+		return nil, fmt.Errorf("line %d: %w: %w", 1+bytes.Count(content[:syntax.Offset], []byte("\n")), ErrNotReport, err)
 	}
 	if mistyped, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		err = fmt.Errorf("%s is of the type %s", cmp.Or(mistyped.Field, "it"), mistyped.Value)
@@ -53,7 +52,7 @@ func DecodeReport(text []byte) (*Report, error) {
 	case saved.Captures == nil:
 		return nil, fmt.Errorf("%w: it has no captures", ErrNotReport)
 	}
-	names := make(map[snapshots.Untrusted]bool)
+	names := make(map[text.Untrusted]bool)
 	for i, result := range saved.Captures {
 		if result == nil {
 			return nil, fmt.Errorf("%w: capture %d is null", ErrNotReport, i)
@@ -115,8 +114,8 @@ func outermost(path string) (s lint.Subject) {
 }
 
 // UnmarshalText reads "node N4" from a saved report.
-func (e *Entity) UnmarshalText(text []byte) error {
-	kind, name, _ := strings.Cut(strings.TrimSpace(string(text)), " ")
+func (e *Entity) UnmarshalText(content []byte) error {
+	kind, name, _ := strings.Cut(strings.TrimSpace(string(content)), " ")
 	*e = NamedEntity(kind, name)
 	if id, err := cluster.ParseNodeID(e.Name); err == nil && (kind == "node" || kind == "log" || kind == "partition") {
 		e.ID = uint32(id)
@@ -125,8 +124,8 @@ func (e *Entity) UnmarshalText(text []byte) error {
 }
 
 // UnmarshalText reads a value from a saved report. That has no numbers that count upwards, and of sets of nodes only their names.
-func (v *Value) UnmarshalText(text []byte) error {
-	*v = Value{Text: string(text)}
+func (v *Value) UnmarshalText(content []byte) error {
+	*v = Value{Text: string(content)}
 	for word := range strings.FieldsSeq(v.Text) {
 		if id, err := cluster.ParseNodeID(word); err == nil && word == id.String() {
 			v.Nodes = append(v.Nodes, id)
@@ -138,11 +137,11 @@ func (v *Value) UnmarshalText(text []byte) error {
 // ReadReport is DecodeReport for a report that is to be printed again: it has to be whole, and what it says has to be possible. The sources
 // are not there any more, so that positions have lines and columns only. The summary is that of the findings and outcomes that were read.
 func ReadReport(r io.Reader) (*Report, error) {
-	text, err := io.ReadAll(io.LimitReader(r, mostSaved+1))
+	content, err := io.ReadAll(io.LimitReader(r, mostSaved+1))
 	if err != nil {
 		return nil, err
 	}
-	saved, err := DecodeReport(text)
+	saved, err := DecodeReport(content)
 	if err != nil {
 		return nil, err
 	}
@@ -166,10 +165,10 @@ func ReadReport(r io.Reader) (*Report, error) {
 }
 
 // unpack returns the report that is in a page. Any other text stays as it is.
-func unpack(text []byte) ([]byte, error) {
-	_, packed, found := bytes.Cut(text, []byte(`<script type="application/gzip" id="report">`))
-	if !found || text[0] != '<' {
-		return text, nil
+func unpack(content []byte) ([]byte, error) {
+	_, packed, found := bytes.Cut(content, []byte(`<script type="application/gzip" id="report">`))
+	if !found || content[0] != '<' {
+		return content, nil
 	}
 	packed, _, _ = bytes.Cut(packed, []byte("<"))
 	unpacker, err := gzip.NewReader(base64.NewDecoder(base64.URLEncoding, bytes.NewReader(packed)))
@@ -217,7 +216,7 @@ func (r *Result) restore() error {
 		f.Related, f.Steps = OrEmpty(f.Related), OrEmpty(f.Steps)
 		if f.Title == "" || f.Message == "" {
 			return fmt.Errorf("the finding %q says nothing", f.Fingerprint)
-		} else if slices.ContainsFunc(Places(f), func(at *snapshots.Position) bool { return at.Line < 0 || at.Column < 0 }) {
+		} else if slices.ContainsFunc(Places(f), func(at *text.Position) bool { return at.Line < 0 || at.Column < 0 }) {
 			return fmt.Errorf("the finding %q is on a line or column below 0", f.Fingerprint)
 		}
 	}

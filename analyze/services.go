@@ -1,10 +1,13 @@
 package analyze
 
-import "restate-lint/snapshots"
+import (
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
+)
 
 // A ServiceDescription says which deployment gets the new requests to a service.
 type ServiceDescription struct {
-	Service snapshots.Untrusted `json:"service"`
+	Service text.Untrusted `json:"service"`
 	ServedBy
 	// Older are other deployments of the service. They finish what they have begun.
 	Older []ServedBy `json:"older_deployments"`
@@ -12,10 +15,10 @@ type ServiceDescription struct {
 
 // ServedBy is a deployment, and the revision since which it has the service.
 type ServedBy struct {
-	Deployment snapshots.Untrusted `json:"deployment"`
+	Deployment text.Untrusted `json:"deployment"`
 	// Endpoint is the scheme, host and port; empty for a Lambda.
-	Endpoint snapshots.Untrusted `json:"endpoint,omitempty"`
-	Revision uint64              `json:"revision"`
+	Endpoint text.Untrusted `json:"endpoint,omitempty"`
+	Revision uint64         `json:"revision"`
 }
 
 // DescribeServices is nil where the registry was not captured.

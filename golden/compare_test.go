@@ -14,7 +14,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 )
 
 // example is a golden to be changed by tests.
@@ -98,7 +98,7 @@ func TestRulesThatFindNothingChangeNoGolden(t *testing.T) {
 	result := analyze.Result{Name: "dump", Outcomes: []analyze.Outcome{{Rule: "old", State: analyze.Passed}}}
 	more := result
 	more.Outcomes = append(slices.Clone(result.Outcomes), analyze.Outcome{Rule: "young", State: analyze.Passed},
-		analyze.Outcome{Rule: "younger", State: analyze.Undecided, Missing: []snapshots.Kind{"sql/nodes"}}, analyze.Outcome{Rule: "youngest", State: analyze.NotApplicable})
+		analyze.Outcome{Rule: "younger", State: analyze.Undecided, Missing: []documents.Kind{"sql/nodes"}}, analyze.Outcome{Rule: "youngest", State: analyze.NotApplicable})
 	if !bytes.Equal(golden.Of(&result).Encode(), golden.Of(&more).Encode()) {
 		t.Error(unified(golden.Of(&result), golden.Of(&more)))
 	}

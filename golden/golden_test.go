@@ -13,8 +13,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/golden"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // captures are those of the repository.
@@ -150,14 +150,14 @@ func TestPlacesInASourceAreLeftOut(t *testing.T) {
 		Outcomes:  []analyze.Outcome{{Rule: "r", State: analyze.Found, Findings: 1}},
 		Findings: []lint.Finding{{
 			Rule: "r", Severity: lint.Error, Fingerprint: "r@log/1", Title: "log 1: bad",
-			At: snapshots.Position{File: "a.json", Line: 3, Column: 4, Pointer: "/logs/0"},
+			At: text.Position{File: "a.json", Line: 3, Column: 4, Pointer: "/logs/0"},
 		}},
 	}
 	moved := base
 	moved.Documents = []analyze.Document{{Kind: "bifrost_config", Version: 3, Source: "b.json", SHA256: "00", Bytes: 99}}
 	moved.Gaps = []analyze.Gap{{Kind: "bifrost_config", Source: "b.json", Reason: "log entry 14 (byte 7): not a pair"}}
 	moved.Findings = []lint.Finding{base.Findings[0]}
-	moved.Findings[0].At = snapshots.Position{File: "b.json", Line: 30, Column: 40, Pointer: "/logs/7"}
+	moved.Findings[0].At = text.Position{File: "b.json", Line: 30, Column: 40, Pointer: "/logs/7"}
 	if d := golden.Compare(golden.Of(&base), golden.Of(&moved)); d.Any() {
 		t.Error(d.Summary())
 	}

@@ -9,7 +9,9 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/stores"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -22,15 +24,15 @@ var _ = register(lint.Rule{
 		reportTwoClusters(pass)
 		reportStores(pass)
 		reportLeftovers(pass)
-		titles := map[snapshots.OddityKind]string{
-			snapshots.DuplicateKey:     "the same key twice",
-			snapshots.ControlCharacter: "a raw control character in a string",
-			snapshots.InvalidUTF8:      "text that is not UTF-8",
-			snapshots.ForeignText:      "other text before the document",
+		titles := map[text.OddityKind]string{
+			text.DuplicateKey:     "the same key twice",
+			text.ControlCharacter: "a raw control character in a string",
+			text.InvalidUTF8:      "text that is not UTF-8",
+			text.ForeignText:      "other text before the document",
 		}
 		var rounded []snapshots.Anomaly
 		eachOddity(pass, func(oddity snapshots.Anomaly, subject lint.Subject) {
-			if oddity.Kind == snapshots.RoundedNumber {
+			if oddity.Kind == text.RoundedNumber {
 				rounded = append(rounded, oddity)
 			}
 			title, ok := titles[oddity.Kind]
@@ -47,16 +49,16 @@ var _ = register(lint.Rule{
 				Steps:    []lint.Step{{Command: captureAgain(oddity.Document)}},
 			}
 			switch oddity.Kind {
-			case snapshots.ForeignText:
+			case text.ForeignText:
 				f.Expected = "the document alone"
-			case snapshots.DuplicateKey:
+			case text.DuplicateKey:
 				f.Title += ": " + oddity.Value
 				f.Expected = "every key once"
 				f.Why += " The first value is used here; other tools may use the last."
 			}
 			pass.Report(f)
 		})
-		for _, list := range grouped(rounded, func(o snapshots.Anomaly) *snapshots.Document { return o.Document }) {
+		for _, list := range grouped(rounded, func(o snapshots.Anomaly) *documents.Document { return o.Document }) {
 			document := list[0].Document
 			first := slices.MinFunc(list, func(a, b snapshots.Anomaly) int { return cmp.Compare(a.What, b.What) }) // lists come in any order
 			pass.Report(lint.Finding{
@@ -75,7 +77,7 @@ var _ = register(lint.Rule{
 // reportLeftovers reports epoch metadata of partitions that do not exist.
 func reportLeftovers(pass *lint.Pass) {
 	table := pass.Snapshot.Partitions
-	if !pass.Snapshot.Captured(snapshots.PartitionTable) || table.Len() == 0 {
+	if !pass.Snapshot.Captured(documents.PartitionTable) || table.Len() == 0 {
 		return
 	}
 	for _, epoch := range pass.Snapshot.Epochs {
@@ -95,10 +97,10 @@ func reportLeftovers(pass *lint.Pass) {
 
 // reportRivals reports every document that was captured more than once, unless all say the same.
 func reportRivals(pass *lint.Pass) {
-	names := make(map[*snapshots.Document]snapshots.Untrusted) // of the clusters
-	rivals := make(map[string][]*snapshots.Document)
+	names := make(map[*documents.Document]text.Untrusted) // of the clusters
+	rivals := make(map[string][]*documents.Document)
 	for _, rival := range pass.Snapshot.Rivals {
-		for i, document := range []*snapshots.Document{rival.Kept, rival.Other} {
+		for i, document := range []*documents.Document{rival.Kept, rival.Other} {
 			if _, known := names[document]; !known {
 				rivals[document.Key()] = append(rivals[document.Key()], document)
 			}
@@ -109,7 +111,7 @@ func reportRivals(pass *lint.Pass) {
 		if len(rivals[kept.Key()]) == 0 {
 			continue
 		}
-		others := kept.Differing(slices.DeleteFunc(rivals[kept.Key()], func(d *snapshots.Document) bool { return d == kept })...)
+		others := kept.Differing(slices.DeleteFunc(rivals[kept.Key()], func(d *documents.Document) bool { return d == kept })...)
 		if len(others) == 0 {
 			continue
 		}
@@ -139,7 +141,7 @@ func reportRivals(pass *lint.Pass) {
 func reportTwoClusters(pass *lint.Pass) {
 	if mixed := pass.Snapshot.ClusterMismatch(); mixed != nil {
 		pass.Report(lint.Finding{
-			Subject:  lint.SubjectDocument(snapshots.NodesConfig, "two-clusters"),
+			Subject:  lint.SubjectDocument(documents.NodesConfig, "two-clusters"),
 			Title:    "nodes_config and the answers of the nodes are of two clusters",
 			Observed: mixed.What,
 			Expected: "documents of one cluster",

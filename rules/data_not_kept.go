@@ -6,8 +6,8 @@ import (
 	"path"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/text"
 )
 
 var _ = register(lint.Rule{
@@ -44,7 +44,7 @@ func checkVolume(pass *lint.Pass, config *serverconfig.Server) {
 		f.Title, f.Why = serverName(config)+" keeps its data in "+c.Lost, "It is deleted with the container."
 		f.At = config.At("base-dir")
 		directory, _ := config.Get("base-dir").(string)
-		f.Steps = do("Mount a volume at the data directory, {}.", snapshots.Untrusted(path.Join("/", cmp.Or(directory, "restate-data"))))
+		f.Steps = do("Mount a volume at the data directory, {}.", text.Untrusted(path.Join("/", cmp.Or(directory, "restate-data"))))
 	case c.Volume != "" && c.Renamed && !c.Open && !config.Has("node-name"):
 		f.Title, f.Why = serverName(config)+" does not find its data again in a new container", "The node is called like its host, which gets another name each time. It starts an empty cluster beside the old data."
 		f.Expected, f.At = "a name that stays", config.At("node-name")

@@ -7,7 +7,9 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -15,7 +17,7 @@ var _ = register(lint.Rule{
 	ID:       "deployment-address-local",
 	Severity: lint.Warning,
 	Category: lint.Services,
-	Requires: []snapshots.Kind{snapshots.SchemaRegistry, snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.SchemaRegistry, documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		workers := pass.Snapshot.Nodes.Registered(isWorker)
 		elsewhere := func(node *snapshots.Node) bool { e, ok := parseEndpoint(node.Address); return ok && !e.local() }
@@ -23,7 +25,7 @@ var _ = register(lint.Rule{
 		if len(local) == 0 || len(workers) < 2 || !slices.ContainsFunc(workers, elsewhere) {
 			return
 		}
-		ids := mapped(local, func(d schema.Deployment) snapshots.Untrusted { return d.ID })
+		ids := mapped(local, func(d schema.Deployment) text.Untrusted { return d.ID })
 		pass.Report(lint.Finding{
 			Subject:  lint.Subject{Deployment: local[0].ID.String()},
 			Title:    fmt.Sprintf("%s means another machine on every node", local[0].Endpoint),

@@ -7,8 +7,9 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -22,7 +23,7 @@ var _ = register(lint.Rule{
 	ID:       "deployment-protocol-unsupported",
 	Severity: lint.Error,
 	Category: lint.Services,
-	Requires: []snapshots.Kind{snapshots.SchemaRegistry},
+	Requires: []documents.Kind{documents.SchemaRegistry},
 	Run: func(pass *lint.Pass) {
 		registry := pass.Snapshot.Registry
 		release := effectiveRelease(pass)
@@ -48,7 +49,7 @@ var _ = register(lint.Rule{
 				Steps:    []lint.Step{{Do: say("Register the services with a newer SDK."), Command: say("restate deployments register URI")}, {Do: say("Remove the old deployment once it is drained."), Command: say("restate deployments remove {}", id)}},
 			}
 			switch {
-			case !pass.Requires(deployment.ProtocolEnd > 0, snapshots.SchemaRegistry):
+			case !pass.Requires(deployment.ProtocolEnd > 0, documents.SchemaRegistry):
 				continue
 			case highest > 0 && deployment.ProtocolStart > highest:
 				f.Title = fmt.Sprintf("%s is too old for deployment %s", name, deployment.ID)
@@ -70,7 +71,7 @@ var _ = register(lint.Rule{
 					f.Severity = lint.Warning
 					f.Why = "It gets no new requests from outside, and finishes what it has begun."
 				default:
-					f.Why = "New requests to " + wording.And(mapped(services, func(s *schema.ServiceRevision) snapshots.Untrusted { return s.Name })) + " fail with RT0020."
+					f.Why = "New requests to " + wording.And(mapped(services, func(s *schema.ServiceRevision) text.Untrusted { return s.Name })) + " fail with RT0020."
 				}
 			}
 			pass.Report(f)

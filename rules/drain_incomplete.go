@@ -8,13 +8,14 @@ import (
 	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 var _ = register(lint.Rule{
 	ID:       "drain-incomplete",
 	Severity: lint.Warning,
 	Category: lint.Nodes,
-	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		leaving := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool { return node.Storage == cluster.StorageReadOnly || workerLeaves(node) })
 		index := referencesTo(pass, leaving)
@@ -23,11 +24,11 @@ var _ = register(lint.Rule{
 			if workerLeaves(node) {
 				uses.Current, uses.Next = of.Current, of.Next
 				uses.PartitionAt = of.PartitionAt
-				pass.Has(snapshots.EpochMetadata, snapshots.PartitionTable) // which tells how many epochs there should be
+				pass.Has(documents.EpochMetadata, documents.PartitionTable) // which tells how many epochs there should be
 			}
 			if node.Storage == cluster.StorageReadOnly {
 				uses.Nodesets = of.Nodesets.Only(noderefs.Untrimmed)
-				pass.Has(snapshots.BifrostConfig)
+				pass.Has(documents.BifrostConfig)
 			}
 			if uses.Needed() {
 				pass.Report(stillNeeded(pass, node, index, uses))

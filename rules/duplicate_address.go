@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -13,7 +14,7 @@ var _ = register(lint.Rule{
 	ID:       "duplicate-address",
 	Severity: lint.Error,
 	Category: lint.Nodes,
-	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		at := func(node *snapshots.Node) endpoint {
 			address, _ := parseEndpoint(node.Address)

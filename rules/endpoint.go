@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"strings"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
 )
 
 // An endpoint is where a node can be reached.
@@ -17,7 +17,7 @@ type endpoint struct {
 }
 
 // parseEndpoint reads an advertised address: http://host:port/, https://…, unix:/path, or host:port.
-func parseEndpoint(untrusted snapshots.Untrusted) (endpoint, bool) {
+func parseEndpoint(untrusted text.Untrusted) (endpoint, bool) {
 	address := string(untrusted)
 	if strings.HasPrefix(address, "unix:") {
 		return endpoint{scheme: "unix"}, true

@@ -4,9 +4,9 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/disks"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -14,18 +14,18 @@ var _ = register(lint.Rule{
 	ID:       "fingerprint-mismatch",
 	Severity: lint.Error,
 	Category: lint.Metadata,
-	Requires: []snapshots.Kind{snapshots.ClusterMarker},
+	Requires: []documents.Kind{documents.ClusterMarker},
 	Run: func(pass *lint.Pass) {
 		if len(pass.Snapshot.Markers) == 0 {
 			return
 		}
 		own := pass.Snapshot.Markers[0]
 		if nodes := pass.Snapshot.Nodes; nodes == nil {
-			pass.MarkMissing(snapshots.NodesConfig) // the markers can only be compared with each other
+			pass.MarkMissing(documents.NodesConfig) // the markers can only be compared with each other
 		} else {
 			own = &disks.Marker{Document: nodes.Document, ClusterName: nodes.ClusterName, Fingerprint: nodes.Fingerprint, FingerprintAt: nodes.FingerprintAt}
 			if pass.Snapshot.Inexact(nodes.Document) {
-				pass.MarkMissing(snapshots.NodesConfig)
+				pass.MarkMissing(documents.NodesConfig)
 				own.Fingerprint = 0
 			}
 		}
@@ -37,7 +37,7 @@ var _ = register(lint.Rule{
 			case marker.ClusterName != "" && own.ClusterName != "" && marker.ClusterName != own.ClusterName:
 				foreign[0] = append(foreign[0], marker)
 			case marker.Fingerprint == 0:
-				pass.MarkMissing(snapshots.ClusterMarker)
+				pass.MarkMissing(documents.ClusterMarker)
 			}
 		}
 		for fingerprint, markers := range foreign {

@@ -11,6 +11,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -18,7 +20,7 @@ var _ = register(lint.Rule{
 	ID:       "ghost-node",
 	Severity: lint.Warning,
 	Category: lint.Nodes,
-	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		nodes := registeredNodes(pass)
 		left := leftOver(pass, nodes)
@@ -52,7 +54,7 @@ var _ = register(lint.Rule{
 
 // leftOver says by what some nodes look as if nobody started them any more. Nothing uses them.
 func leftOver(pass *lint.Pass, nodes []*snapshots.Node) map[cluster.NodeID]string {
-	if !pass.Has(snapshots.BifrostConfig, snapshots.PartitionTable, snapshots.EpochMetadata) {
+	if !pass.Has(documents.BifrostConfig, documents.PartitionTable, documents.EpochMetadata) {
 		return nil
 	}
 	if slices.ContainsFunc(pass.Snapshot.Epochs, func(epoch *snapshots.Epoch) bool { return epoch.Current == nil || epoch.Current.Version == 0 }) {
@@ -66,7 +68,7 @@ func leftOver(pass *lint.Pass, nodes []*snapshots.Node) map[cluster.NodeID]strin
 	}
 	index := referencesTo(pass, those(nodes, func(node *snapshots.Node) bool { return left[node.ID] != "" }))
 	maps.DeleteFunc(left, func(id cluster.NodeID, _ string) bool {
-		return index.Of(id).Used() || !inService(pass.Snapshot.Nodes.Get(id)) || !pass.IsComplete(snapshots.BifrostConfig)
+		return index.Of(id).Used() || !inService(pass.Snapshot.Nodes.Get(id)) || !pass.IsComplete(documents.BifrostConfig)
 	})
 	return left
 }
@@ -100,6 +102,6 @@ func leftBehind(nodes []*snapshots.Node) map[cluster.NodeID]string {
 }
 
 // containerName reports whether a name is one that Docker makes: 12 digits to base 16.
-func containerName(name snapshots.Untrusted) bool {
+func containerName(name text.Untrusted) bool {
 	return len(name) == 12 && strings.Trim(string(name), "0123456789abcdef") == ""
 }

@@ -9,16 +9,17 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 )
 
 var _ = register(lint.Rule{
 	ID:       "key-ranges-broken",
 	Severity: lint.Error,
 	Category: lint.Partitions,
-	Requires: []snapshots.Kind{snapshots.PartitionTable},
+	Requires: []documents.Kind{documents.PartitionTable},
 	Run: func(pass *lint.Pass) {
 		table := pass.Snapshot.Partitions
-		if !pass.Requires(!pass.Snapshot.Inexact(table.Document), snapshots.PartitionTable) || table.Len() == 0 {
+		if !pass.Requires(!pass.Snapshot.Inexact(table.Document), documents.PartitionTable) || table.Len() == 0 {
 			return
 		}
 		var ranges []*snapshots.Partition
@@ -70,7 +71,7 @@ func reportFlaws(pass *lint.Pass, ranges []*snapshots.Partition) {
 	case furthest == nil:
 		f := hole(0, math.MaxUint64, "anywhere")
 		f.Title = "No partition owns any key"
-		f.Subject, f.At = lint.SubjectDocument(snapshots.PartitionTable, ""), lint.WholeDocument(pass.Snapshot.Partitions.Document)
+		f.Subject, f.At = lint.SubjectDocument(documents.PartitionTable, ""), lint.WholeDocument(pass.Snapshot.Partitions.Document)
 		holes = append(holes, f)
 	case furthest.End < math.MaxUint64:
 		f := hole(next, math.MaxUint64, fmt.Sprintf("behind partition %d", furthest.ID))
@@ -86,14 +87,14 @@ func reportSome(pass *lint.Pass, noun string, flaws []lint.Finding) {
 	if more := len(flaws) - 1; more >= listShown {
 		flaws = flaws[:1]
 		flaws[0].Title += fmt.Sprintf("; there are %d more such %s", more, noun)
-		flaws[0].Subject = lint.SubjectDocument(snapshots.PartitionTable, "many-"+noun)
+		flaws[0].Subject = lint.SubjectDocument(documents.PartitionTable, "many-"+noun)
 	}
 	reportTable(pass, flaws...)
 }
 
 func reportTable(pass *lint.Pass, flaws ...lint.Finding) {
 	for _, f := range flaws {
-		f.Steps = health.Repair(pass.Snapshot, snapshots.PartitionTable)
+		f.Steps = health.Repair(pass.Snapshot, documents.PartitionTable)
 		pass.Report(f)
 	}
 }

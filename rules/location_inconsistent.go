@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -13,7 +14,7 @@ var _ = register(lint.Rule{
 	ID:       "location-inconsistent",
 	Severity: lint.Note,
 	Category: lint.Nodes,
-	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		holders := those(registeredNodes(pass), func(node *snapshots.Node) bool { return node.Has(cluster.RoleLogServer) || isWorker(node) })
 		with := those(holders, func(node *snapshots.Node) bool { return node.Location.Zone != "" })
@@ -23,7 +24,7 @@ var _ = register(lint.Rule{
 			return
 		}
 		pass.Report(lint.Finding{
-			Subject:  lint.SubjectDocument(snapshots.NodesConfig, "locations"),
+			Subject:  lint.SubjectDocument(documents.NodesConfig, "locations"),
 			Title:    fmt.Sprintf("%s no zone, %s one", wording.Counted(len(without), "node", "has", "have"), wording.Counted(len(with), "node", "has", "have")),
 			Observed: "without a zone: " + wording.And(without),
 			Expected: "a zone for every node, or for none",

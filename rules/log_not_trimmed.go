@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/wording"
 )
@@ -16,7 +17,7 @@ var _ = register(lint.Rule{
 	ID:       "log-not-trimmed",
 	Severity: lint.Warning,
 	Category: lint.Logs,
-	Requires: []snapshots.Kind{snapshots.BifrostConfig},
+	Requires: []documents.Kind{documents.BifrostConfig},
 	Options: []lint.Option{
 		{Name: "max-segments", Default: 50, Min: 1, Max: 1_000_000, Doc: "The largest number of segments that is not reported."},
 		{Name: "max-days", Default: 7, Min: 1, Max: 3650, Doc: "How many days a snapshot may be older than usual."},
@@ -31,7 +32,7 @@ var _ = register(lint.Rule{
 		}
 		slices.SortStableFunc(long, func(a, b *snapshots.Log) int { return cmp.Compare(len(b.Segments), len(a.Segments)) })
 		pass.Report(lint.Finding{
-			Subject: lint.SubjectDocument(snapshots.BifrostConfig, ""),
+			Subject: lint.SubjectDocument(documents.BifrostConfig, ""),
 			Title:   fmt.Sprintf("%s never trimmed: log %d has %d segments", wording.Counted(len(long), "log", "is", "are"), long[0].ID, len(long[0].Segments)),
 			Observed: wording.And(mapped(long, func(log *snapshots.Log) string {
 				return fmt.Sprintf("log %d with %d segments", log.ID, len(log.Segments))

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -16,10 +17,10 @@ var _ = register(lint.Rule{
 	ID:       "log-not-writable",
 	Severity: lint.Error,
 	Category: lint.Logs,
-	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
+	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	Run: func(pass *lint.Pass) {
 		now := pass.Condition
-		pass.Requires(len(now.Logs.Undecided) == 0, snapshots.BifrostConfig)
+		pass.Requires(len(now.Logs.Undecided) == 0, documents.BifrostConfig)
 		for log := range pass.Snapshot.EffectiveMetadata().Logs.All() {
 			stopped := now.Logs.State(log.ID) == health.Stopped
 			if tail := log.Tail(); tail != nil && (stopped || tail.Kind == snapshots.SealMarker) {

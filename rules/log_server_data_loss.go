@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -14,7 +15,7 @@ var _ = register(lint.Rule{
 	ID:       "log-server-data-loss",
 	Severity: lint.Error,
 	Category: lint.Nodes,
-	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		emptied, _ := pass.Snapshot.WipedLogServers()
 		lost := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {

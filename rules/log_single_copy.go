@@ -7,13 +7,14 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 )
 
 var _ = register(lint.Rule{
 	ID:       "log-single-copy",
 	Severity: lint.Error,
 	Category: lint.Logs,
-	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
+	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	Run: func(pass *lint.Pass) {
 		var single, local, inMemory noderefs.Segments
 		for log := range pass.Snapshot.Logs.All() {
@@ -24,7 +25,7 @@ var _ = register(lint.Rule{
 				case segment.Kind == snapshots.Local:
 					local = append(local, at)
 				case segment.Undecodable():
-					pass.MarkMissing(snapshots.BifrostConfig)
+					pass.MarkMissing(documents.BifrostConfig)
 				case log.Open(i) && segment.Placement != nil && segment.Placement.Replication.Copies() == 1:
 					single = append(single, at)
 				}
@@ -35,7 +36,7 @@ var _ = register(lint.Rule{
 			if len(segments) == 0 && !byDefault {
 				return
 			}
-			f.Subject = lint.SubjectDocument(snapshots.BifrostConfig, part)
+			f.Subject = lint.SubjectDocument(documents.BifrostConfig, part)
 			f.Observed = tally(segments)
 			f.Expected = "two copies of each record"
 			open := segments.Only(noderefs.Open)

@@ -5,8 +5,8 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -14,7 +14,7 @@ var _ = register(lint.Rule{
 	ID:       "log-trim-blocked",
 	Severity: lint.Warning,
 	Category: lint.Logs,
-	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
+	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	Run: func(pass *lint.Pass) {
 		logs := pass.Condition.Untrimmable()
 		down := health.TrimsWaitFor(pass.Snapshot, pass.Condition, logs)
@@ -23,7 +23,7 @@ var _ = register(lint.Rule{
 		}
 		first := pass.Snapshot.Logs.Get(logs[0])
 		pass.Report(lint.Finding{
-			Subject:  lint.SubjectDocument(snapshots.BifrostConfig, "trim"),
+			Subject:  lint.SubjectDocument(documents.BifrostConfig, "trim"),
 			Title:    fmt.Sprintf("%s cannot be trimmed while %s", wording.Sentence(wording.Numbered("log", logs)), wording.Say(down, "is down", "are down")),
 			Observed: "old segments with too few live log servers",
 			Expected: "enough log servers to confirm a trim",

@@ -6,6 +6,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -13,7 +15,7 @@ var _ = register(lint.Rule{
 	ID:       "metadata-address-single",
 	Severity: lint.Warning,
 	Category: lint.Nodes,
-	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.LiveConfig},
+	Requires: []documents.Kind{documents.NodesConfig, documents.LiveConfig},
 	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes
 		members := nodes.Registered((*snapshots.Node).IsMetadataMember)
@@ -31,7 +33,7 @@ var _ = register(lint.Rule{
 			if len(addresses) != 1 {
 				continue
 			}
-			only := find(members, func(n *snapshots.Node) bool { return sameEndpoint(n.Address, snapshots.Untrusted(addresses[0])) })
+			only := find(members, func(n *snapshots.Node) bool { return sameEndpoint(n.Address, text.Untrusted(addresses[0])) })
 			if only == nil {
 				continue // it may lead to several
 			}
@@ -55,7 +57,7 @@ var _ = register(lint.Rule{
 })
 
 // sameEndpoint reports whether two addresses lead to the same host and port.
-func sameEndpoint(a, b snapshots.Untrusted) bool {
+func sameEndpoint(a, b text.Untrusted) bool {
 	first, ok := parseEndpoint(a)
 	second, both := parseEndpoint(b)
 	return ok && both && first.host == second.host && first.port == second.port

@@ -10,6 +10,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -20,7 +22,7 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		reportNoNode(pass)
 		reportValues(pass)
-		pass.Requires(pass.Snapshot.Logs != nil, snapshots.BifrostConfig)
+		pass.Requires(pass.Snapshot.Logs != nil, documents.BifrostConfig)
 		reportChains(pass)
 	},
 })
@@ -38,11 +40,11 @@ func reportValues(pass *lint.Pass) {
 		}
 		what := subject.Document + ": " + oddity.What
 		switch oddity.Kind {
-		case snapshots.InvalidValue:
+		case text.InvalidValue:
 			f.Title = what + " is " + oddity.Value + ", not " + oddity.Want
 			f.Why = "No server can read this document. All use the older version in their memory."
 			f.Steps = []lint.Step{{Command: captureAgain(oddity.Document)}, untilRepaired(health.OfRestart, "Do not restart any node")}
-		case snapshots.UnknownValue:
+		case text.UnknownValue:
 			f.Severity = lint.Warning
 			f.Title = what + " is " + oddity.Value + ", which is not known"
 			f.Why = "A newer Restate may have written it. Releases that do not know it cannot read the document."
@@ -119,10 +121,10 @@ func corruptLog(pass *lint.Pass, log *snapshots.Log, part, observed, expected st
 
 // repairChain are the steps for a chain that somebody edited.
 func repairChain(s *snapshots.Snapshot) []lint.Step {
-	if view := s.Live.View(snapshots.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
+	if view := s.Live.View(documents.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
 		return do("Have the log metadata repaired together with Restate's developers. The servers use the damaged version, too.")
 	}
-	return health.Repair(s, snapshots.BifrostConfig)
+	return health.Repair(s, documents.BifrostConfig)
 }
 
 // consequence is what Restate makes of an unsound segment, as far as that is known.
@@ -142,8 +144,8 @@ func consequence(log *snapshots.Log, i int) string {
 }
 
 // faults says everything that is wrong with a segment, and where to look for the first.
-func faults(pass *lint.Pass, log *snapshots.Log, i int) (at func(int) snapshots.Position, problems []string) {
-	report := func(where func(int) snapshots.Position, format string, args ...any) {
+func faults(pass *lint.Pass, log *snapshots.Log, i int) (at func(int) text.Position, problems []string) {
+	report := func(where func(int) text.Position, format string, args ...any) {
 		if len(problems) == 0 {
 			at = where
 		}

@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 )
 
 const (
@@ -33,7 +34,7 @@ var _ = register(lint.Rule{
 		if set := pass.Option("limit-mib"); set > 0 {
 			limit = set << 20
 		}
-		for _, kind := range []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig, snapshots.PartitionTable, snapshots.SchemaRegistry} {
+		for _, kind := range []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.SchemaRegistry} {
 			d := pass.Snapshot.Document(kind)
 			if d == nil {
 				pass.Requires(asked(pass.Snapshot, kind), kind)
@@ -57,9 +58,9 @@ var _ = register(lint.Rule{
 				f.Severity = lint.Warning
 			}
 			switch d.Kind {
-			case snapshots.SchemaRegistry:
+			case documents.SchemaRegistry:
 				f.Steps = []lint.Step{{Command: say("restate deployments list")}, {Command: say("restate deployments remove ID")}}
-			case snapshots.BifrostConfig:
+			case documents.BifrostConfig:
 				f.Steps = trimSteps(pass)
 			}
 			pass.Report(f)
@@ -69,12 +70,12 @@ var _ = register(lint.Rule{
 
 // asked reports whether there is a source for a kind of document, though it holds none: the key does not exist then, as the
 // schema registry does not before the first deployment.
-func asked(s *snapshots.Snapshot, kind snapshots.Kind) bool {
-	return slices.ContainsFunc(s.Gaps, func(gap snapshots.Gap) bool { return gap.Kind == kind && gap.Source != "" })
+func asked(s *snapshots.Snapshot, kind documents.Kind) bool {
+	return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.Source != "" })
 }
 
 // extent is the size of a document in its source, up to the next document or the end.
-func extent(s *snapshots.Snapshot, d *snapshots.Document) int64 {
+func extent(s *snapshots.Snapshot, d *documents.Document) int64 {
 	end := d.Source.Size
 	for _, other := range s.Documents {
 		if other.Source == d.Source && other.Offset > d.Offset {

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -15,7 +16,7 @@ var _ = register(lint.Rule{
 	ID:       "metadata-quorum",
 	Severity: lint.Error,
 	Category: lint.Metadata,
-	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		now := pass.Condition.Metadata
 		if now.State != health.Stopped {
@@ -24,7 +25,7 @@ var _ = register(lint.Rule{
 		nodes := registeredNodes(pass)
 		members := pass.Snapshot.Nodes.Registered((*snapshots.Node).IsMetadataMember)
 		f := lint.Finding{
-			Subject:  lint.SubjectDocument(snapshots.NodesConfig, "metadata-servers"),
+			Subject:  lint.SubjectDocument(documents.NodesConfig, "metadata-servers"),
 			Title:    "The metadata store did not answer",
 			Observed: "members: " + wording.And(members),
 			Expected: "a majority of members that answer",

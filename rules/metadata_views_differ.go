@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/wording"
 )
@@ -31,10 +32,10 @@ var _ = register(lint.Rule{
 
 func compareViews(pass *lint.Pass) {
 	s := pass.Snapshot
-	for _, pair := range []struct{ stored, asked snapshots.Kind }{
-		{snapshots.NodesConfig, snapshots.LiveNodes},
-		{snapshots.BifrostConfig, snapshots.LiveLogs},
-		{snapshots.PartitionTable, snapshots.LivePartitions},
+	for _, pair := range []struct{ stored, asked documents.Kind }{
+		{documents.NodesConfig, documents.LiveNodes},
+		{documents.BifrostConfig, documents.LiveLogs},
+		{documents.PartitionTable, documents.LivePartitions},
 	} {
 		document, view := s.Document(pair.stored), s.Live.View(pair.stored)
 		stored := pass.Requires(document != nil && document.Version > 0, pair.stored)
@@ -44,7 +45,7 @@ func compareViews(pass *lint.Pass) {
 	}
 }
 
-func viewFinding(document *snapshots.Document, view *snapshots.View, unreadable bool) lint.Finding {
+func viewFinding(document *documents.Document, view *snapshots.View, unreadable bool) lint.Finding {
 	key := document.Key()
 	f := lint.Finding{
 		Severity: lint.Warning,

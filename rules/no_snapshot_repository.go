@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -15,14 +16,14 @@ var _ = register(lint.Rule{
 	Severity: lint.Note,
 	Category: lint.Partitions,
 	Since:    cluster.Release{Major: 1, Minor: 7},
-	Requires: []snapshots.Kind{snapshots.LiveConfig, snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.LiveConfig, documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		workers := pass.Snapshot.Nodes.Registered(isWorker)
 		var with, without []*snapshots.Setting
 		for _, node := range workers {
 			switch setting := settingOf(pass, node.ID, snapshots.SnapshotDestination); {
 			case setting == nil:
-				pass.MarkMissing(snapshots.LiveConfig)
+				pass.MarkMissing(documents.LiveConfig)
 			case setting.Off():
 				without = append(without, setting)
 			default:
@@ -38,7 +39,7 @@ var _ = register(lint.Rule{
 		}
 		f := lint.Finding{
 			Severity: lint.Warning,
-			Subject:  lint.SubjectDocument(snapshots.NodesConfig, "snapshots"),
+			Subject:  lint.SubjectDocument(documents.NodesConfig, "snapshots"),
 			Expected: "one destination on all workers",
 			At:       slices.Concat(without, with)[0].At(),
 			Steps:    []lint.Step{restart(pass, say("Set destination in [worker.snapshots] of all workers and restart them one by one.")), {Command: say("restatectl snapshots create")}},

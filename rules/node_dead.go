@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -15,22 +16,22 @@ var _ = register(lint.Rule{
 	Severity: lint.Warning,
 	Category: lint.Nodes,
 	Since:    cluster.Release{Major: 1, Minor: 3},
-	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.LiveNodes},
+	Requires: []documents.Kind{documents.NodesConfig, documents.LiveNodes},
 	Run: func(pass *lint.Pass) {
 		live := pass.Snapshot.Live
 		if !slices.ContainsFunc(live.Nodes, func(n snapshots.NodeStatus) bool { return n.State == snapshots.Alive }) {
-			pass.MarkMissing(snapshots.LiveNodes) // the server that answered had only just started
+			pass.MarkMissing(documents.LiveNodes) // the server that answered had only just started
 			return
 		}
 		var dead []*snapshots.Node
 		for _, node := range registeredNodes(pass) {
 			switch said := live.Node(node.ID); {
 			case said == nil || said.Generation != 0 && said.Generation < node.Generation.Generation:
-				pass.MarkMissing(snapshots.LiveNodes)
+				pass.MarkMissing(documents.LiveNodes)
 			case said.State == snapshots.Dead && pass.Condition.IsSilent(node.ID) && !leaving(node) && !pass.Condition.IsWeak(node.ID):
 				dead = append(dead, node)
 			case said.State != snapshots.Dead && said.State != snapshots.Alive && said.State != snapshots.FailingOver:
-				pass.MarkMissing(snapshots.LiveNodes)
+				pass.MarkMissing(documents.LiveNodes)
 			}
 		}
 		index, severity := referencesTo(pass, dead), lint.Warning

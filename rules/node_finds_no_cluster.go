@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/text"
 )
 
 var _ = register(lint.Rule{
@@ -71,10 +72,10 @@ func knowsOnlyItself(config *serverconfig.Server, several bool, owners map[endpo
 // leadsToItself reports whether an address is that of the server. Several nodes may share one name. An address that several servers advertise does
 // not tell whose it is: owners counts them.
 func leadsToItself(config *serverconfig.Server, address string, several bool, owners map[endpoint]int) bool {
-	at, ok := parseEndpoint(snapshots.Untrusted(address))
+	at, ok := parseEndpoint(text.Untrusted(address))
 	port := "5122"
 	for _, own := range slices.Concat(config.Texts("bind-address"), config.Texts("advertised-address")) {
-		if own, ok := parseEndpoint(snapshots.Untrusted(own)); ok {
+		if own, ok := parseEndpoint(text.Untrusted(own)); ok {
 			port = own.port
 			if own.host == at.host && own.port == at.port && !several && owners[own] < 2 {
 				return true

@@ -8,13 +8,15 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 )
 
 var _ = register(lint.Rule{
 	ID:       "node-id-reused",
 	Severity: lint.Error,
 	Category: lint.Nodes,
-	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
+	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes
 		highest, ahead := make(map[cluster.NodeID]uint32), make(map[cluster.NodeID]lint.Finding)
@@ -24,7 +26,7 @@ var _ = register(lint.Rule{
 				return false
 			}
 			highest[run.ID] = run.Generation
-			return pass.Requires(node.Generation.Generation > 0, snapshots.NodesConfig)
+			return pass.Requires(node.Generation.Generation > 0, documents.NodesConfig)
 		}
 		for _, epoch := range pass.Snapshot.Epochs {
 			if leader := epoch.Leader; leader != nil && isAhead(leader.Node) {
@@ -85,7 +87,7 @@ func wentBack(log *snapshots.Log, earlier, later int, node *snapshots.Node) lint
 }
 
 // aheadOfConfig is about a generation that a node has not reached, and what names it first.
-func aheadOfConfig(nodes *snapshots.NodesConfiguration, run cluster.GenerationalNodeID, as string, at snapshots.Position) lint.Finding {
+func aheadOfConfig(nodes *snapshots.NodesConfiguration, run cluster.GenerationalNodeID, as string, at text.Position) lint.Finding {
 	node := nodes.Get(run.ID)
 	return lint.Finding{
 		Subject:  subjectNode(node),

@@ -3,14 +3,14 @@ package rules
 import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 )
 
 var _ = register(lint.Rule{
 	ID:       "node-impaired",
 	Severity: lint.Warning,
 	Category: lint.Nodes,
-	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.LiveNodes},
+	Requires: []documents.Kind{documents.NodesConfig, documents.LiveNodes},
 	Run: func(pass *lint.Pass) {
 		for i := range pass.Condition.Impaired {
 			weak := &pass.Condition.Impaired[i]

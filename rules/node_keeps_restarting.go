@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -13,7 +14,7 @@ var _ = register(lint.Rule{
 	ID:       "node-keeps-restarting",
 	Severity: lint.Warning,
 	Category: lint.Nodes,
-	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.NodesConfig},
 	Options: []lint.Option{
 		{Name: "min-starts", Default: 20, Min: 2, Max: 1_000_000, Doc: "Nodes with fewer starts are not reported."},
 		{Name: "times-others", Default: 10, Min: 2, Max: 10_000, Doc: "How many times the median of the other nodes is too often."},

@@ -8,6 +8,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -15,16 +17,16 @@ var _ = register(lint.Rule{
 	ID:       "node-name-conflict",
 	Severity: lint.Error,
 	Category: lint.Nodes,
-	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes
-		owners := make(map[snapshots.Untrusted][]*snapshots.Node)
+		owners := make(map[text.Untrusted][]*snapshots.Node)
 		for _, node := range registeredNodes(pass) {
 			owners[node.Name] = append(owners[node.Name], node)
 		}
 		if len(nodes.NameLookup) == 0 && len(owners) > 0 {
 			pass.Report(lint.Finding{
-				Subject:  lint.SubjectDocument(snapshots.NodesConfig, "name_lookup"),
+				Subject:  lint.SubjectDocument(documents.NodesConfig, "name_lookup"),
 				Title:    "No node name leads to a node",
 				Observed: "name_lookup is empty, without " + wording.Count(len(owners), "name"),
 				Expected: "the names of all registered nodes",
@@ -33,7 +35,7 @@ var _ = register(lint.Rule{
 				Steps:    []lint.Step{recapture, untilRepaired(health.OfRestart, "Do not restart any node")},
 			})
 		}
-		leads := make(map[snapshots.Untrusted]*snapshots.NameLookup, len(nodes.NameLookup))
+		leads := make(map[text.Untrusted]*snapshots.NameLookup, len(nodes.NameLookup))
 		for i := range nodes.NameLookup {
 			entry := &nodes.NameLookup[i]
 			leads[entry.Name] = entry
@@ -41,7 +43,7 @@ var _ = register(lint.Rule{
 				continue
 			}
 			pass.Report(lint.Finding{
-				Subject:  lint.SubjectDocument(snapshots.NodesConfig, "name-"+url.PathEscape(string(entry.Name))),
+				Subject:  lint.SubjectDocument(documents.NodesConfig, "name-"+url.PathEscape(string(entry.Name))),
 				Title:    fmt.Sprintf("The name %q leads to %v, but no node has this name", entry.Name, entry.Node),
 				Observed: fmt.Sprintf("%v is %v", entry.Node, nodes.Class(entry.Node)),
 				Expected: "names of registered nodes only",

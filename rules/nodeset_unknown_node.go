@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -14,7 +14,7 @@ var _ = register(lint.Rule{
 	ID:       "nodeset-unknown-node",
 	Severity: lint.Warning,
 	Category: lint.Logs,
-	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
+	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	Run: func(pass *lint.Pass) {
 		for log, i := range segments(pass) {
 			placement := log.Segments[i].Placement

@@ -9,15 +9,16 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 var _ = register(lint.Rule{
 	ID:       "partition-not-working",
 	Severity: lint.Error,
 	Category: lint.Partitions,
-	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.PartitionTable, snapshots.BifrostConfig},
+	Requires: []documents.Kind{documents.NodesConfig, documents.PartitionTable, documents.BifrostConfig},
 	Run: func(pass *lint.Pass) {
-		pass.Requires(len(pass.Condition.Partitions.Undecided) == 0, snapshots.LiveProcessors)
+		pass.Requires(len(pass.Condition.Partitions.Undecided) == 0, documents.LiveProcessors)
 		for partition := range pass.Snapshot.EffectiveMetadata().Partitions.All() {
 			said := pass.Snapshot.Live.ProcessorsOf(partition.ID)
 			leaders := those(said, func(p snapshots.ProcessorStatus) bool { return p.Effective == cluster.Leader && p.Broken == "" })

@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -14,14 +15,14 @@ var _ = register(lint.Rule{
 	ID:       "partition-without-log",
 	Severity: lint.Error,
 	Category: lint.Partitions,
-	Requires: []snapshots.Kind{snapshots.PartitionTable, snapshots.BifrostConfig},
+	Requires: []documents.Kind{documents.PartitionTable, documents.BifrostConfig},
 	Run: func(pass *lint.Pass) {
 		logs, table := pass.Snapshot.Logs, pass.Snapshot.Partitions
 		if logs.Len() == 0 && (len(pass.Snapshot.Epochs) == 0 || neverRan(pass.Snapshot.Live)) {
 			return // no worker has started yet, or no partition
 		}
 		for partition := range table.All() {
-			if logs.Get(partition.Log) == nil && pass.IsComplete(snapshots.BifrostConfig) && !blamesOther(pass, partition) { // one that could not be read may be the one
+			if logs.Get(partition.Log) == nil && pass.IsComplete(documents.BifrostConfig) && !blamesOther(pass, partition) { // one that could not be read may be the one
 				pass.Report(lint.Finding{
 					Subject:      lint.Subject{Partition: &partition.ID},
 					Phrase:       "has no log",
@@ -30,7 +31,7 @@ var _ = register(lint.Rule{
 					Expected:     "a log for every partition",
 					Why:          "All requests for its keys wait.",
 					At:           partition.At,
-					Steps:        []lint.Step{{Command: getKey(snapshots.BifrostConfig)}, {Do: say("Stop the workers before they write to an empty log, and have the metadata repaired together with Restate's developers.")}},
+					Steps:        []lint.Step{{Command: getKey(documents.BifrostConfig)}, {Do: say("Stop the workers before they write to an empty log, and have the metadata repaired together with Restate's developers.")}},
 				})
 			}
 		}
@@ -67,12 +68,12 @@ func reportOrphans(pass *lint.Pass) {
 	}
 	pass.Report(lint.Finding{
 		Severity: lint.Warning,
-		Subject:  lint.SubjectDocument(snapshots.PartitionTable, ""),
+		Subject:  lint.SubjectDocument(documents.PartitionTable, ""),
 		Title:    fmt.Sprintf("%s to no partition: %s", wording.Counted(len(orphans), "log", "belongs", "belong"), wording.And(orphans)),
 		Observed: fmt.Sprintf("%s in the partition table", wording.Count(max(table.Len(), int(min(table.Count, 1<<16))), "partition")),
 		Expected: "a partition for every log",
 		Why:      "Nobody trims them, and the nodes that they list cannot be removed.",
 		At:       pass.Snapshot.Logs.Get(orphans[0]).At(),
-		Steps:    []lint.Step{{Command: getKey(snapshots.PartitionTable)}},
+		Steps:    []lint.Step{{Command: getKey(documents.PartitionTable)}},
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/text"
 )
 
 // servers says who runs with a configuration, and whether these are several nodes. A file without the name of a node is that of all nodes, if its
@@ -112,7 +113,7 @@ func plannedClusters(pass *lint.Pass) (clusters [][]*serverconfig.Server) {
 
 // A start is what starts several servers at once. Other files, namespaces and profiles may be for other places.
 type start struct {
-	source *snapshots.Source
+	source *text.Source
 	scope  string
 }
 
@@ -151,7 +152,7 @@ const mostAddresses = 100
 func endpoints(c *serverconfig.Server, setting string) (list []endpoint) {
 	texts := c.Texts(setting)
 	for _, address := range texts[:min(len(texts), mostAddresses)] {
-		if at, ok := parseEndpoint(snapshots.Untrusted(address)); ok {
+		if at, ok := parseEndpoint(text.Untrusted(address)); ok {
 			list = append(list, at)
 		}
 	}

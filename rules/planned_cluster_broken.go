@@ -8,6 +8,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -71,7 +72,7 @@ func checkPlanned(pass *lint.Pass, all []*serverconfig.Server) {
 		for _, at := range endpoints(config, "advertised-address") {
 			if at.onlyHere() && len(hosts) > 1 {
 				reportSetting(pass, config, "advertised-address", lint.Finding{
-					Title:    "Other nodes cannot reach " + name + " at " + snapshots.Untrusted(at.host).String(),
+					Title:    "Other nodes cannot reach " + name + " at " + text.Untrusted(at.host).String(),
 					Expected: "an address that the other nodes reach",
 					Why:      "They connect to themselves there, and consider this node dead.",
 					Steps:    do("Set {} to an address that the other nodes reach.", config.Written("advertised-address")),
@@ -132,7 +133,7 @@ func sameSetting(pass *lint.Pass, all []*serverconfig.Server, setting, why strin
 			continue
 		}
 		reportSetting(pass, last, setting, lint.Finding{
-			Title:    wording.And(mapped(same, serverName)) + " have the same " + written + ", " + snapshots.Untrusted(value).String(),
+			Title:    wording.And(mapped(same, serverName)) + " have the same " + written + ", " + text.Untrusted(value).String(),
 			Expected: "another one for each node",
 			Why:      why,
 			Steps:    do("Give each node a {} of its own.", written),

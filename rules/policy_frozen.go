@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -16,7 +17,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Note,
 	Category: lint.Partitions,
 	Since:    cluster.Release{Major: 1, Minor: 7},
-	Requires: []snapshots.Kind{snapshots.EpochMetadata, snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.EpochMetadata, documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		for _, epoch := range pass.Snapshot.Epochs {
 			id := epoch.Partition

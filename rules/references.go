@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -17,7 +18,7 @@ func referencesTo(pass *lint.Pass, nodes []*snapshots.Node) *noderefs.Index {
 		return new(noderefs.Index)
 	}
 	index := noderefs.To(pass.Snapshot, idsOf(nodes)...)
-	pass.Requires(index.Undecodable == 0, snapshots.BifrostConfig)
+	pass.Requires(index.Undecodable == 0, documents.BifrostConfig)
 	return index
 }
 
@@ -28,7 +29,7 @@ func whatNeeds(pass *lint.Pass, n *noderefs.Node, it string) string {
 		count, noun = cmp.Or(max(len(n.Current), len(n.Next), len(n.Pinned), len(n.Frozen)), len(n.Sequences.Only(noderefs.Open))), "partition"
 	}
 	needs := wording.Counted(count, noun, "still needs ", "still need ") + it
-	if !pass.IsComplete(snapshots.BifrostConfig) || !pass.IsComplete(snapshots.EpochMetadata) {
+	if !pass.IsComplete(documents.BifrostConfig) || !pass.IsComplete(documents.EpochMetadata) {
 		return "at least " + needs
 	}
 	return needs
@@ -77,7 +78,7 @@ func tally(segments noderefs.Segments) string {
 func inNodesets(pass *lint.Pass, segments noderefs.Segments) string {
 	const in = "it is in the nodeset of "
 	switch {
-	case pass.IsComplete(snapshots.BifrostConfig):
+	case pass.IsComplete(documents.BifrostConfig):
 		return in + tally(segments)
 	case pass.Snapshot.Logs == nil:
 		return in + "segments that are not known: the log metadata was not captured"

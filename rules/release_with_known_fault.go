@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
 	"restate-lint/snapshots/wording"
 )
@@ -17,7 +18,7 @@ var _ = register(lint.Rule{
 	ID:       "release-with-known-fault",
 	Severity: lint.Warning,
 	Category: lint.Nodes,
-	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.NodesConfig},
 	Doc:      lint.Doc{Evidence: mapped(knownFaults, func(f fault) string { return "restatedev/restate #" + f.issue })},
 	Run: func(pass *lint.Pass) {
 		for _, fault := range knownFaults {
@@ -29,7 +30,7 @@ var _ = register(lint.Rule{
 			}
 			f := lint.Finding{
 				Severity: fault.severity,
-				Subject:  lint.SubjectDocument(snapshots.NodesConfig, "issue-"+fault.issue),
+				Subject:  lint.SubjectDocument(documents.NodesConfig, "issue-"+fault.issue),
 				Title:    fmt.Sprintf(fault.says, runs(affected[0])),
 				Observed: fault.meets(pass),
 				Expected: "a repaired release, once there is one",
@@ -166,7 +167,7 @@ var knownFaults = []fault{
 
 // copiesThat names copies of partitions, where the nodes were asked.
 func copiesThat(pass *lint.Pass, are string, want func(snapshots.ProcessorStatus) bool) string {
-	if !pass.Has(snapshots.LiveProcessors) {
+	if !pass.Has(documents.LiveProcessors) {
 		return ""
 	}
 	found := mapped(those(pass.Snapshot.Live.Processors, want), func(p snapshots.ProcessorStatus) string {
@@ -176,7 +177,7 @@ func copiesThat(pass *lint.Pass, are string, want func(snapshots.ProcessorStatus
 }
 
 func logsWith(pass *lint.Pass, what string, want func(*snapshots.Log) bool) string {
-	if !pass.Has(snapshots.BifrostConfig) {
+	if !pass.Has(documents.BifrostConfig) {
 		return ""
 	}
 	found := logIDs(logsThat(pass.Snapshot.Logs, want))
@@ -185,7 +186,7 @@ func logsWith(pass *lint.Pass, what string, want func(*snapshots.Log) bool) stri
 
 // deployments are those of the schema registry; none where it was not captured.
 func deployments(pass *lint.Pass) []schema.Deployment {
-	if pass.Snapshot.HasNoSchema() || !pass.Has(snapshots.SchemaRegistry) {
+	if pass.Snapshot.HasNoSchema() || !pass.Has(documents.SchemaRegistry) {
 		return nil
 	}
 	return pass.Snapshot.Registry.Deployments

@@ -8,19 +8,20 @@ import (
 	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 var _ = register(lint.Rule{
 	ID:       "removed-too-early",
 	Severity: lint.Error,
 	Category: lint.Nodes,
-	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
+	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	Since:    cluster.Release{Major: 1, Minor: 2, Patch: 2},
 	Run: func(pass *lint.Pass) {
 		left := those(slices.Collect(pass.Snapshot.Nodes.All()), func(n *snapshots.Node) bool { return n.Removed || n.Storage == cluster.StorageDisabled })
 		index := referencesTo(pass, left)
 		for _, node := range left {
-			pass.Has(snapshots.EpochMetadata)
+			pass.Has(documents.EpochMetadata)
 			if n := index.Of(node.ID); node.Removed && n.Needed() || len(n.Nodesets.Only(noderefs.Untrimmed)) > 0 {
 				pass.Report(tooEarly(pass, node, index))
 			}

@@ -9,6 +9,8 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -17,7 +19,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Warning,
 	Category: lint.Partitions,
 	Since:    cluster.Release{Major: 1, Minor: 4},
-	Requires: []snapshots.Kind{snapshots.EpochMetadata},
+	Requires: []documents.Kind{documents.EpochMetadata},
 	Options: []lint.Option{{
 		Name: "max-minutes", Default: 10, Min: 1, Max: 60 * 24 * 365,
 		Doc: "How many minutes new replicas may take to catch up.",
@@ -25,7 +27,7 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot
 		patience, now := time.Duration(pass.Option("max-minutes"))*time.Minute, captureTime(s)
-		report := func(id cluster.PartitionID, node cluster.NodeID, says, together, observed, why string, at snapshots.Position) {
+		report := func(id cluster.PartitionID, node cluster.NodeID, says, together, observed, why string, at text.Position) {
 			f := lint.Finding{
 				Subject: lint.Subject{Partition: &id}, Phrase: says, PluralPhrase: together, Observed: observed, Expected: "copies that are ready on all their nodes", Why: why, At: at,
 				Steps: []lint.Step{listPartitions},

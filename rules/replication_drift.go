@@ -7,6 +7,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -14,11 +16,11 @@ var _ = register(lint.Rule{
 	ID:       "replication-drift",
 	Severity: lint.Warning,
 	Category: lint.Logs,
-	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
-		pass.Requires(pass.Snapshot.Logs != nil, snapshots.BifrostConfig)
-		if pass.Requires(pass.Snapshot.Partitions != nil, snapshots.PartitionTable) {
-			pass.Has(snapshots.EpochMetadata)
+		pass.Requires(pass.Snapshot.Logs != nil, documents.BifrostConfig)
+		if pass.Requires(pass.Snapshot.Partitions != nil, documents.PartitionTable) {
+			pass.Has(documents.EpochMetadata)
 		}
 		checkLogDrift(pass)
 		checkPartitionDrift(pass)
@@ -32,7 +34,7 @@ func checkDeclared(pass *lint.Pass) {
 	if configured.Copies() < 2 {
 		return
 	}
-	report := func(value string, at snapshots.Position) bool {
+	report := func(value string, at text.Position) bool {
 		declared, err := cluster.ParseReplication(value)
 		if err != nil || !configured.Weaker(declared) || !selectNodeset(pass, declared).Possible() {
 			return false
@@ -67,7 +69,7 @@ func checkLogDrift(pass *lint.Pass) {
 	if !selectNodeset(pass, configured).Possible() {
 		return
 	}
-	pass.Has(snapshots.BifrostConfig)
+	pass.Has(documents.BifrostConfig)
 	several := len(writers(pass)) > 1
 	var behind []*snapshots.Log
 	var observed []string
@@ -75,7 +77,7 @@ func checkLogDrift(pass *lint.Pass) {
 		switch tail := log.Tail(); {
 		case tail == nil || tail.Placement == nil && !tail.Undecodable():
 		case tail.Placement == nil || tail.Placement.Replication.Copies() == 0:
-			pass.MarkMissing(snapshots.BifrostConfig)
+			pass.MarkMissing(documents.BifrostConfig)
 		case tail.Placement.Replication.Weaker(configured) && (!several || tail.Placement.Replication.Copies() > 1):
 			behind = append(behind, log)
 			observed = append(observed, fmt.Sprintf("log %d with %v", log.ID, tail.Placement.Replication))
@@ -85,7 +87,7 @@ func checkLogDrift(pass *lint.Pass) {
 		return
 	}
 	pass.Report(lint.Finding{
-		Subject:  lint.SubjectDocument(snapshots.BifrostConfig, ""),
+		Subject:  lint.SubjectDocument(documents.BifrostConfig, ""),
 		Title:    wording.Counted(len(observed), "log", "is", "are") + " replicated less than configured",
 		Observed: wording.And(observed),
 		Expected: "the default replication " + configured.String(),
@@ -108,7 +110,7 @@ func checkPartitionDrift(pass *lint.Pass) {
 	for _, epochs := range grouped(behind, func(epoch *snapshots.Epoch) bool { return epoch.PlacementFreeze != nil }) {
 		first, ids := epochs[0], mapped(epochs, func(epoch *snapshots.Epoch) cluster.PartitionID { return epoch.Partition })
 		f := lint.Finding{
-			Subject: lint.SubjectDocument(snapshots.PartitionTable, ""),
+			Subject: lint.SubjectDocument(documents.PartitionTable, ""),
 			Title:   wording.Counted(len(ids), "partition", "is", "are") + " replicated less than configured",
 			Observed: wording.And(mapped(epochs, func(epoch *snapshots.Epoch) string {
 				return fmt.Sprintf("partition %d with %v", epoch.Partition, epoch.Current.Replication)

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -16,15 +17,15 @@ var _ = register(lint.Rule{
 	ID:       "replication-unsatisfiable",
 	Severity: lint.Error,
 	Category: lint.Logs,
-	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		if pass.Condition.SelfProvisioned() {
 			return // more nodes are missing than replication
 		}
-		if pass.Requires(pass.Snapshot.Logs != nil, snapshots.BifrostConfig) {
+		if pass.Requires(pass.Snapshot.Logs != nil, documents.BifrostConfig) {
 			checkLogReplication(pass)
 		}
-		if pass.Requires(pass.Snapshot.Partitions != nil, snapshots.PartitionTable) {
+		if pass.Requires(pass.Snapshot.Partitions != nil, documents.PartitionTable) {
 			checkPartitionReplication(pass)
 		}
 	},
@@ -38,7 +39,7 @@ func checkLogReplication(pass *lint.Pass) {
 	}
 	candidates := writers(pass)
 	f := lint.Finding{
-		Subject:  lint.SubjectDocument(snapshots.BifrostConfig, ""),
+		Subject:  lint.SubjectDocument(documents.BifrostConfig, ""),
 		Title:    "No log can get a new segment: ",
 		Observed: "log servers in state read-write: " + wording.And(candidates),
 		Expected: "log servers that can hold the default replication " + replication.String(),
@@ -57,7 +58,7 @@ func checkLogReplication(pass *lint.Pass) {
 	closed := logsThat(pass.Snapshot.EffectiveMetadata().Logs, func(log *snapshots.Log) bool { return log.Tail() != nil && log.Tail().Kind == snapshots.SealMarker })
 	if n := len(closed); n > 0 {
 		f.Title = "No log can be written: "
-		if n < logs.Len() || !pass.IsComplete(snapshots.BifrostConfig) {
+		if n < logs.Len() || !pass.IsComplete(documents.BifrostConfig) {
 			f.Title = fmt.Sprintf("%d of %s cannot be written: ", n, wording.Count(logs.Len(), "log"))
 		}
 		f.Why = "Restate accepted this setting, then closed the logs."
@@ -98,7 +99,7 @@ func checkPartitionReplication(pass *lint.Pass) {
 	left := pass.Snapshot.Nodes.Registered(workerLeaves)
 	selection := cluster.SelectReplicas(pass.Snapshot.Nodes.Candidates(takes), table.Replication)
 	f := lint.Finding{
-		Subject:  lint.SubjectDocument(snapshots.PartitionTable, ""),
+		Subject:  lint.SubjectDocument(documents.PartitionTable, ""),
 		Title:    "No partition can get new copies: " + needsMore(selection.Missing),
 		Observed: "workers in state active: " + wording.And(candidates),
 		Expected: "workers that can hold the partition replication " + table.Replication.String(),

@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -14,7 +15,7 @@ var _ = register(lint.Rule{
 	ID:       "role-missing",
 	Severity: lint.Error,
 	Category: lint.Nodes,
-	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		nodes := registeredNodes(pass)
 		if len(nodes) == 0 {
@@ -23,7 +24,7 @@ var _ = register(lint.Rule{
 		if inMigration(nodes) {
 			pass.Report(lint.Finding{
 				Severity: lint.Warning,
-				Subject:  lint.SubjectDocument(snapshots.NodesConfig, "migration"),
+				Subject:  lint.SubjectDocument(documents.NodesConfig, "migration"),
 				Title:    "The metadata store is being migrated: no request is processed",
 				Observed: "only the roles admin and metadata-server on " + wording.And(nodes),
 				Expected: "workers and log servers",
@@ -33,7 +34,7 @@ var _ = register(lint.Rule{
 			})
 			return
 		}
-		pass.Requires(pass.Snapshot.Logs != nil, snapshots.BifrostConfig)
+		pass.Requires(pass.Snapshot.Logs != nil, documents.BifrostConfig)
 		newest := slices.MaxFunc(nodes, func(a, b *snapshots.Node) int { return a.Release.Compare(b.Release) }).Release
 		for _, duty := range []struct {
 			role   cluster.Role
@@ -49,7 +50,7 @@ var _ = register(lint.Rule{
 				continue
 			}
 			pass.Report(lint.Finding{
-				Subject:  lint.SubjectDocument(snapshots.NodesConfig, string(duty.role)),
+				Subject:  lint.SubjectDocument(documents.NodesConfig, string(duty.role)),
 				Title:    fmt.Sprintf("No node has the role %s", duty.role),
 				Observed: wording.Count(len(nodes), "node") + " without it",
 				Expected: fmt.Sprintf("nodes with the role %s", duty.role),

@@ -3,15 +3,16 @@ package rules
 import (
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 )
 
 var _ = register(lint.Rule{
 	ID:       "role-state-mismatch",
 	Severity: lint.Warning,
 	Category: lint.Nodes,
-	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		nodes := registeredNodes(pass)
 		if inMigration(nodes) {
@@ -19,7 +20,7 @@ var _ = register(lint.Rule{
 		}
 		workers := workerStatesRecorded(pass)
 		for _, node := range nodes {
-			report := func(says, observed, why string, at snapshots.Position, remedy health.Template) {
+			report := func(says, observed, why string, at text.Position, remedy health.Template) {
 				pass.Report(lint.Finding{
 					Subject:  subjectNode(node),
 					Phrase:   says,

@@ -23,8 +23,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/wording"
 )
@@ -321,10 +321,10 @@ func TestEveryRuleIsUndecidedWithoutWhatItNeeds(t *testing.T) {
 	}
 }
 
-func holds(t *testing.T, name string, file *fstest.MapFile, kind snapshots.Kind) bool {
+func holds(t *testing.T, name string, file *fstest.MapFile, kind documents.Kind) bool {
 	t.Helper()
 	s, _ := load.Read("", fstest.MapFS{name: file}, name)
-	return s.Document(kind) != nil || s.Remembered(kind) || kind == snapshots.ServerConfigs && s.Captured(kind)
+	return s.Document(kind) != nil || s.Remembered(kind) || kind == documents.ServerConfigs && s.Captured(kind)
 }
 
 var idPattern = regexp.MustCompile(`^[a-z]+(-[a-z0-9]+)+$`)
@@ -386,7 +386,7 @@ func TestUnreadableLogsMakeNoRuleFindMore(t *testing.T) {
 	next := 0 // each case meets some of the damages, and each damage many cases
 	for _, c := range loadCases(t) {
 		for _, name := range fileNames(c.files) {
-			if !holds(t, name, c.files[name], snapshots.BifrostConfig) {
+			if !holds(t, name, c.files[name], documents.BifrostConfig) {
 				continue
 			}
 			whole := fingerprints(t, c.files, selected)

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -12,10 +13,10 @@ var _ = register(lint.Rule{
 	ID:       "schema-unreadable",
 	Severity: lint.Error,
 	Category: lint.Services,
-	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		s, release := pass.Snapshot, effectiveRelease(pass)
-		f := lint.Finding{Subject: lint.SubjectDocument(snapshots.SchemaRegistry, ""), At: lint.WholeDocument(s.Nodes.Document)}
+		f := lint.Finding{Subject: lint.SubjectDocument(documents.SchemaRegistry, ""), At: lint.WholeDocument(s.Nodes.Document)}
 		if s.Schema != nil {
 			f.At = lint.WholeDocument(s.Schema)
 		}
@@ -40,7 +41,7 @@ var _ = register(lint.Rule{
 				f.Severity = lint.Warning
 			}
 		default:
-			pass.Requires(s.Registry != nil || s.CompactSchema || s.HasNoSchema(), snapshots.SchemaRegistry)
+			pass.Requires(s.Registry != nil || s.CompactSchema || s.HasNoSchema(), documents.SchemaRegistry)
 			return
 		}
 		pass.Report(f)

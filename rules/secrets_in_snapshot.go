@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
 	"restate-lint/snapshots/wording"
 )
@@ -14,7 +14,7 @@ var _ = register(lint.Rule{
 	ID:       "secrets-in-snapshot",
 	Severity: lint.Warning,
 	Category: lint.Capture,
-	Requires: []snapshots.Kind{snapshots.SchemaRegistry},
+	Requires: []documents.Kind{documents.SchemaRegistry},
 	Run: func(pass *lint.Pass) {
 		registry := pass.Snapshot.Registry
 		report := func(subject lint.Subject, of string, secrets []schema.Secret) {
@@ -35,7 +35,7 @@ var _ = register(lint.Rule{
 			}
 		}
 		for _, secrets := range grouped(registry.Secrets, func(secret schema.Secret) string { return secret.Of }) {
-			report(lint.SubjectDocument(snapshots.SchemaRegistry, partName(secrets[0].Of)), secrets[0].Of, secrets)
+			report(lint.SubjectDocument(documents.SchemaRegistry, partName(secrets[0].Of)), secrets[0].Of, secrets)
 		}
 	},
 })

@@ -5,19 +5,19 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 var _ = register(lint.Rule{
 	ID:       "segment-under-replicated",
 	Severity: lint.Warning,
 	Category: lint.Logs,
-	Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
+	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	Run: func(pass *lint.Pass) {
 		for log, i := range segments(pass) {
 			placement := log.Segments[i].Placement
-			if copies := placement.Replication.Copies(); !pass.Requires(copies > 0, snapshots.BifrostConfig) || placement.Count.Distinct < copies {
+			if copies := placement.Replication.Copies(); !pass.Requires(copies > 0, documents.BifrostConfig) || placement.Count.Distinct < copies {
 				continue // it never had enough nodes: metadata-corrupt says so
 			}
 			if placement.Count.Lost == 0 || pass.SkipIfAtLimit(log, 1) {

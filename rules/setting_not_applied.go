@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
@@ -19,7 +20,7 @@ var _ = register(lint.Rule{
 	ID:       "setting-not-applied",
 	Severity: lint.Warning,
 	Category: lint.Nodes,
-	Requires: []snapshots.Kind{snapshots.ServerConfigs, snapshots.LiveConfig},
+	Requires: []documents.Kind{documents.ServerConfigs, documents.LiveConfig},
 	Run: func(pass *lint.Pass) {
 		live := pass.Snapshot.Live
 		for _, config := range pass.Snapshot.Configs {
@@ -109,7 +110,7 @@ var comparedTexts = []string{snapshots.SnapshotDestination, snapshots.MetadataSt
 func endpointSet[T any](addresses []T) map[endpoint]bool {
 	set := make(map[endpoint]bool)
 	for _, address := range addresses {
-		at, _ := parseEndpoint(snapshots.Untrusted(fmt.Sprint(address)))
+		at, _ := parseEndpoint(text.Untrusted(fmt.Sprint(address)))
 		set[at] = true
 	}
 	return set

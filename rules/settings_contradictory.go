@@ -15,6 +15,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/text"
 )
 
 var _ = register(lint.Rule{
@@ -258,7 +259,7 @@ func checkProbes(pass *lint.Pass, config *serverconfig.Server) {
 			}
 			pass.Report(lint.Finding{
 				Subject:  subjectServer(config, "health"),
-				Title:    fmt.Sprintf("%s does not answer %s at port %s", serverName(config), snapshots.Untrusted(probe.Path), probe.Port),
+				Title:    fmt.Sprintf("%s does not answer %s at port %s", serverName(config), text.Untrusted(probe.Path), probe.Port),
 				Observed: fmt.Sprintf("Restate %v does not know the path there", release),
 				Expected: l.health + " at port " + probe.Port,
 				Why:      "The container never counts as healthy. It is restarted again and again, or gets no requests.",

@@ -10,7 +10,9 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverconfig"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -25,11 +27,11 @@ var _ = register(lint.Rule{
 			}
 			return
 		}
-		if !pass.Has(snapshots.NodesConfig) {
+		if !pass.Has(documents.NodesConfig) {
 			return
 		}
 		nodes := settingsOfNodes(pass)
-		pass.Requires(len(nodes) > 0, snapshots.LiveConfig)
+		pass.Requires(len(nodes) > 0, documents.LiveConfig)
 		compareSettings(pass, nodes)
 	},
 })
@@ -102,7 +104,7 @@ const autoProvision = "auto-provision"
 type nodeSettings struct {
 	name   string
 	values map[string]string
-	at     func(key string) snapshots.Position // few are ever asked for, and finding one takes time
+	at     func(key string) text.Position // few are ever asked for, and finding one takes time
 	// several is true for settings with which several nodes run.
 	several bool
 	// provisions is how auto-provision is written there; empty if the node itself told its settings.
@@ -121,7 +123,7 @@ func isCompared(key string) bool {
 // settingsOfNodes has what the nodes say of their settings. They know best; else their files count.
 func settingsOfNodes(pass *lint.Pass) (nodes []nodeSettings) {
 	s := pass.Snapshot
-	if !s.Captured(snapshots.LiveConfig) {
+	if !s.Captured(documents.LiveConfig) {
 		return settingsOfFiles(those(s.Configs, func(c *serverconfig.Server) bool { return c.NodeName != "" }))
 	}
 	places := make(map[cluster.NodeID]int)
@@ -131,7 +133,7 @@ func settingsOfNodes(pass *lint.Pass) (nodes []nodeSettings) {
 		if !known {
 			place = len(nodes)
 			places[setting.Node] = place
-			at := func(key string) snapshots.Position { return settingOf(pass, setting.Node, key).At() }
+			at := func(key string) text.Position { return settingOf(pass, setting.Node, key).At() }
 			nodes = append(nodes, nodeSettings{name: setting.Node.String(), values: make(map[string]string), at: at})
 		}
 		if isCompared(setting.Key) {

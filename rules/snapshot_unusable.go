@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/repository"
 )
 
@@ -13,10 +14,10 @@ var _ = register(lint.Rule{
 	ID:       "snapshot-unusable",
 	Severity: lint.Error,
 	Category: lint.Partitions,
-	Requires: []snapshots.Kind{snapshots.SnapshotRepository},
+	Requires: []documents.Kind{documents.SnapshotRepository},
 	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot
-		for _, kind := range []snapshots.Kind{snapshots.NodesConfig, snapshots.PartitionTable, snapshots.BifrostConfig} {
+		for _, kind := range []documents.Kind{documents.NodesConfig, documents.PartitionTable, documents.BifrostConfig} {
 			pass.Requires(s.Document(kind) != nil, kind)
 		}
 		foreign := make(map[cluster.PartitionID]bool)
@@ -129,7 +130,7 @@ func missingFolders(pass *lint.Pass, latest *repository.LatestSnapshot) {
 	kept := pass.Snapshot.Repository
 	missing := func(s *repository.PartitionSnapshot) bool {
 		folder, known := kept.Folder(latest, s.Path)
-		return s.Path != "" && pass.Requires(known, snapshots.SnapshotRepository) && !folder.Metadata && pass.Snapshot.Captured(snapshots.SnapshotRepository)
+		return s.Path != "" && pass.Requires(known, documents.SnapshotRepository) && !folder.Metadata && pass.Snapshot.Captured(documents.SnapshotRepository)
 	}
 	finding := func(which, says, together string, s *repository.PartitionSnapshot) lint.Finding {
 		return lint.Finding{

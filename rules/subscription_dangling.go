@@ -4,18 +4,19 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
+	"restate-lint/snapshots/text"
 )
 
 var _ = register(lint.Rule{
 	ID:       "subscription-dangling",
 	Severity: lint.Warning,
 	Category: lint.Services,
-	Requires: []snapshots.Kind{snapshots.SchemaRegistry},
+	Requires: []documents.Kind{documents.SchemaRegistry},
 	Run: func(pass *lint.Pass) {
 		registry := pass.Snapshot.Registry
-		services := make(map[snapshots.Untrusted]*schema.ServiceRevision)
+		services := make(map[text.Untrusted]*schema.ServiceRevision)
 		for _, list := range registry.Serving() {
 			for _, service := range list {
 				services[service.Name] = service
@@ -25,7 +26,7 @@ var _ = register(lint.Rule{
 			subscription := &registry.Subscriptions[i]
 			service, missing := services[subscription.Service], "service "+subscription.Service.String()
 			switch {
-			case !pass.Requires(subscription.Service != "", snapshots.SchemaRegistry):
+			case !pass.Requires(subscription.Service != "", documents.SchemaRegistry):
 				continue
 			case service == nil:
 			case subscription.Handler != "" && len(service.Handlers) > 0 && !service.Has(subscription.Handler):
@@ -34,7 +35,7 @@ var _ = register(lint.Rule{
 				continue
 			}
 			pass.Report(lint.Finding{
-				Subject:  lint.SubjectDocument(snapshots.SchemaRegistry, subscription.ID.String()),
+				Subject:  lint.SubjectDocument(documents.SchemaRegistry, subscription.ID.String()),
 				Title:    fmt.Sprintf("Kafka subscription %s delivers to the %s, which does not exist", subscription.ID, missing),
 				Observed: "no " + missing,
 				Expected: "a service and handler that are registered",

@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -15,7 +16,7 @@ var _ = register(lint.Rule{
 	ID:       "version-skew",
 	Severity: lint.Error,
 	Category: lint.Nodes,
-	Requires: []snapshots.Kind{snapshots.NodesConfig},
+	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes
 		running := those(registeredNodes(pass), func(n *snapshots.Node) bool { return !pass.Condition.IsSilent(n.ID) })
@@ -31,7 +32,7 @@ var _ = register(lint.Rule{
 		behind := slices.Concat(releases[:len(releases)-1]...)
 		runs := mapped(shown(releases), func(of []*snapshots.Node) string { return fmt.Sprint(wording.Say(of, "runs ", "run "), of[0].Release) })
 		f := lint.Finding{
-			Subject:  lint.SubjectDocument(snapshots.NodesConfig, "releases"),
+			Subject:  lint.SubjectDocument(documents.NodesConfig, "releases"),
 			Title:    strings.Join(runs, "; "),
 			Observed: wording.Count(len(releases), "release"),
 			Expected: "one release on all nodes",

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/text"
 )
@@ -83,13 +84,13 @@ func (s *Snapshot) Restored(id cluster.NodeID) bool {
 // A Contradiction is what a document of the store and a node say of the same thing, although both cannot be true.
 type Contradiction struct {
 	What         string
-	Stored, Said Position
+	Stored, Said text.Position
 }
 
 // ClusterMismatch returns why the captured nodes configuration cannot be of the cluster whose nodes answered; nil if it can be. A node changes its
 // name and address only when it starts, and its generation only grows.
 func (s *Snapshot) ClusterMismatch() *Contradiction {
-	if s.Nodes == nil || s.Live == nil || s.Remembered(NodesConfig) {
+	if s.Nodes == nil || s.Live == nil || s.Remembered(documents.NodesConfig) {
 		return nil
 	}
 	for _, setting := range s.Live.SettingsOf("cluster-name") {
@@ -132,7 +133,7 @@ func (s *Snapshot) Flaw(latest *repository.LatestSnapshot) Flaw {
 	if name, fingerprint := s.Foreign(&latest.Origin); name || fingerprint {
 		return ForeignSnapshot
 	}
-	if folder, known := s.Repository.Folder(latest, latest.Path); latest.Path != "" && known && !folder.Metadata && s.Captured(SnapshotRepository) {
+	if folder, known := s.Repository.Folder(latest, latest.Path); latest.Path != "" && known && !folder.Metadata && s.Captured(documents.SnapshotRepository) {
 		return MissingSnapshot
 	}
 	if cut, _, _ := s.Repository.Cut(latest.Partition, latest.Path); cut != nil {

@@ -12,62 +12,10 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-type (
-	// Document is one exported value, or what could be read of it.
-	Document = documents.Document
-	// Kind is what a document is.
-	Kind = documents.Kind
-	// Gap is what is missing of a document, or cannot be read.
-	Gap = documents.Gap
-	// Source is where bytes came from.
-	Source = text.Source
-	// Position is where a value stands.
-	Position = text.Position
-	// Untrusted is a text of a capture.
-	Untrusted = text.Untrusted
-	// Line is a line of a source with a position in it.
-	Line = text.Line
-	// OddityKind is what can be odd about a value.
-	OddityKind = text.OddityKind
-)
-
-// The kinds of documents; see the package documents.
-const (
-	NodesConfig        = documents.NodesConfig
-	BifrostConfig      = documents.BifrostConfig
-	PartitionTable     = documents.PartitionTable
-	EpochMetadata      = documents.EpochMetadata
-	SchemaRegistry     = documents.SchemaRegistry
-	SchedulingPlan     = documents.SchedulingPlan
-	RuleBook           = documents.RuleBook
-	ClusterMarker      = documents.ClusterMarker
-	SnapshotRepository = documents.SnapshotRepository
-	LogStore           = documents.LogStore
-	ServerConfigs      = documents.ServerConfigs
-	LiveNodes          = documents.LiveNodes
-	LiveLogs           = documents.LiveLogs
-	LivePartitions     = documents.LivePartitions
-	LiveProcessors     = documents.LiveProcessors
-	LiveReplicaSets    = documents.LiveReplicaSets
-	LiveLoglets        = documents.LiveLoglets
-	LiveConfig         = documents.LiveConfig
-)
-
-// The kinds of oddities; see the package text.
-const (
-	DuplicateKey     = text.DuplicateKey
-	ControlCharacter = text.ControlCharacter
-	InvalidUTF8      = text.InvalidUTF8
-	ForeignText      = text.ForeignText
-	RoundedNumber    = text.RoundedNumber
-	UnknownValue     = text.UnknownValue
-	InvalidValue     = text.InvalidValue
-)
-
 // An Anomaly is a value of a document that is not as Restate writes it.
 type Anomaly struct {
 	text.Anomaly
-	Document *Document
+	Document *documents.Document
 }
 
 // nullReason is the reason of a gap whose key the metadata store does not have.

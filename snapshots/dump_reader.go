@@ -19,10 +19,10 @@ type dump struct {
 	documents []*draft
 	manifest  Manifest
 	sights    []Observation
-	gaps      []Gap
+	gaps      []documents.Gap
 
 	w       *text.Scanner
-	source  *Source
+	source  *text.Source
 	tables  *resultReader
 	sampled *resultReader // has each table from the first sample that has it
 }
@@ -44,9 +44,9 @@ func readDump(tables *resultReader) (*dump, error) {
 				d.gap(nodeTables, fmt.Sprintf("restatectl wrote format %d, and this program knows format 1: something may be missing", v.Int()))
 			}
 		}),
-		"nodes_config":     d.document(NodesConfig),
-		"partition_table":  d.document(PartitionTable),
-		"logs":             d.document(BifrostConfig),
+		"nodes_config":     d.document(documents.NodesConfig),
+		"partition_table":  d.document(documents.PartitionTable),
+		"logs":             d.document(documents.BifrostConfig),
 		"idents":           func() error { return d.each(d.ident) },
 		"metadata_servers": func() error { return d.each(d.metadataServer) },
 		"tables":           func() error { return d.results(tables) },
@@ -58,9 +58,9 @@ func readDump(tables *resultReader) (*dump, error) {
 	return d, err
 }
 
-func (d *dump) gap(kind Kind, reason string) {
+func (d *dump) gap(kind documents.Kind, reason string) {
 	if len(d.gaps) < documents.MaxGaps {
-		d.gaps = append(d.gaps, Gap{Key: string(kind), Kind: kind, Source: d.source.Name, Reason: reason})
+		d.gaps = append(d.gaps, documents.Gap{Key: string(kind), Kind: kind, Source: d.source.Name, Reason: reason})
 	}
 }
 
@@ -85,7 +85,7 @@ func (d *dump) value(use func(v gjson.Result, at int64)) func() error {
 	}
 }
 
-func (d *dump) document(kind Kind) func() error {
+func (d *dump) document(kind documents.Kind) func() error {
 	return func() error {
 		if c, _ := d.w.Peek(); c != '{' {
 			d.gap(kind, "restatectl did not get it")
@@ -105,9 +105,9 @@ func (d *dump) results(tables *resultReader) error {
 			"Err": d.value(func(v gjson.Result, at int64) {
 				problem := v.String()
 				d.sights = append(d.sights, warned(d.source, at, problem)...)
-				key := documents.LivePrefix + Untrusted(name).String()
+				key := documents.LivePrefix + text.Untrusted(name).String()
 				d.manifest.Requests = append(d.manifest.Requests, Request{
-					Key: key, Kind: Kind(key), Failed: true, Absent: absent().MatchString(problem), Problem: text.Shorten(problem, 80),
+					Key: key, Kind: documents.Kind(key), Failed: true, Absent: absent().MatchString(problem), Problem: text.Shorten(problem, 80),
 				})
 			}),
 		})
@@ -116,7 +116,7 @@ func (d *dump) results(tables *resultReader) error {
 
 // each reads an object with something for each node.
 func (d *dump) each(use func(id cluster.NodeID, v gjson.Result, at row)) error {
-	document, n := &Document{Kind: nodeTables, Source: d.source, Complete: true}, -1
+	document, n := &documents.Document{Kind: nodeTables, Source: d.source, Complete: true}, -1
 	return d.w.Fields(func(name string, _ int64) error {
 		n++
 		id, unknown := cluster.ParseNodeID("N" + strings.TrimPrefix(name, "N"))
@@ -154,14 +154,14 @@ func (d *dump) metadataServer(id cluster.NodeID, v gjson.Result, at row) {
 	sight := asked(at, id, problem)
 	sight.State = NoMetadata
 	d.sights = append(d.sights, sight)
-	d.gap(nodeTables, fmt.Sprintf("the metadata server of %v did not answer: %v", id, Untrusted(problem)))
+	d.gap(nodeTables, fmt.Sprintf("the metadata server of %v did not answer: %v", id, text.Untrusted(problem)))
 }
 
 // warnings are what restatectl could not get.
 func (d *dump) warnings(v gjson.Result, at int64) {
 	v.ForEach(func(_, warning gjson.Result) bool {
 		d.sights = append(d.sights, warned(d.source, at, warning.String())...)
-		d.gap(nodeTables, fmt.Sprintf("restatectl warns: %v", Untrusted(warning.String())))
+		d.gap(nodeTables, fmt.Sprintf("restatectl warns: %v", text.Untrusted(warning.String())))
 		return len(d.gaps) < documents.MaxGaps
 	})
 }
@@ -205,7 +205,7 @@ var (
 func (r *resultReader) clusterState(encoded []byte, at int64) {
 	state := wire.Protobuf(encoded)
 	for _, entry := range state.Messages(4) {
-		of, known := r.result(tableOfKind(LiveNodes), at), entry.Message(2)
+		of, known := r.result(tableOfKind(documents.LiveNodes), at), entry.Message(2)
 		alive, node := known.Message(1), NodeStatus{row: row{document: of.Document, offset: at}, ID: cluster.NodeID(entry.Number(1))}
 		if r.live.rows() >= maxRows {
 			of.damage("the cluster state has too many nodes")
@@ -219,7 +219,7 @@ func (r *resultReader) clusterState(encoded []byte, at int64) {
 		}
 		r.live.Nodes = append(r.live.Nodes, node)
 		for _, entry := range alive.Messages(3) {
-			of, said := r.result(tableOfKind(LiveProcessors), at), entry.Message(2)
+			of, said := r.result(tableOfKind(documents.LiveProcessors), at), entry.Message(2)
 			if r.live.rows() >= maxRows {
 				of.damage("the cluster state has too many partitions")
 				break
@@ -239,7 +239,7 @@ func (r *resultReader) clusterState(encoded []byte, at int64) {
 		}
 	}
 	if state.Err() != nil && len(r.live.Nodes) > 0 {
-		r.result(tableOfKind(LiveNodes), at).damage("the cluster state is damaged")
+		r.result(tableOfKind(documents.LiveNodes), at).damage("the cluster state is damaged")
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 
 // An Epoch is the epoch metadata of one partition (pp_epoch_<partition id>): who leads it and where its replicas are.
 type Epoch struct {
-	Document  *Document
+	Document  *documents.Document
 	Partition cluster.PartitionID
 	// Epoch is the leader epoch. Restate up to 1.3 kept none: it equalled the version.
 	Epoch cluster.LeaderEpoch
@@ -35,8 +35,8 @@ type Epoch struct {
 type Affinity struct {
 	// Node is set unless Location is.
 	Node     cluster.NodeID
-	Location Untrusted
-	At       Position
+	Location text.Untrusted
+	At       text.Position
 }
 
 // String is "N4" or "location eu.a". The location is any text.
@@ -50,14 +50,14 @@ func (a *Affinity) String() string {
 // A Freeze stops what the controller would do by itself until somebody lifts it.
 type Freeze struct {
 	// Reason is what the operator gave; it may be empty.
-	Reason Untrusted
-	At     Position
+	Reason text.Untrusted
+	At     text.Position
 }
 
 // A Leader is a claim to lead a partition.
 type Leader struct {
 	Node cluster.GenerationalNodeID
-	At   Position
+	At   text.Position
 }
 
 // A PartitionConfiguration says which nodes replicate a partition.
@@ -69,7 +69,7 @@ type PartitionConfiguration struct {
 	// ModifiedAt is the zero time where it is not recorded.
 	ModifiedAt time.Time
 	// At is the replica set, ReplicationAt the replication; the configuration where they are left out.
-	At, ReplicationAt Position
+	At, ReplicationAt text.Position
 }
 
 // decodeEpoch makes the epoch metadata of a document. It is nil if the partition is unknown: before a leader was chosen, only the key or the

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -20,7 +21,7 @@ const damagedShown = 10
 
 // A result is what one source has of one table.
 type result struct {
-	*Document
+	*documents.Document
 	table   *table
 	gaps    []string
 	damaged int
@@ -37,7 +38,7 @@ func (of *result) damage(reason string) {
 // A resultReader reads the results of `restatectl sql` in one source: arrays of rows, or a row on each line.
 type resultReader struct {
 	w       *text.Scanner
-	source  *Source
+	source  *text.Source
 	live    *Live
 	results []*result
 	cells   cells  // of the row at hand, reused
@@ -155,7 +156,7 @@ func (r *resultReader) result(t *table, start int64) *result {
 	i := slices.IndexFunc(r.results, func(known *result) bool { return known.table == t })
 	if i < 0 {
 		i = len(r.results)
-		r.results = append(r.results, &result{Document: &Document{Kind: t.kind, Source: r.source, Offset: start, Complete: true}, table: t})
+		r.results = append(r.results, &result{Document: &documents.Document{Kind: t.kind, Source: r.source, Offset: start, Complete: true}, table: t})
 	}
 	for _, reason := range r.unknown {
 		r.results[i].damage(reason)
@@ -171,12 +172,12 @@ func (r *resultReader) adopt(other *resultReader) {
 			continue
 		}
 		switch of.Kind {
-		case LiveNodes:
+		case documents.LiveNodes:
 			r.live.Nodes = append(r.live.Nodes, other.live.Nodes...)
-		case LiveProcessors:
+		case documents.LiveProcessors:
 			r.live.Processors = append(r.live.Processors, other.live.Processors...)
 			r.live.idle(other.live.At, time.Time{})
-		case LiveLoglets:
+		case documents.LiveLoglets:
 			r.live.Loglets = append(r.live.Loglets, other.live.Loglets...)
 		default:
 			continue

@@ -10,13 +10,14 @@ import (
 	"github.com/tidwall/gjson"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
 // A table is one that `restatectl sql` prints and a Live keeps something of. Columns came and went over the releases, and a column
 // that is null is left out of its row, so a table is told by any of a few columns that no other table has.
 type table struct {
-	kind Kind
+	kind documents.Kind
 	// keys must all be in a row, and one of the marks, but none of without.
 	keys, marks, without []string
 	// columns are not called like the fields of the document that the table repeats.
@@ -27,7 +28,7 @@ type table struct {
 
 var tables = []table{
 	{
-		kind:    LiveNodes,
+		kind:    documents.LiveNodes,
 		keys:    []string{"plain_node_id"},
 		marks:   []string{"has_worker_role", "has_log_server_role", "has_admin_role", "nodes_configuration_version", "state", "status"},
 		without: []string{"log_id", "loglet_id", "partition_id"},
@@ -35,38 +36,38 @@ var tables = []table{
 		add:     (*Live).addNode,
 	},
 	{
-		kind:  LiveProcessors,
+		kind:  documents.LiveProcessors,
 		keys:  []string{"partition_id", "plain_node_id"},
 		marks: []string{"effective_mode", "replay_status", "applied_log_lsn", "broken_reason"},
 		add:   (*Live).addProcessor,
 	},
 	{
-		kind:  LiveReplicaSets,
+		kind:  documents.LiveReplicaSets,
 		keys:  []string{"partition_id", "plain_node_id"},
 		marks: []string{"membership", "membership_version"},
 		add:   func(_ *Live, c *cells) bool { _, ok := c.partition(); return ok },
 	},
 	{
-		kind:  LiveLoglets,
+		kind:  documents.LiveLoglets,
 		keys:  []string{"plain_node_id", "loglet_id"},
 		marks: []string{"trim_point", "local_tail", "known_global_tail"},
 		add:   (*Live).addLogletWorker,
 	},
 	{
-		kind:  LiveConfig,
+		kind:  documents.LiveConfig,
 		keys:  []string{"plain_node_id", "key", "value"},
 		marks: []string{"gen_node_id"},
 		add:   (*Live).addSetting,
 	},
 	{
-		kind:    LiveLogs,
+		kind:    documents.LiveLogs,
 		keys:    []string{"log_id"},
 		marks:   []string{"logs_metadata_version", "base_lsn"},
 		columns: segmentColumns,
 		add:     (*Live).addSegment,
 	},
 	{
-		kind:    LivePartitions,
+		kind:    documents.LivePartitions,
 		keys:    []string{"partition_id"},
 		marks:   []string{"partition_table_version", "start_key"},
 		columns: partitionColumns,
@@ -86,7 +87,7 @@ func tableOf(c *cells) *table {
 	return nil
 }
 
-func tableOfKind(kind Kind) *table {
+func tableOfKind(kind documents.Kind) *table {
 	return &tables[slices.IndexFunc(tables, func(t table) bool { return t.kind == kind })]
 }
 
@@ -172,7 +173,7 @@ func (l *Live) rows() int {
 }
 
 // addView takes over the version of a metadata document that the answering node works with.
-func (l *Live) addView(kind Kind, c *cells, version cluster.Version) {
+func (l *Live) addView(kind documents.Kind, c *cells, version cluster.Version) {
 	known := l.views[kind]
 	if version > 0 && (known == nil || version > known.Version || version == known.Version && c.before(&known.row) < 0) {
 		l.views[kind] = &View{row: c.row, Version: version}
@@ -206,7 +207,7 @@ func (l *Live) addNode(c *cells) bool {
 		return err == nil
 	}
 	version := c.version("nodes_configuration_version")
-	l.addView(NodesConfig, c, version)
+	l.addView(documents.NodesConfig, c, version)
 	l.Nodes = append(l.Nodes, NodeStatus{row: c.row, ID: id.ID, Generation: id.Generation, State: state, version: version})
 	if c.has("has_worker_role") { // node_state has nothing of the metadata
 		node := newNode(id.ID, c.At())
@@ -223,7 +224,7 @@ func (l *Live) addNode(c *cells) bool {
 
 func (l *Live) addSegment(c *cells) bool {
 	version := c.version("logs_metadata_version")
-	l.addView(BifrostConfig, c, version)
+	l.addView(documents.BifrostConfig, c, version)
 	if !c.has("base_lsn") || !c.has("kind") {
 		return true
 	}
@@ -238,7 +239,7 @@ func (l *Live) addSegment(c *cells) bool {
 
 func (l *Live) addPartition(c *cells) bool {
 	version := c.version("partition_table_version")
-	l.addView(PartitionTable, c, version)
+	l.addView(documents.PartitionTable, c, version)
 	id, ok := c.partition()
 	if !ok || !c.has("end_key") {
 		return ok

@@ -21,7 +21,7 @@ type Manifest struct {
 	// Node is the node that answered the queries; 0 if the manifest does not say.
 	Node cluster.NodeID
 	// Addresses are those that restatectl was given.
-	Addresses []Untrusted
+	Addresses []text.Untrusted
 	// Requests are what restatectl was asked for.
 	Requests []Request
 	// Store has what the nodes got when each of them asked the metadata store for a small document.
@@ -41,7 +41,7 @@ type Manifest struct {
 type Request struct {
 	// Key is that of the metadata store, or the kind of a table.
 	Key    string
-	Kind   Kind
+	Kind   documents.Kind
 	Failed bool
 	// Absent is true when there is no such key or table.
 	Absent bool
@@ -78,17 +78,17 @@ var askedNode = text.LazyRegexp(`SELECT '(N\d+)' AS (` + seenBy + `|reached_by)`
 const CutLength = 250
 
 // parseManifest returns nil for a text that is no manifest. The sights are of nodes that were asked.
-func parseManifest(source *Source, manifest []byte) (m *Manifest, sights []Observation) {
+func parseManifest(source *text.Source, manifest []byte) (m *Manifest, sights []Observation) {
 	if !gjson.ValidBytes(manifest) || !gjson.GetBytes(manifest, "captured_at").Exists() {
 		return nil, nil
 	}
 	m = &Manifest{why: make(map[cluster.NodeID]FailureReason), failures: make(map[FailureReason]bool)}
 	for address := range strings.SplitSeq(text.Shorten(gjson.GetBytes(manifest, "address").String(), 300), ",") {
 		if address != "" {
-			m.Addresses = append(m.Addresses, Untrusted(address))
+			m.Addresses = append(m.Addresses, text.Untrusted(address))
 		}
 	}
-	looked := &Document{Kind: nodeTables, Source: source, Complete: true}
+	looked := &documents.Document{Kind: nodeTables, Source: source, Complete: true}
 	m.Node, _ = cluster.ParseNodeID(gjson.GetBytes(manifest, "node").String()) // 0 without one
 	m.CapturedAt, _ = time.Parse(time.RFC3339, gjson.GetBytes(manifest, "captured_at").String())
 	var stored []time.Time
@@ -119,7 +119,7 @@ func parseManifest(source *Source, manifest []byte) (m *Manifest, sights []Obser
 			request.Key, request.Kind = key[1], documents.KindOf(key[1])
 		} else if query, ok := strings.CutPrefix(command, "restatectl sql --json SELECT * FROM "); ok {
 			table, _, _ := strings.Cut(query, " ")
-			request.Key, request.Kind = documents.LivePrefix+table, Kind(documents.LivePrefix+table)
+			request.Key, request.Kind = documents.LivePrefix+table, documents.Kind(documents.LivePrefix+table)
 		}
 		// aws ends with 1 and says nothing where there is no file. An error has a text, or another code.
 		if strings.HasPrefix(command, "aws s3 ls ") && answer.Get("exit").Int() == 1 && problem == "" ||
@@ -146,7 +146,7 @@ func parseManifest(source *Source, manifest []byte) (m *Manifest, sights []Obser
 
 // see returns what an answer tells of nodes, and notes those that did not answer the request. After a failed attempt Restate says for some seconds only
 // that it does not try again: that is no reason.
-func (m *Manifest) see(request *Request, answer gjson.Result, looked *Document) []Observation {
+func (m *Manifest) see(request *Request, answer gjson.Result, looked *documents.Document) []Observation {
 	problem := answer.Get("error").String()
 	at := row{document: looked, offset: int64(answer.Get("error").Index)}
 	sights := warned(looked.Source, at.offset, problem)
@@ -243,10 +243,10 @@ func (m *Manifest) StoreAnswered() bool {
 
 // gaps say why documents that were asked for are not there. Details that differ from one capture to the next, such as addresses,
 // stay in the manifest.
-func (m *Manifest) gaps(source Untrusted) (gaps []Gap) {
+func (m *Manifest) gaps(source text.Untrusted) (gaps []documents.Gap) {
 	silent := m.MetadataStoreUnresponsive()
 	for _, request := range m.Requests {
-		gap := Gap{Key: request.Key, Kind: request.Kind, Source: source}
+		gap := documents.Gap{Key: request.Key, Kind: request.Kind, Source: source}
 		switch {
 		case !request.Failed && (request.Problem == "" || request.Kind.Stored()):
 			continue
@@ -267,7 +267,7 @@ func (m *Manifest) gaps(source Untrusted) (gaps []Gap) {
 	}
 	for _, kind := range documents.Expected { // nobody goes on asking a silent store
 		if silent && !slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind == kind }) {
-			gaps = append(gaps, Gap{Key: string(kind), Kind: kind, Source: source, Reason: silentReason, Cause: documents.SilentStore})
+			gaps = append(gaps, documents.Gap{Key: string(kind), Kind: kind, Source: source, Reason: silentReason, Cause: documents.SilentStore})
 		}
 	}
 	return gaps

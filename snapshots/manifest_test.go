@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 )
 
@@ -30,40 +31,40 @@ func TestManifestSaysWhyDocumentsAreMissing(t *testing.T) {
 	)
 	for name, test := range map[string]struct {
 		manifest *fstest.MapFile
-		want     snapshots.Gap
+		want     documents.Gap
 	}{
 		"a silent store": {
 			asked(answer(bifrost, 1, "unavailable"), answer(registry, 1, "unavailable")),
-			snapshots.Gap{Key: "bifrost_config", Reason: "the metadata store did not answer", Cause: "silent-store"},
+			documents.Gap{Key: "bifrost_config", Reason: "the metadata store did not answer", Cause: "silent-store"},
 		},
 		"epochs, which nobody could count": {
 			asked(answer(bifrost, 1, "unavailable")),
-			snapshots.Gap{Key: "pp_epoch_N", Reason: "the metadata store did not answer", Cause: "silent-store"},
+			documents.Gap{Key: "pp_epoch_N", Reason: "the metadata store did not answer", Cause: "silent-store"},
 		},
 		"a key that does not exist": {
 			asked(answer(bifrost, 0, ""), answer(registry, 1, "Error: key 'schema_registry' does not exist")),
-			snapshots.Gap{Key: "schema_registry", Reason: "null: the key does not exist in the metadata store", Null: true},
+			documents.Gap{Key: "schema_registry", Reason: "null: the key does not exist in the metadata store", Null: true},
 		},
 		"a document that restatectl cannot decode": {
 			asked(answer(bifrost, 0, ""), answer(registry, 1, "unknown discriminant '8'")),
-			snapshots.Gap{Key: "schema_registry", Reason: "this restatectl cannot read the encoding of Restate 1.8: use restatectl 1.8, or add a data directory", Compact: true},
+			documents.Gap{Key: "schema_registry", Reason: "this restatectl cannot read the encoding of Restate 1.8: use restatectl 1.8, or add a data directory", Compact: true},
 		},
 		"a node that answers, and not with what was asked": {
 			asked(answer(loglets, 0, "WARNING (partial results): N2: Internal error: No such scanner.")),
-			snapshots.Gap{Key: "sql/loglet_workers", Reason: "restatectl warns: N2: Internal error: No such scanner."},
+			documents.Gap{Key: "sql/loglet_workers", Reason: "restatectl warns: N2: Internal error: No such scanner."},
 		},
 		"nodes with a reason": {
 			asked(answer(loglets, 0, "WARNING (partial results): N2: connect throttled; 2s left WARNING (partial results): N3: node N3:1 was shut down or removed"),
 				answer("sql --json SELECT * FROM config", 0, "WARNING (partial results): N2: tcp connect error")),
-			snapshots.Gap{Key: "sql/loglet_workers", Reason: "no answer from N2 (no connection) and N3 (shut down)"},
+			documents.Gap{Key: "sql/loglet_workers", Reason: "no answer from N2 (no connection) and N3 (shut down)"},
 		},
 		"another warning": {
 			asked(answer(loglets, 0, "the clock is slow")),
-			snapshots.Gap{Key: "sql/loglet_workers", Reason: "restatectl warns: the clock is slow"},
+			documents.Gap{Key: "sql/loglet_workers", Reason: "restatectl warns: the clock is slow"},
 		},
 		"a table that an older release lacks": {
 			asked(answer(bifrost, 1, "unavailable"), answer(loglets, 1, "Error: Failed to run query code: 'Internal error', message: \"Error during planning: table 'restate.public.loglet_workers' not found\"")),
-			snapshots.Gap{Key: "bifrost_config", Reason: "the metadata store did not answer", Cause: "silent-store"},
+			documents.Gap{Key: "bifrost_config", Reason: "the metadata store did not answer", Cause: "silent-store"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -76,11 +77,11 @@ func TestManifestSaysWhyDocumentsAreMissing(t *testing.T) {
 				t.Errorf("captured at %v, not %v", s.Manifest.CapturedAt, want)
 			}
 			test.want.Source = "capture.json"
-			if !slices.ContainsFunc(s.Gaps, func(gap snapshots.Gap) bool { gap.Kind = ""; return gap == test.want }) {
+			if !slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { gap.Kind = ""; return gap == test.want }) {
 				t.Errorf("the gaps are %v, without %v", s.Gaps, test.want)
 			}
 			const table = "sql/loglet_workers"
-			if missed := slices.ContainsFunc(s.Gaps, func(gap snapshots.Gap) bool { return gap.Key == table }); missed != (test.want.Key == table) {
+			if missed := slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Key == table }); missed != (test.want.Key == table) {
 				t.Errorf("%s is missing: %v, in %v", table, missed, s.Gaps)
 			}
 		})

@@ -6,11 +6,12 @@ import (
 	"slices"
 
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // A memory is what the answering node remembered of one metadata document, by one result of a query.
 type memory struct {
-	table      *Document
+	table      *documents.Document
 	version    cluster.Version
 	nodes      []*Node
 	segments   []logSegment
@@ -26,7 +27,7 @@ type logSegment struct {
 func (m *memory) rows() int { return len(m.nodes) + len(m.segments) + len(m.partitions) }
 
 // document stands for the one that was remembered. Its kind is the table's: that tells whose word it is.
-func (m *memory) document(version cluster.Version) *Document {
+func (m *memory) document(version cluster.Version) *documents.Document {
 	d := *m.table
 	d.Version = version
 	return &d
@@ -43,20 +44,20 @@ type CachedMetadata struct {
 
 // recall makes the model of what the answering node remembered. Of several results of a table the one with the most rows counts, then the
 // newest: the view logs_tail_segments has only the last segments.
-func recall(memories map[*Document]*memory) (known CachedMetadata) {
+func recall(memories map[*documents.Document]*memory) (known CachedMetadata) {
 	for _, m := range slices.SortedFunc(maps.Values(memories), func(a, b *memory) int {
 		return cmp.Or(cmp.Compare(a.rows(), b.rows()), cmp.Compare(a.version, b.version), cmp.Compare(b.table.Source.Name, a.table.Source.Name))
 	}) {
 		d := m.document(m.version)
 		at := d.At(d.Offset, "")
 		switch d.Kind {
-		case LiveNodes:
+		case documents.LiveNodes:
 			known.Nodes = &NodesConfiguration{Document: d, FingerprintAt: at, FeaturesAt: at, listed: d.Complete}
 			known.Nodes.nodes = once(m.nodes, byID)
 			for _, node := range known.Nodes.nodes {
 				known.Nodes.NameLookup = append(known.Nodes.NameLookup, NameLookup{Name: node.Name, Node: node.ID, At: node.At})
 			}
-		case LiveLogs:
+		case documents.LiveLogs:
 			known.Logs = &Logs{Document: d}
 			segments := once(m.segments, func(a, b logSegment) int {
 				return cmp.Or(cmp.Compare(a.log, b.log), cmp.Compare(a.BaseLSN, b.BaseLSN), cmp.Compare(a.Index, b.Index), cmp.Compare(a.Kind, b.Kind))
@@ -70,7 +71,7 @@ func recall(memories map[*Document]*memory) (known CachedMetadata) {
 			}
 			// Tails alone do not tell what is before them.
 			d.Complete = d.Complete && (known.Logs.Len() < len(segments) || segments[0].BaseLSN == cluster.OldestLSN)
-		case LivePartitions:
+		case documents.LivePartitions:
 			known.Partitions = &Partitions{Document: d, Count: uint64(len(m.partitions)), ReplicationAt: at}
 			known.Partitions.partitions = once(m.partitions, func(a, b *Partition) int { return cmp.Compare(a.ID, b.ID) })
 			known.Partitions.index()

@@ -38,8 +38,8 @@ func decodeNodes(d *documents.RawDocument) *NodesConfiguration {
 		n.Features = append(n.Features, feature.Text().String())
 	}
 	for name, entry := range d.Fields.Optional("name_lookup", "name lookup", nil).Object().All() {
-		if id, ok := entry.Called("id of node " + Untrusted(name).Quoted()).UpTo(math.MaxUint32); ok {
-			n.NameLookup = append(n.NameLookup, NameLookup{Name: Untrusted(name), Node: cluster.NodeID(id), At: entry.At()})
+		if id, ok := entry.Called("id of node " + text.Untrusted(name).Quoted()).UpTo(math.MaxUint32); ok {
+			n.NameLookup = append(n.NameLookup, NameLookup{Name: text.Untrusted(name), Node: cluster.NodeID(id), At: entry.At()})
 		}
 	}
 	return n
@@ -56,7 +56,7 @@ func (n *NodesConfiguration) sort(fields *text.Object) {
 			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address), cmp.Compare(a.Storage, b.Storage), cmp.Compare(a.Worker, b.Worker),
 			cmp.Compare(a.Metadata, b.Metadata), a.Location.Compare(b.Location), cmp.Compare(a.At.Offset, b.At.Offset))
 	}, func(_ **Node, other *Node) {
-		fields.Add(text.Anomaly{Kind: InvalidValue, At: other.At, What: "node id " + other.ID.String(), Value: "registered twice", Want: "one entry for each node id"})
+		fields.Add(text.Anomaly{Kind: text.InvalidValue, At: other.At, What: "node id " + other.ID.String(), Value: "registered twice", Want: "one entry for each node id"})
 	})
 }
 
@@ -106,7 +106,7 @@ func (node *Node) decode(fields *text.Object) {
 	}
 
 	// Each state has an object of its own around it, and may be left out.
-	state := func(outer, inner, what string, at *Position) text.Value {
+	state := func(outer, inner, what string, at *text.Position) text.Value {
 		return fields.Optional(outer, what, nil).Object().Optional(inner, what, at)
 	}
 	node.Storage = text.Enum(state("log_server_config", "storage_state", "storage state", &node.StorageAt), cluster.StorageStates, cluster.StorageProvisioning)

@@ -52,7 +52,7 @@ const notJSON = "not JSON"
 
 // A file is what is known of a source while it is read.
 type file struct {
-	*Source
+	*text.Source
 	// key is the metadata key that a store keeps it under; empty for a file.
 	key string
 	// expected says that it should hold a document: somebody asked for it, or its name says so. Exports hold much that is not
@@ -64,28 +64,28 @@ type file struct {
 	told bool
 }
 
-func newFile(source *Source, key string, alone bool) *file {
+func newFile(source *text.Source, key string, alone bool) *file {
 	name := string(source.Name)
 	return &file{Source: source, key: key, expected: alone || key != "" || documents.NamesDocument(name) || path.Ext(name) == ".json" || printedKind(name) != ""}
 }
 
 // printedKind is what a text tells of, by the place where `restate-lint capture` puts it; empty for any other file. An empty configuration tells nothing.
-func printedKind(name string) Kind {
+func printedKind(name string) documents.Kind {
 	dir, base := path.Split(name)
 	dir = path.Base(dir)
 	switch {
 	case dir == "snapshots" && path.Ext(base) == ".txt":
-		return SnapshotRepository
+		return documents.SnapshotRepository
 	case dir == "restatectl" && (base == "status.txt" || base == "metadata-servers.txt"):
 		return nodeTables
 	case dir == "config" && path.Ext(base) == ".toml":
-		return ServerConfigs
+		return documents.ServerConfigs
 	}
 	return ""
 }
 
 // TableIn is the table that a file is called after, as `restate-lint capture` calls them; empty for any other file.
-func TableIn(name string) Kind {
+func TableIn(name string) documents.Kind {
 	for i := range tables {
 		if table, _ := tables[i].kind.Table(); path.Base(name) == "sql-"+table+".json" {
 			return tables[i].kind
@@ -98,7 +98,7 @@ func TableIn(name string) Kind {
 func (f *file) lacksRows() bool {
 	kind := TableIn(string(f.Name))
 	empty := string(bytes.Join(bytes.Fields(f.Head(64)), nil)) == "[]"
-	return kind == LiveNodes || kind != "" && !empty || printedKind(string(f.Name)) == nodeTables
+	return kind == documents.LiveNodes || kind != "" && !empty || printedKind(string(f.Name)) == nodeTables
 }
 
 // cutOff reports whether a text that was printed ends within a line.
@@ -116,24 +116,24 @@ func (f *file) cutOff() bool {
 }
 
 // gap says what is wrong with the file.
-func (f *file) gap(reason string) Gap {
+func (f *file) gap(reason string) documents.Gap {
 	f.told = true
 	if f.key != "" {
-		return Gap{Key: f.key, Kind: documents.KindOf(f.key), Source: f.Name, Reason: reason}
+		return documents.Gap{Key: f.key, Kind: documents.KindOf(f.key), Source: f.Name, Reason: reason}
 	}
 	return GapIn(string(f.Name), reason)
 }
 
 // GapIn is that of a file which cannot be read. It is about the document that the name of the file promises.
-func GapIn(name, reason string) Gap {
+func GapIn(name, reason string) documents.Gap {
 	key, kind := documents.KeyOf(name), printedKind(name)
 	switch {
 	case documents.KindOf(key) != "":
-		return Gap{Key: key, Kind: documents.KindOf(key), Source: Untrusted(name), Reason: reason}
+		return documents.Gap{Key: key, Kind: documents.KindOf(key), Source: text.Untrusted(name), Reason: reason}
 	case path.Base(name) == documents.MarkerFile:
-		kind = ClusterMarker
+		kind = documents.ClusterMarker
 	case repository.HasPath(name):
-		kind = SnapshotRepository
+		kind = documents.SnapshotRepository
 	}
-	return Gap{Key: string(kind), Kind: kind, Source: Untrusted(name), Reason: reason}
+	return documents.Gap{Key: string(kind), Kind: kind, Source: text.Untrusted(name), Reason: reason}
 }

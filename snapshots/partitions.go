@@ -19,13 +19,13 @@ import (
 
 // Partitions is the partition table: how the key space is cut.
 type Partitions struct {
-	Document *Document
+	Document *documents.Document
 	// Count is the number of partitions as the document states it (num_partitions), at most 65,536 in Restate.
 	Count uint64
 	// Replication is the zero value when the document does not state it, or says "everywhere", as in Restate 1.2.
 	Replication cluster.Replication
 	// ReplicationAt is the replication, or the document where it is left out.
-	ReplicationAt Position
+	ReplicationAt text.Position
 
 	partitions []*Partition // ascending by id
 	byLog      map[cluster.LogID]*Partition
@@ -38,7 +38,7 @@ type Partition struct {
 	Start, End uint64
 	// Log is the log of the partition; by default it has the partition's number.
 	Log cluster.LogID
-	At  Position
+	At  text.Position
 }
 
 // noPartitions stand for a table that was not captured.

@@ -40,7 +40,7 @@ func NewReader(name string) *Reader {
 
 // begin forgets what was read before.
 func (r *Reader) begin(name string) {
-	r.snapshot, r.live = &Snapshot{Name: Untrusted(name), epochs: make(map[cluster.PartitionID]*Epoch), kept: make(map[string]*Document)}, newLive()
+	r.snapshot, r.live = &Snapshot{Name: text.Untrusted(name), epochs: make(map[cluster.PartitionID]*Epoch), kept: make(map[string]*documents.Document)}, newLive()
 }
 
 // Snapshot returns what was read, complete and in order. Nothing may be read after it.
@@ -64,14 +64,14 @@ func (r *Reader) Mounted() (names []string) {
 }
 
 // Gap adds something that cannot be read. It is damaged, unless the file says why restatectl did not get it.
-func (r *Reader) Gap(gap Gap) {
-	gap.Damaged = !gap.Null && !gap.Compact && gap.Kind != RuleBook
+func (r *Reader) Gap(gap documents.Gap) {
+	gap.Damaged = !gap.Null && !gap.Compact && gap.Kind != documents.RuleBook
 	r.snapshot.Gaps = append(r.snapshot.Gaps, gap)
 }
 
 // File reads every document of a file. The key is the one that a store of metadata keeps it under, if it comes from one; alone says
 // that somebody asked for this very file.
-func (r *Reader) File(source *Source, key string, alone bool) {
+func (r *Reader) File(source *text.Source, key string, alone bool) {
 	f := newFile(source, key, alone)
 	defer func() {
 		if crash := recover(); crash != nil {
@@ -175,7 +175,7 @@ func (r *Reader) documents(f *file) {
 				return
 			}
 			if foreign >= 0 && f.documents > 0 {
-				s.Oddities = append(s.Oddities, Anomaly{text.Anomaly{Kind: ForeignText, At: d.At(foreign, ""), What: "the text before " + d.Key()}, d.Document})
+				s.Oddities = append(s.Oddities, Anomaly{text.Anomaly{Kind: text.ForeignText, At: d.At(foreign, ""), What: "the text before " + d.Key()}, d.Document})
 				foreign = -1
 			}
 		case c == '[':
@@ -230,7 +230,7 @@ func (r *Reader) dump(f *file, results *resultReader) error {
 	s.Observations = append(s.Observations, d.sights...)
 	s.Gaps = append(s.Gaps, d.gaps...)
 	if err != nil {
-		r.Gap(Gap{Key: string(nodeTables), Kind: nodeTables, Source: f.Name, Reason: err.Error()})
+		r.Gap(documents.Gap{Key: string(nodeTables), Kind: nodeTables, Source: f.Name, Reason: err.Error()})
 	}
 	return err
 }
@@ -253,17 +253,17 @@ func (r *Reader) results(f *file, results *resultReader) {
 		r.snapshot.Live = results.live
 		f.documents++
 		r.snapshot.Documents = append(r.snapshot.Documents, of.Document)
-		of.Source.Secret = of.Source.Secret || of.Kind == LiveConfig
+		of.Source.Secret = of.Source.Secret || of.Kind == documents.LiveConfig
 		if more := of.damaged - damagedShown; more > 0 {
 			of.gaps = append(of.gaps, fmt.Sprintf("%d more places of its rows cannot be used", more))
 		}
 		for _, reason := range of.gaps {
-			r.Gap(Gap{Key: of.Key(), Kind: of.Kind, Source: f.Name, Reason: reason})
+			r.Gap(documents.Gap{Key: of.Key(), Kind: of.Kind, Source: f.Name, Reason: reason})
 		}
 	}
 	if f.expected {
 		for _, reason := range results.unknown {
-			r.Gap(Gap{Source: f.Name, Reason: reason})
+			r.Gap(documents.Gap{Source: f.Name, Reason: reason})
 		}
 	}
 }
@@ -289,20 +289,20 @@ const sniffSize = 64 << 10
 
 // HoldsDocument reports whether the head of a file has a document that makes a snapshot, or a table that repeats one. A cluster marker, or
 // a file of the repository of partition snapshots, makes none. What was read before is forgotten.
-func (r *Reader) HoldsDocument(source *Source) bool {
+func (r *Reader) HoldsDocument(source *text.Source) bool {
 	r.begin("")
 	r.window.Reset(bytes.NewReader(source.Head(sniffSize)))
 	if head := r.window.Ahead(manifestHead); isManifest(head) && bytes.Contains(head, []byte(`"asked"`)) {
 		return true
 	}
 	r.documents(newFile(source, "", false))
-	return slices.ContainsFunc(r.snapshot.Documents, func(d *Document) bool {
-		return d.Kind.Stored() || d.Kind == LiveNodes || d.Kind == LiveLogs || d.Kind == LivePartitions
+	return slices.ContainsFunc(r.snapshot.Documents, func(d *documents.Document) bool {
+		return d.Kind.Stored() || d.Kind == documents.LiveNodes || d.Kind == documents.LiveLogs || d.Kind == documents.LivePartitions
 	})
 }
 
 // HoldsDump reports whether a file is what `restatectl status --dump` saves: a capture of its own. What was read before is forgotten.
-func (r *Reader) HoldsDump(source *Source) bool {
+func (r *Reader) HoldsDump(source *text.Source) bool {
 	r.window.Reset(bytes.NewReader(source.Head(rowHead)))
 	return startsDump(&r.window)
 }
@@ -313,7 +313,7 @@ func NamesConfiguration(name string) bool {
 }
 
 // HoldsConfiguration reports whether a file has settings of a server. What was read before is forgotten.
-func (r *Reader) HoldsConfiguration(source *Source) bool {
+func (r *Reader) HoldsConfiguration(source *text.Source) bool {
 	r.begin("")
 	r.File(source, "", false)
 	return len(r.snapshot.Configs) > 0
@@ -329,7 +329,7 @@ func (r *Reader) other(f *file) bool {
 	}
 	whole := w.Ahead(int(min(f.Size, maxCompanion)))
 	if f.Size <= manifestHead && bytes.Contains(whole, []byte(compactProblem)) { // what restatectl complained of was captured, too
-		r.Gap(Gap{Key: string(SchemaRegistry), Kind: SchemaRegistry, Source: f.Name, Reason: compactReason, Compact: true})
+		r.Gap(documents.Gap{Key: string(documents.SchemaRegistry), Kind: documents.SchemaRegistry, Source: f.Name, Reason: compactReason, Compact: true})
 		return true
 	}
 	found := false
@@ -357,7 +357,7 @@ func (r *Reader) other(f *file) bool {
 			s.Documents = append(s.Documents, d)
 			found = true
 			if !d.Complete {
-				r.Gap(Gap{Key: d.Key(), Kind: d.Kind, Source: f.Name, Reason: "a part of the listing cannot be read"})
+				r.Gap(documents.Gap{Key: d.Key(), Kind: d.Kind, Source: f.Name, Reason: "a part of the listing cannot be read"})
 			}
 		}
 	}
@@ -394,7 +394,7 @@ func (r *Reader) containers(f *file, alone bool) bool {
 // Of the described ones, only documents are left, which are files.
 func (r *Reader) Stores(found, described []*stores.Store) {
 	s := r.snapshot
-	s.Stores, s.values = slices.Concat(found, described), make(map[*Source]*stores.Store)
+	s.Stores, s.values = slices.Concat(found, described), make(map[*text.Source]*stores.Store)
 	for i, store := range s.Stores {
 		if s.wholeStore == "" && store.Whole() {
 			s.wholeStore = s.StoreName(store)
@@ -409,13 +409,13 @@ func (r *Reader) Stores(found, described []*stores.Store) {
 			r.keyGap(problem.Key, s.SourceOf(store, problem), problem.Reason)
 		}
 	}
-	if s.Document(LiveLoglets) == nil { // running log servers know better
+	if s.Document(documents.LiveLoglets) == nil { // running log servers know better
 		r.loglets()
 	}
 }
 
-func (r *Reader) keyGap(key string, source Untrusted, reason string) {
-	r.Gap(Gap{Key: key, Kind: documents.KindOf(key), Source: source, Reason: reason})
+func (r *Reader) keyGap(key string, source text.Untrusted, reason string) {
+	r.Gap(documents.Gap{Key: key, Kind: documents.KindOf(key), Source: source, Reason: reason})
 }
 
 // values reads those of a store.
@@ -430,7 +430,7 @@ func (r *Reader) values(store *stores.Store) {
 			err = printed.Err
 		}
 		if err != nil {
-			r.keyGap(value.Key, Untrusted(name), err.Error())
+			r.keyGap(value.Key, text.Untrusted(name), err.Error())
 		}
 	}
 }
@@ -446,8 +446,8 @@ func (r *Reader) loglets() {
 		}
 	}
 	for _, d := range s.Documents {
-		if d.Kind == LiveLoglets {
-			d.Kind = LogStore
+		if d.Kind == documents.LiveLoglets {
+			d.Kind = documents.LogStore
 		}
 	}
 }
@@ -464,10 +464,10 @@ func logletWorkers(l *stores.LogServerState) []byte {
 }
 
 // Value reads a value of a store as the document that restatectl prints. The store may keep a version beside it: 0 stands for none.
-func (r *Reader) Value(source *Source, key string, kept cluster.Version) {
+func (r *Reader) Value(source *text.Source, key string, kept cluster.Version) {
 	s := r.snapshot
 	r.File(source, key, false)
-	d := s.first(func(d *Document) bool { return d.Source == source })
+	d := s.first(func(d *documents.Document) bool { return d.Source == source })
 	if d == nil {
 		return // it is a gap, or another document is newer
 	}
@@ -476,7 +476,7 @@ func (r *Reader) Value(source *Source, key string, kept cluster.Version) {
 	}
 	if stated := d.Version; kept != 0 && kept != stated && len(s.Oddities) < text.MaxOddities {
 		s.Oddities = append(s.Oddities, Anomaly{text.Anomaly{
-			Kind: InvalidValue, At: d.At(d.Offset, "").Inside("version", ""), What: "version that the store keeps beside the value",
+			Kind: text.InvalidValue, At: d.At(d.Offset, "").Inside("version", ""), What: "version that the store keeps beside the value",
 			Value: strconv.FormatUint(uint64(kept), 10), Want: fmt.Sprintf("%d, which is the version in the value", stated),
 		}, d})
 	}

@@ -19,19 +19,20 @@ import (
 	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/valuejson"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
 // A Snapshot is the captured state of one cluster at one moment: some documents, possibly incomplete. Whatever was
 // not captured is nil: its absence from the capture says nothing about the cluster.
 type Snapshot struct {
-	Name Untrusted
+	Name text.Untrusted
 	// Documents are sorted by key.
-	Documents []*Document
+	Documents []*documents.Document
 	// Size is how many bytes the sources of the documents have.
 	Size int64
 	// Gaps are what is missing or could not be read.
-	Gaps []Gap
+	Gaps []documents.Gap
 	// Oddities are the values that are not as Restate writes them; those of logs are in Log.Oddities.
 	Oddities []Anomaly
 	// Rivals are documents that were captured twice; only the newer one is used.
@@ -42,7 +43,7 @@ type Snapshot struct {
 	Partitions *Partitions
 	// Epochs are in ascending order of partitions.
 	Epochs []*Epoch
-	Schema *Document
+	Schema *documents.Document
 	// CompactSchema is true when the schema registry is kept in the compact encoding that Restate 1.8 introduced. Older releases cannot read it.
 	CompactSchema bool
 	// Markers are the cluster markers, by the names of their sources.
@@ -54,7 +55,7 @@ type Snapshot struct {
 	// Overridden are settings that variables set besides the files, as far as the capture tells.
 	Overridden []string
 	// DeploymentFiles are the compose files and Kubernetes manifests that were read. One may start no Restate server.
-	DeploymentFiles []*Source
+	DeploymentFiles []*text.Source
 	// Stores are the stores of metadata that documents were read from, or should have been.
 	Stores []*stores.Store
 	// Registry is what the schema registry says of deployments and services.
@@ -73,21 +74,21 @@ type Snapshot struct {
 	UnresolvedErrors []serverlog.Message
 
 	epochs map[cluster.PartitionID]*Epoch
-	kept   map[string]*Document      // by their metadata keys
-	values map[*Source]*stores.Store // the stores of sources that are no files
+	kept   map[string]*documents.Document // by their metadata keys
+	values map[*text.Source]*stores.Store // the stores of sources that are no files
 	// remembered are the documents that were not captured, as a node remembered them.
-	remembered map[Kind]*Document
+	remembered map[documents.Kind]*documents.Document
 	// wholeStore is the name of a store that was read as a whole: what it does not have does not exist.
-	wholeStore Untrusted
+	wholeStore text.Untrusted
 	release    cluster.Release
 	dumped     bool // a dump was read
 }
 
 // A DuplicateDocument is a second document of the same key.
 type DuplicateDocument struct {
-	Kept, Other *Document
+	Kept, Other *documents.Document
 	// ClusterNames are those of the two documents, where they state one.
-	ClusterNames [2]Untrusted
+	ClusterNames [2]text.Untrusted
 }
 
 func (s *Snapshot) repository() *repository.Repository {
@@ -99,11 +100,11 @@ func (s *Snapshot) repository() *repository.Repository {
 
 // settle orders what was read and finds what is missing.
 func (s *Snapshot) settle() {
-	slices.SortFunc(s.Documents, func(a, b *Document) int {
+	slices.SortFunc(s.Documents, func(a, b *documents.Document) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Partition, b.Partition),
 			cmp.Compare(a.Source.Name, b.Source.Name), cmp.Compare(a.Offset, b.Offset)) // the same table may be there twice
 	})
-	sources := make(map[*Source]bool)
+	sources := make(map[*text.Source]bool)
 	for _, d := range s.Documents {
 		if !sources[d.Source] {
 			s.Size, sources[d.Source] = s.Size+d.Source.Size, true
@@ -146,9 +147,11 @@ func (s *Snapshot) settle() {
 
 // explainGaps leaves out the gaps that follow from another one.
 func (s *Snapshot) explainGaps() {
-	s.CompactSchema = slices.ContainsFunc(s.Gaps, func(gap Gap) bool { return gap.Compact })
+	s.CompactSchema = slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Compact })
 	if s.CompactSchema { // say it once, and only if no store has the document
-		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap Gap) bool { return gap.Kind == SchemaRegistry && (gap.Empty || s.Schema != nil) })
+		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool {
+			return gap.Kind == documents.SchemaRegistry && (gap.Empty || s.Schema != nil)
+		})
 	}
 	for _, store := range s.Stores {
 		s.CompactSchema = s.CompactSchema || slices.ContainsFunc(store.Values, func(v stores.Value) bool {
@@ -157,7 +160,7 @@ func (s *Snapshot) explainGaps() {
 	}
 	s.forgiveSilence()
 	if s.Unanswered() != "" { // that says it all
-		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap Gap) bool { return gap.Kind != "" })
+		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind != "" })
 	}
 }
 
@@ -167,17 +170,17 @@ func (s *Snapshot) findMissing() {
 	for _, gap := range s.Gaps {
 		noted[gap.Key] = true
 	}
-	missing := func(key string, kind Kind) {
+	missing := func(key string, kind documents.Kind) {
 		switch {
 		case noted[key]:
 		case s.wholeStore != "":
-			s.Gaps = append(s.Gaps, Gap{Key: key, Kind: kind, Source: s.wholeStore, Reason: nullReason, Null: true})
+			s.Gaps = append(s.Gaps, documents.Gap{Key: key, Kind: kind, Source: s.wholeStore, Reason: nullReason, Null: true})
 		default:
-			s.Gaps = append(s.Gaps, Gap{Key: key, Kind: kind, Reason: "not captured"})
+			s.Gaps = append(s.Gaps, documents.Gap{Key: key, Kind: kind, Reason: "not captured"})
 		}
 	}
 	for _, kind := range documents.Expected {
-		if kind == EpochMetadata && s.Partitions != nil && len(s.Epochs) > 0 {
+		if kind == documents.EpochMetadata && s.Partitions != nil && len(s.Epochs) > 0 {
 			absent := slices.DeleteFunc(s.withoutEpoch(), func(id cluster.PartitionID) bool { return noted[fmt.Sprintf("pp_epoch_%d", id)] })
 			if len(absent) > 0 { // one gap for all: a short table can promise 65,536 partitions
 				missing("pp_epoch_"+wording.Numbers(absent), kind)
@@ -191,14 +194,14 @@ func (s *Snapshot) findMissing() {
 // forgiveSilence tells questions without an answer from files that were emptied. Asked by hand, a metadata store that does not answer leaves empty
 // files, and so does a bucket that has none.
 func (s *Snapshot) forgiveSilence() {
-	empty := func(kind Kind) bool {
-		return slices.ContainsFunc(s.Gaps, func(gap Gap) bool { return gap.Kind == kind && gap.Empty })
+	empty := func(kind documents.Kind) bool {
+		return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.Empty })
 	}
-	silent := empty(NodesConfig) && empty(BifrostConfig) && empty(PartitionTable)
+	silent := empty(documents.NodesConfig) && empty(documents.BifrostConfig) && empty(documents.PartitionTable)
 	byHand := s.Manifest == nil || len(s.Manifest.Requests) == 0
-	s.Gaps = slices.DeleteFunc(s.Gaps, func(gap Gap) bool {
+	s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool {
 		printed := printedKind(string(gap.Source))
-		return gap.Empty && printed != "" && (byHand && printed == SnapshotRepository || !byHand && s.Manifest.empty)
+		return gap.Empty && printed != "" && (byHand && printed == documents.SnapshotRepository || !byHand && s.Manifest.empty)
 	})
 	for i := range s.Gaps {
 		gap := &s.Gaps[i]
@@ -209,22 +212,22 @@ func (s *Snapshot) forgiveSilence() {
 // remember fills in for documents that were not captured what the answering node remembered of them.
 func (s *Snapshot) remember() {
 	known := &s.Live.Memory
-	s.remembered = make(map[Kind]*Document)
+	s.remembered = make(map[documents.Kind]*documents.Document)
 	if s.Logs == nil && known.Logs != nil {
-		s.Logs, s.remembered[BifrostConfig] = known.Logs, known.Logs.Document
+		s.Logs, s.remembered[documents.BifrostConfig] = known.Logs, known.Logs.Document
 	}
 	if s.Partitions == nil && known.Partitions != nil {
-		s.Partitions, s.remembered[PartitionTable] = known.Partitions, known.Partitions.Document
+		s.Partitions, s.remembered[documents.PartitionTable] = known.Partitions, known.Partitions.Document
 	}
 	if len(s.Epochs) == 0 && len(known.Epochs) > 0 {
-		s.Epochs, s.remembered[EpochMetadata] = known.Epochs, known.Epochs[0].Document
+		s.Epochs, s.remembered[documents.EpochMetadata] = known.Epochs, known.Epochs[0].Document
 	}
 	if known.Nodes == nil {
 		return
 	}
 	known.Nodes.addRemoved(known.Logs, s.Logs)
 	if s.Nodes == nil {
-		s.Nodes, s.remembered[NodesConfig] = known.Nodes, known.Nodes.Document
+		s.Nodes, s.remembered[documents.NodesConfig] = known.Nodes, known.Nodes.Document
 	} else if known.Nodes.Document.Version > s.Nodes.Document.Version {
 		s.Nodes.join(known.Nodes)
 	}
@@ -236,7 +239,7 @@ func (s *Snapshot) EffectiveMetadata() (used CachedMetadata) {
 	if s.Live != nil {
 		used = s.Live.Memory
 	}
-	outdated := func(stored, remembered *Document) bool {
+	outdated := func(stored, remembered *documents.Document) bool {
 		return remembered.Complete && remembered.Version > 0 && remembered.Version != stored.Version
 	}
 	if used.Nodes == nil || !outdated(s.Nodes.Document, used.Nodes.Document) {
@@ -252,39 +255,39 @@ func (s *Snapshot) EffectiveMetadata() (used CachedMetadata) {
 }
 
 // Unreadable reports whether the metadata store holds a document that no server can decode. All of them work with an older one from memory.
-func (s *Snapshot) Unreadable(kind Kind) bool {
+func (s *Snapshot) Unreadable(kind documents.Kind) bool {
 	d, view := s.Document(kind), s.Live.View(kind)
 	if d == nil || view != nil && view.Version >= d.Version {
 		return false
 	}
 	odd := func(o Anomaly) bool { // a newer release may write what only looks odd: that is a fault where the nodes did not take it over
-		return view != nil && o.Document == d && (o.Kind == InvalidValue || o.Kind == UnknownValue)
+		return view != nil && o.Document == d && (o.Kind == text.InvalidValue || o.Kind == text.UnknownValue)
 	}
 	found := slices.ContainsFunc(s.Oddities, odd)
 	switch kind {
-	case PartitionTable:
+	case documents.PartitionTable:
 		partitions := slices.SortedFunc(s.Partitions.All(), func(a, b *Partition) int { return cmp.Compare(a.Start, b.Start) })
 		for i := 1; i < len(partitions); i++ {
 			found = found || partitions[i].Start <= partitions[i-1].End
 		}
-	case BifrostConfig:
+	case documents.BifrostConfig:
 		for log := range s.Logs.All() {
 			found = found || len(log.Defects) > 0 || slices.ContainsFunc(log.Oddities, odd)
 		}
 	}
 	// Rounded numbers are the fault of the capture, and make neighbours overlap.
-	return found && !slices.ContainsFunc(s.Oddities, func(o Anomaly) bool { return o.Document == d && o.Kind == RoundedNumber })
+	return found && !slices.ContainsFunc(s.Oddities, func(o Anomaly) bool { return o.Document == d && o.Kind == text.RoundedNumber })
 }
 
 // Damaged reports whether something was captured and cannot be read as a whole.
 func (s *Snapshot) Damaged() bool {
-	return slices.ContainsFunc(s.Gaps, func(gap Gap) bool { return gap.Damaged })
+	return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Damaged })
 }
 
 // Inexact reports whether numbers of a document were rounded or cannot be read: they are no evidence.
-func (s *Snapshot) Inexact(document *Document) bool {
+func (s *Snapshot) Inexact(document *documents.Document) bool {
 	return slices.ContainsFunc(s.Oddities, func(o Anomaly) bool {
-		return o.Document == document && (o.Kind == RoundedNumber || o.Kind == InvalidValue)
+		return o.Document == document && (o.Kind == text.RoundedNumber || o.Kind == text.InvalidValue)
 	})
 }
 
@@ -293,7 +296,7 @@ var whys = []FailureReason{Unprovisioned, Joining, NotReady, TLS, OtherPort, Tim
 
 // Unanswered is why no node told anything of its cluster; empty if one did, or if none was asked.
 func (s *Snapshot) Unanswered() FailureReason {
-	if s.Nodes != nil || slices.ContainsFunc(s.Documents, func(d *Document) bool { return d.Kind.Stored() || d.Kind.Live() }) {
+	if s.Nodes != nil || slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind.Stored() || d.Kind.Live() }) {
 		return ""
 	}
 	said := make(map[FailureReason]bool)
@@ -321,11 +324,11 @@ func (s *Snapshot) OnlySettings() bool {
 
 // OnlyRepository reports whether there is nothing but snapshots of partitions.
 func (s *Snapshot) OnlyRepository() bool {
-	return s.Repository != nil && !slices.ContainsFunc(s.Documents, func(d *Document) bool { return d.Kind != SnapshotRepository })
+	return s.Repository != nil && !slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind != documents.SnapshotRepository })
 }
 
 // Remembered reports whether a document was not captured, and the model has what a node remembered of it.
-func (s *Snapshot) Remembered(kind Kind) bool { return s.remembered[kind] != nil }
+func (s *Snapshot) Remembered(kind documents.Kind) bool { return s.remembered[kind] != nil }
 
 // Epoch returns the epoch metadata of a partition, or nil when it was not captured.
 func (s *Snapshot) Epoch(id cluster.PartitionID) *Epoch {
@@ -333,12 +336,12 @@ func (s *Snapshot) Epoch(id cluster.PartitionID) *Epoch {
 }
 
 // Document returns the document of a kind, or nil; for EpochMetadata, the first one.
-func (s *Snapshot) Document(kind Kind) *Document {
-	return s.first(func(d *Document) bool { return d.Kind == kind })
+func (s *Snapshot) Document(kind documents.Kind) *documents.Document {
+	return s.first(func(d *documents.Document) bool { return d.Kind == kind })
 }
 
 // first returns the first wanted document, or nil.
-func (s *Snapshot) first(wanted func(*Document) bool) *Document {
+func (s *Snapshot) first(wanted func(*documents.Document) bool) *documents.Document {
 	if i := slices.IndexFunc(s.Documents, wanted); i >= 0 {
 		return s.Documents[i]
 	}
@@ -347,17 +350,17 @@ func (s *Snapshot) first(wanted func(*Document) bool) *Document {
 
 // Captured reports whether a kind of document is there as a whole: only then does the absence of something from it
 // mean anything. For EpochMetadata every partition's document must be there. What a node remembered of a document counts as the document.
-func (s *Snapshot) Captured(kind Kind) bool {
+func (s *Snapshot) Captured(kind documents.Kind) bool {
 	if remembered := s.remembered[kind]; remembered != nil {
 		return remembered.Complete
 	}
 	switch {
-	case s.first(func(d *Document) bool { return d.Kind == kind && !d.Complete }) != nil, kind == EpochMetadata && len(s.withoutEpoch()) > 0:
+	case s.first(func(d *documents.Document) bool { return d.Kind == kind && !d.Complete }) != nil, kind == documents.EpochMetadata && len(s.withoutEpoch()) > 0:
 		return false
-	case kind == SnapshotRepository && slices.ContainsFunc(s.Gaps, func(g Gap) bool { return g.Kind == SnapshotRepository }):
+	case kind == documents.SnapshotRepository && slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool { return g.Kind == documents.SnapshotRepository }):
 		return false
 	}
-	return s.Document(kind) != nil || kind == ServerConfigs && len(s.Configs) > 0 || kind == SnapshotRepository && s.Manifest != nil && s.Manifest.NoSnapshots
+	return s.Document(kind) != nil || kind == documents.ServerConfigs && len(s.Configs) > 0 || kind == documents.SnapshotRepository && s.Manifest != nil && s.Manifest.NoSnapshots
 }
 
 // withoutEpoch are the partitions whose epoch metadata is not there.
@@ -370,7 +373,7 @@ func (s *Snapshot) withoutEpoch() []cluster.PartitionID {
 
 // ClusterName is the name that the nodes configuration states, or the settings of all servers or partition snapshots where there is nothing else; empty
 // without one.
-func (s *Snapshot) ClusterName() (name Untrusted) {
+func (s *Snapshot) ClusterName() (name text.Untrusted) {
 	if s.OnlyRepository() && len(s.Repository.Latest) > 0 {
 		return s.Repository.Latest[0].ClusterName
 	}
@@ -384,7 +387,7 @@ func (s *Snapshot) ClusterName() (name Untrusted) {
 		return name
 	}
 	if said := s.Live.SettingsOf("cluster-name"); s.Nodes.ClusterName == "" && len(said) > 0 { // the tables of the metadata do not have it
-		return Untrusted(said[0].Value)
+		return text.Untrusted(said[0].Value)
 	}
 	return s.Nodes.ClusterName
 }
@@ -402,7 +405,7 @@ func (s *Snapshot) Release() cluster.Release { return s.release }
 
 // HasNoSchema reports whether the metadata store was asked for the schema registry and has none, as before the first deployment.
 func (s *Snapshot) HasNoSchema() bool {
-	return s.Schema == nil && slices.ContainsFunc(s.Gaps, func(g Gap) bool { return g.Kind == SchemaRegistry && g.Null })
+	return s.Schema == nil && slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool { return g.Kind == documents.SchemaRegistry && g.Null })
 }
 
 // ReadsSchema reports whether servers of a release can read the schema registry as it is stored, as far as the capture shows.
@@ -437,11 +440,11 @@ func (s *Snapshot) NoDocumentsError(oneFile bool, glimpse string) error {
 
 // StoreName is how a store is called: like its file or directory, relative to the snapshot. The snapshot's own directory is called like the
 // snapshot.
-func (s *Snapshot) StoreName(store *stores.Store) Untrusted {
+func (s *Snapshot) StoreName(store *stores.Store) text.Untrusted {
 	if store.Name == "." {
-		return Untrusted(path.Base(string(s.Name)))
+		return text.Untrusted(path.Base(string(s.Name)))
 	}
-	return Untrusted(store.Name)
+	return text.Untrusted(store.Name)
 }
 
 // nameIn is that of the source which is the value of a key.
@@ -450,7 +453,7 @@ func (s *Snapshot) nameIn(store *stores.Store, key string) string {
 }
 
 // StoreOf returns the store that a source is a value of; nil for a file.
-func (s *Snapshot) StoreOf(source *Source) *stores.Store {
+func (s *Snapshot) StoreOf(source *text.Source) *stores.Store {
 	for _, store := range s.Stores {
 		if s.values[source] == store || store.Kind == stores.ObjectStore && path.Dir(string(source.Name)) == store.Name {
 			return store
@@ -460,17 +463,17 @@ func (s *Snapshot) StoreOf(source *Source) *stores.Store {
 }
 
 // ProblemAt is where a problem of a store is: at the document of its key, or at a file of the store, which has no text to be shown.
-func (s *Snapshot) ProblemAt(store *stores.Store, problem stores.Problem) Position {
+func (s *Snapshot) ProblemAt(store *stores.Store, problem stores.Problem) text.Position {
 	if d := s.kept[problem.Key]; d != nil && d.Kind.Stored() {
 		return d.At(d.Offset, "")
 	}
-	return Position{File: s.SourceOf(store, problem), Line: 1, Column: 1}
+	return text.Position{File: s.SourceOf(store, problem), Line: 1, Column: 1}
 }
 
 // SourceOf is the name of the file in which a store has a problem, or of the store.
-func (s *Snapshot) SourceOf(store *stores.Store, problem stores.Problem) Untrusted {
+func (s *Snapshot) SourceOf(store *stores.Store, problem stores.Problem) text.Untrusted {
 	if problem.Source == "" || problem.Source == store.Name {
 		return s.StoreName(store)
 	}
-	return Untrusted(problem.Source)
+	return text.Untrusted(problem.Source)
 }

@@ -116,7 +116,7 @@ func cleaned[T any](value *T) *T {
 
 func cleanIn(v reflect.Value) {
 	switch v.Type() {
-	case reflect.TypeFor[*snapshots.Source](), reflect.TypeFor[*snapshots.Snapshot](), reflect.TypeFor[snapshots.Untrusted](): // nothing of them is printed as it is
+	case reflect.TypeFor[*text.Source](), reflect.TypeFor[*snapshots.Snapshot](), reflect.TypeFor[text.Untrusted](): // nothing of them is printed as it is
 		return
 	case reflect.TypeFor[[]cluster.NodeID](): // no text, and a large difference has a million
 		return

@@ -7,8 +7,9 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -41,7 +42,7 @@ func (p *page) description(d *analyze.Description) {
 	gaps := d.Gaps
 	if d.Sources == nil && d.Nodes == nil && d.Logs == nil && d.Partitions == nil && d.Services == nil { // one log or loglet needs two documents only
 		gaps = slices.DeleteFunc(gaps, func(gap analyze.Gap) bool {
-			return gap.Source == "" && gap.Kind != string(snapshots.NodesConfig) && gap.Kind != string(snapshots.BifrostConfig)
+			return gap.Source == "" && gap.Kind != string(documents.NodesConfig) && gap.Kind != string(documents.BifrostConfig)
 		})
 	}
 	p.gaps(gaps)
@@ -77,7 +78,7 @@ func serverRow(m *analyze.MetadataServerDescription) []string {
 }
 
 // part prints the heading of what one kind of document says.
-func (p *page) part(title string, kind snapshots.Kind, documents []analyze.Document) {
+func (p *page) part(title string, kind documents.Kind, documents []analyze.Document) {
 	for _, d := range documents {
 		if d.Kind == string(kind) && d.Version > 0 {
 			title += fmt.Sprintf(" (%s v%d)", d.Kind, d.Version)
@@ -87,7 +88,7 @@ func (p *page) part(title string, kind snapshots.Kind, documents []analyze.Docum
 }
 
 func (p *page) nodes(d *analyze.Description) {
-	p.part("nodes", snapshots.NodesConfig, d.Documents)
+	p.part("nodes", documents.NodesConfig, d.Documents)
 	names := []string{"NODE", "NAME", "CLASS", "LIVE", "GEN", "STORAGE", "WORKER", "METADATA", "LOCATION", "RELEASE", "IN-OPEN", "IN-SEALED", "SEQUENCES", "ROLES", "ADDRESS"}
 	table(p, names, d.Nodes, func(n *analyze.NodeDescription) []string {
 		use := make([]string, 3)
@@ -100,7 +101,7 @@ func (p *page) nodes(d *analyze.Description) {
 }
 
 func (p *page) logs(d *analyze.Description) {
-	p.part("logs", snapshots.BifrostConfig, d.Documents)
+	p.part("logs", documents.BifrostConfig, d.Documents)
 	if provider := d.Provider; provider != nil {
 		size := cmp.Or(positive(provider.TargetNodesetSize), "automatic")
 		p.below(2, "new segments: ", provider.Kind, when(provider.Replication != "", ", replication "+provider.Replication+", nodeset size "+size))
@@ -115,7 +116,7 @@ func (p *page) logs(d *analyze.Description) {
 }
 
 func (p *page) services(d *analyze.Description) {
-	p.part("services", snapshots.SchemaRegistry, d.Documents)
+	p.part("services", documents.SchemaRegistry, d.Documents)
 	table(p, []string{"SERVICE", "SINCE-REVISION", "DEPLOYMENT", "ENDPOINT", "OLDER-DEPLOYMENTS"}, d.Services, func(s *analyze.ServiceDescription) []string {
 		var older []string
 		for _, by := range s.Older[:min(len(s.Older), membersShown)] {
@@ -182,7 +183,7 @@ func (p *page) memberList(members []analyze.MemberDescription) string {
 }
 
 func (p *page) partitions(d *analyze.Description) {
-	p.part("partitions", snapshots.PartitionTable, d.Documents)
+	p.part("partitions", documents.PartitionTable, d.Documents)
 	names := []string{"PARTITION", "LOG", "EPOCH", "LEADER", "REPLICATION", "REPLICAS", "NEXT", "POLICIES", "FIRST-KEY", "LAST-KEY"}
 	table(p, names, d.Partitions, func(partition *analyze.PartitionDescription) []string {
 		return cells(partition.Partition, partition.Log, positive(partition.Epoch), runWithRelation(partition.Leader), partition.Replication,
@@ -195,7 +196,7 @@ func policies(described *analyze.PolicyDescription) string {
 	if described == nil {
 		return ""
 	}
-	frozen := func(what string, reason *snapshots.Untrusted) string {
+	frozen := func(what string, reason *text.Untrusted) string {
 		return when(reason != nil, what+" frozen"+bracketed(cells(reason)[0]))
 	}
 	return listed(", ", frozen("placement", described.PlacementFrozen), frozen("leadership", described.LeadershipFrozen),

@@ -7,23 +7,23 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // lineAt reads a text and returns the line at the first place of a needle, as a finding's excerpt starts from.
-func lineAt(t *testing.T, text, needle string) snapshots.Line {
+func lineAt(t *testing.T, content, needle string) text.Line {
 	t.Helper()
 	document := `{"version":1,"logs":[]}` + "\n"
-	s, err := load.Read("x", fstest.MapFS{"f": {Data: []byte(document + text)}}, "f")
+	s, err := load.Read("x", fstest.MapFS{"f": {Data: []byte(document + content)}}, "f")
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := strings.Index(text, needle)
+	at := strings.Index(content, needle)
 	if at < 0 {
-		t.Fatalf("%q is not in %q", needle, text)
+		t.Fatalf("%q is not in %q", needle, content)
 	}
-	lines, err := s.Documents[0].Source.Lines([]snapshots.Position{{Offset: int64(len(document) + at)}})
+	lines, err := s.Documents[0].Source.Lines([]text.Position{{Offset: int64(len(document) + at)}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,19 +31,19 @@ func lineAt(t *testing.T, text, needle string) snapshots.Line {
 }
 
 func TestExcerptShowsTheLineWithoutItsIndentation(t *testing.T) {
-	text, caret := excerpt(lineAt(t, "before\n\t\t    \"nodeset\": [1, 2, 9]\r\nbehind", "9"))
-	if text != `"nodeset": [1, 2, 9]` || text[caret:] != "9]" {
-		t.Errorf("got %q with the caret at %d", text, caret)
+	content, caret := excerpt(lineAt(t, "before\n\t\t    \"nodeset\": [1, 2, 9]\r\nbehind", "9"))
+	if content != `"nodeset": [1, 2, 9]` || content[caret:] != "9]" {
+		t.Errorf("got %q with the caret at %d", content, caret)
 	}
 }
 
 func TestExcerptCutsLongLinesAroundThePosition(t *testing.T) {
 	long := strings.Repeat(`{"node": 1}, `, 100)
-	text, caret := excerpt(lineAt(t, long+`HERE`+long, "HERE"))
-	if columns(text) > excerptWidth || !strings.HasPrefix(text, `… {"node"`) && !strings.HasPrefix(text, `… 1}`) || !strings.HasSuffix(text, " …") {
-		t.Errorf("got %q of %d columns", text, columns(text))
+	content, caret := excerpt(lineAt(t, long+`HERE`+long, "HERE"))
+	if columns(content) > excerptWidth || !strings.HasPrefix(content, `… {"node"`) && !strings.HasPrefix(content, `… 1}`) || !strings.HasSuffix(content, " …") {
+		t.Errorf("got %q of %d columns", content, columns(content))
 	}
-	if runes := []rune(text); string(runes[caret:caret+4]) != "HERE" {
+	if runes := []rune(content); string(runes[caret:caret+4]) != "HERE" {
 		t.Errorf("the caret points at %q", string(runes[caret:]))
 	}
 }
@@ -55,39 +55,39 @@ func TestExcerptPutsTheCaretUnderThePosition(t *testing.T) {
 		strings.Repeat("大", 200), strings.Repeat("ä", 400), strings.Repeat("\x1b", 300), strings.Repeat("a", 5000), strings.Repeat("\xff", 500),
 	} {
 		line := lineAt(t, before+"@"+before, "@")
-		text, caret := excerpt(line)
-		left, _, ok := strings.Cut(text, "@")
+		content, caret := excerpt(line)
+		left, _, ok := strings.Cut(content, "@")
 		if !ok || columns(left) != caret {
-			t.Errorf("behind %.20q…: %q has the caret at column %d", before, text, caret)
+			t.Errorf("behind %.20q…: %q has the caret at column %d", before, content, caret)
 		}
-		if columns(text) > excerptWidth {
-			t.Errorf("behind %.20q…: %q has %d columns", before, text, columns(text))
+		if columns(content) > excerptWidth {
+			t.Errorf("behind %.20q…: %q has %d columns", before, content, columns(content))
 		}
-		if Clean(text) != text {
-			t.Errorf("behind %.20q…: %q is not clean", before, text)
+		if Clean(content) != content {
+			t.Errorf("behind %.20q…: %q is not clean", before, content)
 		}
 	}
 }
 
 func TestExcerptOfNothingIsEmpty(t *testing.T) {
-	if text, caret := excerpt(snapshots.Line{}); text != "" || caret != 0 {
-		t.Errorf("got %q, %d", text, caret)
+	if content, caret := excerpt(text.Line{}); content != "" || caret != 0 {
+		t.Errorf("got %q, %d", content, caret)
 	}
 }
 
 func TestColumns(t *testing.T) {
-	for text, want := range map[string]int{"abc": 3, "äöü": 3, "大きい": 6, "e\u0301": 1, "✓…·": 3, "\x1b[1;31mred\x1b[0m": 3} {
-		if got := columns(text); got != want {
-			t.Errorf("columns(%q) = %d, want %d", text, got, want)
+	for content, want := range map[string]int{"abc": 3, "äöü": 3, "大きい": 6, "e\u0301": 1, "✓…·": 3, "\x1b[1;31mred\x1b[0m": 3} {
+		if got := columns(content); got != want {
+			t.Errorf("columns(%q) = %d, want %d", content, got, want)
 		}
 	}
 }
 
 func TestWrapBreaksAtSpacesOnly(t *testing.T) {
 	tests := []struct {
-		text  string
-		width int
-		want  string
+		content string
+		width   int
+		want    string
 	}{
 		{"", 10, ""},
 		{"one two three", 100, "one two three"},
@@ -101,8 +101,8 @@ func TestWrapBreaksAtSpacesOnly(t *testing.T) {
 		{" ", 3, ""},
 	}
 	for _, test := range tests {
-		if got := strings.Join(Wrap(test.text, test.width), "|"); got != test.want {
-			t.Errorf("Wrap(%q, %d) = %q, want %q", test.text, test.width, got, test.want)
+		if got := strings.Join(Wrap(test.content, test.width), "|"); got != test.want {
+			t.Errorf("Wrap(%q, %d) = %q, want %q", test.content, test.width, got, test.want)
 		}
 	}
 	random := rand.New(rand.NewPCG(1, 2))
@@ -111,18 +111,18 @@ func TestWrapBreaksAtSpacesOnly(t *testing.T) {
 		for range random.IntN(8) {
 			words = append(words, []string{"", "a", "bcd", "averylongword", "大", "e\u0301"}[random.IntN(6)])
 		}
-		text, width := strings.Join(words, " "), 1+random.IntN(12)
-		lines := Wrap(text, width)
+		content, width := strings.Join(words, " "), 1+random.IntN(12)
+		lines := Wrap(content, width)
 		for i, line := range lines {
 			if strings.HasPrefix(line, " ") || columns(line) > width && strings.Contains(line, " ") {
-				t.Fatalf("Wrap(%q, %d) has the line %q", text, width, line)
+				t.Fatalf("Wrap(%q, %d) has the line %q", content, width, line)
 			}
 			if first, _, _ := strings.Cut(line, " "); i > 0 && columns(lines[i-1])+1+columns(first) <= width {
-				t.Fatalf("Wrap(%q, %d) breaks too early: %q", text, width, lines)
+				t.Fatalf("Wrap(%q, %d) breaks too early: %q", content, width, lines)
 			}
 		}
-		if got, want := strings.Fields(strings.Join(lines, " ")), strings.Fields(text); !slices.Equal(got, want) {
-			t.Fatalf("Wrap(%q, %d) has the words %q", text, width, got)
+		if got, want := strings.Fields(strings.Join(lines, " ")), strings.Fields(content); !slices.Equal(got, want) {
+			t.Fatalf("Wrap(%q, %d) has the words %q", content, width, got)
 		}
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -20,7 +20,7 @@ func Finding(f *lint.Finding) Answer {
 
 // inFull prints each finding once, with all that it says.
 func (p *page) inFull(findings []*lint.Finding) {
-	var lines map[snapshots.Position]snapshots.Line
+	var lines map[text.Position]text.Line
 	if !p.comment {
 		lines = linesOf(findings)
 	}
@@ -34,13 +34,13 @@ func (p *page) inFull(findings []*lint.Finding) {
 }
 
 // linesOf finds the places of findings in their sources, and returns their lines. What cannot be read has none.
-func linesOf(findings []*lint.Finding) map[snapshots.Position]snapshots.Line {
+func linesOf(findings []*lint.Finding) map[text.Position]text.Line {
 	lines, _ := analyze.Locate(analyze.Places(findings...))
 	return lines
 }
 
 // placeText prints a location as compilers do: source:line:column. Much JSON is one long line: nobody counts its columns.
-func placeText(at *snapshots.Position) string {
+func placeText(at *text.Position) string {
 	if at.Line > 1 {
 		return fmt.Sprintf("%s:%d:%d", at.File, at.Line, at.Column)
 	}
@@ -48,7 +48,7 @@ func placeText(at *snapshots.Position) string {
 }
 
 // excerpt shows the line of a finding beside a gutter of some width, which has its number.
-func (p *page) excerpt(f *lint.Finding, line snapshots.Line, gutter int) {
+func (p *page) excerpt(f *lint.Finding, line text.Line, gutter int) {
 	text, caret := excerpt(line)
 	if strings.Trim(text, "[]{}, ") == "" { // a lone bracket shows nothing
 		return
@@ -62,7 +62,7 @@ func (p *page) excerpt(f *lint.Finding, line snapshots.Line, gutter int) {
 	p.below(gutter+1, bar, padded("", caret+1), severityStyles[f.Severity].of(mark)).whole = true
 }
 
-func (p *page) finding(f *lint.Finding, lines map[snapshots.Position]snapshots.Line) {
+func (p *page) finding(f *lint.Finding, lines map[text.Position]text.Line) {
 	p.blank()
 	p.heading(3, severityStyles[f.Severity].of(f.Severity.String()+"["+f.Rule+"]"), faint.of(when(f.Suppressed != nil, " (suppressed)")), ": ", bold.of(f.Title))
 	gutter := max(len(fmt.Sprint(lines[f.At].At.Line)), 3)
@@ -124,7 +124,7 @@ const (
 )
 
 // excerpt cuts a source line around its position. The caret belongs under the returned column, from 0, of the text.
-func excerpt(line snapshots.Line) (text string, caret int) {
+func excerpt(line text.Line) (text string, caret int) {
 	printable := func(part []byte) string { return Clean(strings.ReplaceAll(string(part), "\t", " ")) }
 	at := min(max(line.At.Column-line.Start, 0), int64(len(line.Text)))
 	left, right := printable(line.Text[:at]), strings.TrimRight(printable(line.Text[at:]), " ")

@@ -19,16 +19,17 @@ import (
 	"github.com/yuin/goldmark/ast"
 	"github.com/yuin/goldmark/extension"
 	tables "github.com/yuin/goldmark/extension/ast"
-	"github.com/yuin/goldmark/text"
+	mdtext "github.com/yuin/goldmark/text"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // everyKind is a report with two captures, of which one is a real capture, in which there is some of everything: findings
@@ -49,12 +50,12 @@ func everyKind(t testing.TB) *analyze.Report {
 	})
 	small := smallResult(t)
 	note := smallFinding(small, 1, 0)
-	note.Rule, note.Severity, note.At, note.Subject = "role-missing", lint.Note, snapshots.Position{}, lint.Subject{}
+	note.Rule, note.Severity, note.At, note.Subject = "role-missing", lint.Note, text.Position{}, lint.Subject{}
 	note.Fingerprint = "role-missing@cluster"
 	add(small, smallFinding(small, 0, 0), note)
 	small.Outcomes = append(small.Outcomes,
 		analyze.Outcome{Rule: "metadata-corrupt", Severity: lint.Error, State: analyze.Crashed, Crash: "index out of range [3] with length 3"},
-		analyze.Outcome{Rule: "deployment-address-local", Severity: lint.Note, State: analyze.Undecided, Missing: []snapshots.Kind{"schema_registry"}},
+		analyze.Outcome{Rule: "deployment-address-local", Severity: lint.Note, State: analyze.Undecided, Missing: []documents.Kind{"schema_registry"}},
 		analyze.Outcome{Rule: "node-dead", Severity: lint.Warning, State: analyze.NotApplicable},
 	)
 	small.Gaps = append(small.Gaps, analyze.Gap{Kind: "partition_table", Source: "metadata/partition_table.json", Reason: "not JSON", Damaged: true})
@@ -64,7 +65,7 @@ func everyKind(t testing.TB) *analyze.Report {
 		}
 		for i := range r.Outcomes {
 			if r.Outcomes[i].Missing == nil {
-				r.Outcomes[i].Missing = []snapshots.Kind{}
+				r.Outcomes[i].Missing = []documents.Kind{}
 			}
 		}
 	}
@@ -140,35 +141,35 @@ var hostileTexts = []string{
 }
 
 // hostileReport has one text in every place that may hold text of a capture.
-func hostileReport(t testing.TB, text string) *analyze.Report {
+func hostileReport(t testing.TB, content string) *analyze.Report {
 	r := smallResult(t)
-	named := cmpOr(text, "x")
-	r.Name, r.ClusterName = snapshots.Untrusted(named), snapshots.Untrusted(text)
-	r.Documents = append(r.Documents, analyze.Document{Kind: text, Source: snapshots.Untrusted(named), Version: 1})
-	r.Gaps = append(r.Gaps, analyze.Gap{Kind: text, Source: snapshots.Untrusted(text), Reason: text, Damaged: true}, analyze.Gap{Kind: text, Reason: text})
+	named := cmpOr(content, "x")
+	r.Name, r.ClusterName = text.Untrusted(named), text.Untrusted(content)
+	r.Documents = append(r.Documents, analyze.Document{Kind: content, Source: text.Untrusted(named), Version: 1})
+	r.Gaps = append(r.Gaps, analyze.Gap{Kind: content, Source: text.Untrusted(content), Reason: content, Damaged: true}, analyze.Gap{Kind: content, Reason: content})
 	for i := range 5 {
 		f := smallFinding(r, i, 0)
-		f.Subject = lint.Subject{Node: new(cluster.NodeID), NodeName: snapshots.Untrusted(text), Document: text, Deployment: text, Part: fmt.Sprint(i)}
+		f.Subject = lint.Subject{Node: new(cluster.NodeID), NodeName: text.Untrusted(content), Document: content, Deployment: content, Part: fmt.Sprint(i)}
 		f.Fingerprint = f.Rule + "@" + f.Subject.Entity()
-		f.Title, f.Nodeset, f.Observed, f.Expected, f.Why = named, text, text, text, text
-		f.At = snapshots.Position{File: snapshots.Untrusted(text), Line: 3, Column: 7, Pointer: "/" + text}
-		f.Related = []lint.Related{{Message: text, At: f.At}, {Message: text}}
-		f.Steps = []lint.Step{{Do: health.Verbatim(text), Command: health.Verbatim(text), Warning: health.Verbatim(text)}}
+		f.Title, f.Nodeset, f.Observed, f.Expected, f.Why = named, content, content, content, content
+		f.At = text.Position{File: text.Untrusted(content), Line: 3, Column: 7, Pointer: "/" + content}
+		f.Related = []lint.Related{{Message: content, At: f.At}, {Message: content}}
+		f.Steps = []lint.Step{{Do: health.Verbatim(content), Command: health.Verbatim(content), Warning: health.Verbatim(content)}}
 		if i == 4 {
-			f.Suppressed = &lint.Suppression{By: lint.ByConfiguration, Reason: named, Owner: text, Expires: "2027-01-31"}
+			f.Suppressed = &lint.Suppression{By: lint.ByConfiguration, Reason: named, Owner: content, Expires: "2027-01-31"}
 		}
 		add(r, f)
 	}
 	r.Outcomes = append(r.Outcomes,
-		analyze.Outcome{Rule: "metadata-corrupt", Severity: lint.Error, State: analyze.Crashed, Missing: []snapshots.Kind{}, Crash: text},
-		analyze.Outcome{Rule: "node-dead", Severity: lint.Error, State: analyze.Undecided, Missing: []snapshots.Kind{snapshots.Kind(text), "nodes_config"}})
-	r.Outcomes[0].Missing = []snapshots.Kind{}
+		analyze.Outcome{Rule: "metadata-corrupt", Severity: lint.Error, State: analyze.Crashed, Missing: []documents.Kind{}, Crash: content},
+		analyze.Outcome{Rule: "node-dead", Severity: lint.Error, State: analyze.Undecided, Missing: []documents.Kind{documents.Kind(content), "nodes_config"}})
+	r.Outcomes[0].Missing = []documents.Kind{}
 	rooted := *r
-	rooted.Name, rooted.Path, rooted.Findings = snapshots.Untrusted(named+"2"), text, r.Findings[:1]
+	rooted.Name, rooted.Path, rooted.Findings = text.Untrusted(named+"2"), content, r.Findings[:1]
 	report := analyze.NewReport("1", r, &rooted)
-	report.Failures = []analyze.Failure{{Capture: snapshots.Untrusted(text), Reason: named}}
+	report.Failures = []analyze.Failure{{Capture: text.Untrusted(content), Reason: named}}
 	remark := analyze.NewRemark(analyze.UnusedEntry, named)
-	remark.Line, remark.Entry, remark.Message = 1, text, named
+	remark.Line, remark.Entry, remark.Message = 1, content, named
 	report.Remarks = []analyze.Remark{remark}
 	return report
 }
@@ -306,7 +307,7 @@ func wellFormedSARIF(t *testing.T, out []byte, report *analyze.Report) {
 			}
 		}
 	}
-	names := make(map[snapshots.Untrusted]bool) // each has a run
+	names := make(map[text.Untrusted]bool) // each has a run
 	for _, r := range report.Captures {
 		names[r.Name] = true
 	}
@@ -483,7 +484,7 @@ var labels = regexp.MustCompile(`^(error|warning|note|Danger:|[0-9]+ (error|warn
 var parser = goldmark.New(goldmark.WithExtensions(extension.GFM)).Parser()
 
 func wellFormedMarkdown(t *testing.T, out []byte, report *analyze.Report) {
-	page := parser.Parse(text.NewReader(out))
+	page := parser.Parse(mdtext.NewReader(out))
 	headings := 0
 	err := ast.Walk(page, func(node ast.Node, entering bool) (ast.WalkStatus, error) {
 		if !entering {

@@ -9,7 +9,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -41,7 +41,7 @@ func githubCommand(name, place, title string, lines ...string) string {
 }
 
 func githubLines(options Options, r *analyze.Result, notes []note) (all []githubLine) {
-	annotate := func(severity lint.Severity, urgency int, at snapshots.Position, title string, lines ...string) {
+	annotate := func(severity lint.Severity, urgency int, at text.Position, title string, lines ...string) {
 		place := ""
 		if at.File != "" || r.Archive != "" {
 			place = "file=" + githubValues.Replace(filePath(r, at.File)) + ","
@@ -52,10 +52,10 @@ func githubLines(options Options, r *analyze.Result, notes []note) (all []github
 		all = append(all, githubLine{severity, urgency, githubCommand(githubCommands[severity], place, title, lines...)})
 	}
 	for _, n := range notes {
-		if text := r.Name.String() + ": " + n.text; n.severity == 0 {
-			all = append(all, githubLine{text: "capture " + text + "\n"})
+		if message := r.Name.String() + ": " + n.text; n.severity == 0 {
+			all = append(all, githubLine{text: "capture " + message + "\n"})
 		} else {
-			annotate(n.severity, urgencies[n.check], snapshots.Position{File: n.file}, n.check.title(), text)
+			annotate(n.severity, urgencies[n.check], text.Position{File: n.file}, n.check.title(), message)
 		}
 	}
 	for _, problem := range options.Text.problems(r) {

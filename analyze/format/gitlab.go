@@ -7,7 +7,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
 )
 
 // gitlabFormat is a list of issues. GitLab compares it with that of the target branch, by fingerprint, and takes what
@@ -31,7 +31,7 @@ type gitlabIssue struct {
 var gitlabSeverities = []string{"info", "minor", "major", "critical", "blocker"}
 
 func gitlabIssues(_ Options, r *analyze.Result, notes []note) (issues []gitlabIssue) {
-	add := func(check, fingerprint string, severity lint.Severity, urgent bool, at snapshots.Position, text string) {
+	add := func(check, fingerprint string, severity lint.Severity, urgent bool, at text.Position, text string) {
 		issue := gitlabIssue{Description: text, Check: check, Fingerprint: fingerprintHash(r.Name, fingerprint), Severity: []string{"info", "info", "major", "critical"}[severity]}
 		if urgent {
 			issue.Severity = "blocker"
@@ -42,7 +42,7 @@ func gitlabIssues(_ Options, r *analyze.Result, notes []note) (issues []gitlabIs
 	}
 	for _, n := range notes {
 		if n.severity > 0 || n.check == undecidedCheck {
-			add(string(n.check), n.fingerprint, n.severity, n.severity == lint.Error, snapshots.Position{File: n.file}, n.text)
+			add(string(n.check), n.fingerprint, n.severity, n.severity == lint.Error, text.Position{File: n.file}, n.text)
 		}
 	}
 	for _, problem := range r.Problems() {

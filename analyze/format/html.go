@@ -19,8 +19,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
@@ -187,7 +187,7 @@ func missingIn(r *analyze.Result) []*block {
 	p.notChecked(r)
 	var flags []string
 	for _, lacking := range undecided(r) {
-		flags = append(flags, captureFlags[snapshots.Kind(lacking.document)])
+		flags = append(flags, captureFlags[documents.Kind(lacking.document)])
 	}
 	if len(flags) > 0 {
 		slices.Sort(flags)

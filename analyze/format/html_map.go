@@ -7,8 +7,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -46,7 +46,7 @@ func (m *htmlMap) Data() *analyze.Layout {
 	layout.Nodes = slices.Clone(layout.Nodes)
 	for i := range layout.Nodes {
 		n := &layout.Nodes[i]
-		n.Name, n.Address = snapshots.Untrusted(n.Name.String()), snapshots.Untrusted(n.Address.String())
+		n.Name, n.Address = text.Untrusted(n.Name.String()), text.Untrusted(n.Address.String())
 	}
 	return &layout
 }

@@ -9,17 +9,18 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
 // inventory says in a line which cluster was captured, and how big it is.
-func (p *page) inventory(clusterName snapshots.Untrusted, counts *analyze.Inventory) {
+func (p *page) inventory(clusterName text.Untrusted, counts *analyze.Inventory) {
 	p.say(inventoryText(clusterName, counts))
 }
 
 // subjectText says which cluster was checked, how big it is, and when it was captured.
-func subjectText(name snapshots.Untrusted, r *analyze.Result) string {
+func subjectText(name text.Untrusted, r *analyze.Result) string {
 	if r.Condition.Basis == health.Settings {
 		return dotted(name.String(), r.Name.String())
 	}
@@ -27,7 +28,7 @@ func subjectText(name snapshots.Untrusted, r *analyze.Result) string {
 	if len(r.Documents) == 0 {
 		text = "no cluster seen"
 	}
-	if slices.ContainsFunc(r.Gaps, func(gap analyze.Gap) bool { return gap.Kind == string(snapshots.SchemaRegistry) && gap.Null }) {
+	if slices.ContainsFunc(r.Gaps, func(gap analyze.Gap) bool { return gap.Kind == string(documents.SchemaRegistry) && gap.Null }) {
 		text += ", no services" // as on an empty volume
 	}
 	if !r.CapturedAt.IsZero() {
@@ -36,7 +37,7 @@ func subjectText(name snapshots.Untrusted, r *analyze.Result) string {
 	return text
 }
 
-func inventoryText(clusterName snapshots.Untrusted, counts *analyze.Inventory) string {
+func inventoryText(clusterName text.Untrusted, counts *analyze.Inventory) string {
 	var releases []any
 	for _, release := range counts.Releases {
 		releases = append(releases, release)
@@ -90,20 +91,20 @@ func gapText(gap analyze.Gap) string {
 
 // isUnused is true for what a healthy capture may lack: a registry without deployments, and the rule book up to Restate 1.7.
 func isUnused(gap analyze.Gap) bool {
-	return gap.Kind == string(snapshots.SchemaRegistry) && gap.Null || gap.Kind == "rule_book"
+	return gap.Kind == string(documents.SchemaRegistry) && gap.Null || gap.Kind == "rule_book"
 }
 
 // mainKinds are what every cluster has.
-var mainKinds = []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig, snapshots.PartitionTable}
+var mainKinds = []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}
 
 // unreadable is true for a document that cannot be read, and for one of the main kinds that is null.
 func unreadable(gap analyze.Gap) bool {
-	return gap.Damaged || gap.Source != "" && gap.Kind != "" && !isUnused(gap) && (!gap.Null || slices.Contains(mainKinds, snapshots.Kind(gap.Kind)))
+	return gap.Damaged || gap.Source != "" && gap.Kind != "" && !isUnused(gap) && (!gap.Null || slices.Contains(mainKinds, documents.Kind(gap.Kind)))
 }
 
 // answered reports whether a gap is only about some nodes: others answered, and their rows are in another file.
 func answered(r *analyze.Result, gap analyze.Gap) bool {
-	return snapshots.Kind(gap.Kind).Live() && slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == gap.Kind && d.Source != gap.Source })
+	return documents.Kind(gap.Kind).Live() && slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == gap.Kind && d.Source != gap.Source })
 }
 
 func (p *page) undecidedParts(parts []analyze.UndecidedPart) {
@@ -140,7 +141,7 @@ func undecided(r *analyze.Result) (list []undecidedRules) {
 }
 
 // captureFlags are those that add documents to a capture. All others are always in it.
-var captureFlags = map[snapshots.Kind]string{
-	snapshots.SnapshotRepository: " --snapshots BUCKET", snapshots.ServerConfigs: " --server-config FILE",
-	snapshots.ClusterMarker: " --data-dir DIR", snapshots.LogStore: " --data-dir DIR",
+var captureFlags = map[documents.Kind]string{
+	documents.SnapshotRepository: " --snapshots BUCKET", documents.ServerConfigs: " --server-config FILE",
+	documents.ClusterMarker: " --data-dir DIR", documents.LogStore: " --data-dir DIR",
 }

@@ -18,6 +18,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 )
 
@@ -167,7 +168,7 @@ func TestJSONOfEveryKindOfOutcome(t *testing.T) {
 	r.Outcomes = append(r.Outcomes, outcomes()...)
 	for i := range r.Outcomes {
 		if r.Outcomes[i].Missing == nil {
-			r.Outcomes[i].Missing = []snapshots.Kind{}
+			r.Outcomes[i].Missing = []documents.Kind{}
 		}
 	}
 	if err := r.Locate(); err != nil {

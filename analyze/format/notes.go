@@ -6,7 +6,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
 )
 
 // A check is what a note is about.
@@ -31,7 +31,7 @@ type note struct {
 	fingerprint, name string
 	// severity is 0 for what nobody has to look at.
 	severity lint.Severity
-	file     snapshots.Untrusted // empty for what is about the whole capture
+	file     text.Untrusted // empty for what is about the whole capture
 	text     string
 }
 

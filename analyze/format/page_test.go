@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/text"
+	mdtext "github.com/yuin/goldmark/text"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
@@ -24,6 +24,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // A question has a value about real captures, and makes an answer of such a value.
@@ -115,38 +116,38 @@ func TestEveryWriterHasEveryWord(t *testing.T) {
 }
 
 // fill puts a text wherever a value has one that may come from a capture.
-func fill(v reflect.Value, text string) {
+func fill(v reflect.Value, content string) {
 	switch v.Interface().(type) {
-	case *snapshots.Source, *snapshots.Snapshot:
+	case *text.Source, *snapshots.Snapshot:
 		return
-	case string, snapshots.Untrusted:
+	case string, text.Untrusted:
 		if v.Len() > 0 {
-			v.SetString(text)
+			v.SetString(content)
 		}
 	}
 	switch v.Kind() {
 	case reflect.Struct:
 		for i := range v.NumField() {
 			if v.Field(i).CanSet() {
-				fill(v.Field(i), text)
+				fill(v.Field(i), content)
 			}
 		}
 	case reflect.Slice:
 		own := reflect.AppendSlice(reflect.MakeSlice(v.Type(), 0, v.Len()), v) // the program's tables stay as they are
 		for i := range own.Len() {
-			fill(own.Index(i), text)
+			fill(own.Index(i), content)
 		}
 		v.Set(own)
 	case reflect.Pointer:
 		if !v.IsNil() {
-			fill(v.Elem(), text)
+			fill(v.Elem(), content)
 		}
 	}
 }
 
 // markup is what a page consists of besides its texts. Code within a line is how Markdown keeps a text from being a mention.
 func markup(t *testing.T, out map[string][]byte) (kinds []string) {
-	_ = ast.Walk(parser.Parse(text.NewReader(out["markdown"])), func(node ast.Node, entering bool) (ast.WalkStatus, error) {
+	_ = ast.Walk(parser.Parse(mdtext.NewReader(out["markdown"])), func(node ast.Node, entering bool) (ast.WalkStatus, error) {
 		switch node := node.(type) {
 		case *ast.CodeSpan:
 			return ast.WalkSkipChildren, nil
@@ -197,7 +198,7 @@ func TestMarkdownOfAFleetFitsIntoAComment(t *testing.T) {
 	var fleet []*analyze.Result
 	for i := range 150 {
 		r := smallResult(t)
-		r.Name = snapshots.Untrusted(fmt.Sprint("cluster-", i))
+		r.Name = text.Untrusted(fmt.Sprint("cluster-", i))
 		for k := range 40 {
 			f := smallFinding(r, k, 0)
 			f.Rule, f.Fingerprint, f.Severity = fmt.Sprint("rule-", k), fmt.Sprint("rule-", k, "@log/0"), lint.Error

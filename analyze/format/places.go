@@ -9,12 +9,12 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
 )
 
 // filePath is where other programs look for a source: below the root of the repository if that is known, or the capture's name. What lies in an
 // archive is found there. What has no source is about the first document.
-func filePath(r *analyze.Result, file snapshots.Untrusted) string {
+func filePath(r *analyze.Result, file text.Untrusted) string {
 	if file == "" && len(r.Documents) > 0 {
 		file = r.Documents[0].Source
 	}
@@ -33,7 +33,7 @@ func filePath(r *analyze.Result, file snapshots.Untrusted) string {
 }
 
 // lineOf is where a finding is in the file that other programs find; an archive has no lines.
-func lineOf(r *analyze.Result, at snapshots.Position) (line, column int64) {
+func lineOf(r *analyze.Result, at text.Position) (line, column int64) {
 	if r.Archive != "" {
 		return 0, 0
 	}
@@ -49,15 +49,15 @@ func within(r *analyze.Result, f *lint.Finding) string {
 func inside(file string) string { return Clean(strings.TrimPrefix(path.Clean("/"+file), "/")) }
 
 // placeOf is the location of a finding, or the start of the document that it is about, or of any.
-func placeOf(r *analyze.Result, f *lint.Finding) snapshots.Position {
+func placeOf(r *analyze.Result, f *lint.Finding) text.Position {
 	if f.At.File != "" || len(r.Documents) == 0 {
 		return f.At
 	}
 	i := slices.IndexFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == f.Subject.Document })
-	return snapshots.Position{File: r.Documents[max(i, 0)].Source}
+	return text.Position{File: r.Documents[max(i, 0)].Source}
 }
 
 // fingerprintHash tells findings of all captures apart.
-func fingerprintHash(capture snapshots.Untrusted, fingerprint string) string {
+func fingerprintHash(capture text.Untrusted, fingerprint string) string {
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(string(capture)+"\x00"+fingerprint)))
 }

@@ -8,7 +8,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
@@ -220,13 +219,13 @@ func (p *page) unread(r *analyze.Result) {
 		switch {
 		case gap.Damaged && !slices.Contains(unread, gapText(gap)):
 			unread = append(unread, gapText(gap))
-		case gap.Damaged || !unreadable(gap) || memory != "" && snapshots.Kind(gap.Kind).Stored():
+		case gap.Damaged || !unreadable(gap) || memory != "" && documents.Kind(gap.Kind).Stored():
 		case answered(r, gap):
 			reason += ". Incomplete: "
 			because[reason] = append(because[reason], gap.Kind)
 		case gap.Kind == "status":
 			because[reason] = nil
-		case gap.Cause == documents.SilentStore, gap.Cause == documents.FailedRequest && snapshots.Kind(gap.Kind).Live():
+		case gap.Cause == documents.SilentStore, gap.Cause == documents.FailedRequest && documents.Kind(gap.Kind).Live():
 			reason += ". Could not be read: "
 			because[reason] = append(because[reason], gap.Kind)
 		default:
@@ -249,7 +248,7 @@ func (p *page) missing(r *analyze.Result) {
 	var missing []string
 	healthy, unchecked := badness(r.Condition) == 0 && len(p.problems(r)) == 0 && !p.Complete, make(map[string]bool)
 	for _, lacking := range undecided(r) {
-		if healthy && captureFlags[snapshots.Kind(lacking.document)] != "" {
+		if healthy && captureFlags[documents.Kind(lacking.document)] != "" {
 			continue // few captures have it
 		}
 		missing = append(missing, lacking.document)
@@ -264,7 +263,7 @@ func (p *page) missing(r *analyze.Result) {
 
 // remembered says whose memory a report is about, if it is not the metadata store.
 func remembered(r *analyze.Result) string {
-	stored := slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == string(snapshots.NodesConfig) })
+	stored := slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == string(documents.NodesConfig) })
 	if stored || r.Condition.Basis != health.Observed {
 		return ""
 	}

@@ -6,8 +6,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
 
@@ -16,7 +16,7 @@ type ruleJSON struct {
 	Severity lint.Severity    `json:"severity"`
 	Category lint.Category    `json:"category"`
 	Summary  string           `json:"summary"`
-	Needs    []snapshots.Kind `json:"needs"`
+	Needs    []documents.Kind `json:"needs"`
 	Since    cluster.Release  `json:"since,omitzero"`
 	Options  []lint.Option    `json:"options,omitempty"`
 	Doc      lint.Doc         `json:"doc"`
@@ -26,7 +26,7 @@ type ruleJSON struct {
 func Rules(profile *analyze.Profile, list []*lint.Rule, total int) Answer {
 	all := []ruleJSON{}
 	for _, rule := range list {
-		all = append(all, ruleJSON{rule.ID, rule.Severity, rule.Category, rule.Summary, append([]snapshots.Kind{}, rule.Requires...), rule.Since, rule.Options, rule.Doc})
+		all = append(all, ruleJSON{rule.ID, rule.Severity, rule.Category, rule.Summary, append([]documents.Kind{}, rule.Requires...), rule.Since, rule.Options, rule.Doc})
 	}
 	value := struct {
 		Profile *analyze.Profile `json:"profile,omitempty"`

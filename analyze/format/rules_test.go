@@ -7,8 +7,8 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // someRules are not in the registry, so that no change of a real rule matters here.
@@ -17,7 +17,7 @@ var someRules = []*lint.Rule{
 		ID:       "first-rule",
 		Severity: lint.Error,
 		Category: lint.Logs,
-		Requires: []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig},
+		Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 		Summary:  "something about a log is wrong",
 		Options:  []lint.Option{{Name: "max-logs", Default: 50, Min: 1, Max: 1_000_000, Doc: "There may be so many logs before anything is reported."}},
 		Doc: lint.Doc{

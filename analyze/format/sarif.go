@@ -13,7 +13,6 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
@@ -24,7 +23,7 @@ import (
 var sarifFormat = Format{Name: "sarif", Usage: "SARIF 2.1.0, for code scanning", print: gathered(sarifRunOf, writeSARIF)}
 
 type sarifRun struct {
-	name                   snapshots.Untrusted
+	name                   text.Untrusted
 	results, notifications []sarif
 	failed                 bool
 }
@@ -56,7 +55,7 @@ func sarifRunOf(options Options, r *analyze.Result, notes []note) []*sarifRun {
 	for _, n := range notes {
 		level := cmp.Or(positive(n.severity), "none")
 		if n.severity > 0 && (n.check != conditionCheck || r.Condition.Service == health.Outage || r.Condition.Service == health.UndecidedService) {
-			run.results = append(run.results, sarifResult(r, string(n.check), n.fingerprint, level, sarifMessage(n.text), sarifPlace(r, snapshots.Position{File: n.file})))
+			run.results = append(run.results, sarifResult(r, string(n.check), n.fingerprint, level, sarifMessage(n.text), sarifPlace(r, text.Position{File: n.file})))
 		}
 		run.failed = run.failed || n.severity == lint.Error && n.check != conditionCheck
 		run.notifications = append(run.notifications, sarifNotification(n.check, level, r.Name.String()+": "+n.text))
@@ -140,7 +139,7 @@ func sarifMessage(text string) string {
 }
 
 // sarifPlace has the file as a relative reference (RFC 3986).
-func sarifPlace(r *analyze.Result, at snapshots.Position) sarif {
+func sarifPlace(r *analyze.Result, at text.Position) sarif {
 	file := url.URL{Path: filePath(r, at.File)}
 	place := sarif{"artifactLocation": sarif{"uri": file.String()}}
 	line, column := lineOf(r, at)

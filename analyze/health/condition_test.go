@@ -20,6 +20,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/disks"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/stores"
 )
@@ -365,7 +366,7 @@ func TestSilentMetadataStoreIsAnOutage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	request := snapshots.Request{Key: string(snapshots.NodesConfig), Kind: snapshots.NodesConfig}
+	request := snapshots.Request{Key: string(documents.NodesConfig), Kind: documents.NodesConfig}
 	for _, failed := range []bool{false, true} {
 		request.Failed = failed
 		s.Manifest = &snapshots.Manifest{Requests: []snapshots.Request{request}}

@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // data judges what is stored. That is up to the documents of the store, unless nobody can read them.
@@ -13,7 +14,7 @@ func (j *assessor) data() {
 	l, c := &j.losses, j.now
 	c.Data, l.nodes = Safe, make(nodeSet)
 	l.emptied, l.away = j.WipedLogServers()
-	if len(l.away)+len(j.absent()) > 0 || !j.Captured(snapshots.NodesConfig) || !j.Captured(snapshots.BifrostConfig) {
+	if len(l.away)+len(j.absent()) > 0 || !j.Captured(documents.NodesConfig) || !j.Captured(documents.BifrostConfig) {
 		c.worsen(UndecidedData)
 	}
 	unreadable := func(log *snapshots.Log) bool {

@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // A Bootstrap says what a worker without a partition store would start some partitions from.
@@ -55,7 +56,7 @@ func start(e *sim.Evidence, now sim.Scenarios, partition *snapshots.Partition) (
 			return FromNothing, Say("the newest snapshot {}", flaw)
 		}
 	}
-	at, known := e.Place(partition.ID), e.Captured(snapshots.SnapshotRepository)
+	at, known := e.Place(partition.ID), e.Captured(documents.SnapshotRepository)
 	log := e.EffectiveMetadata().Logs.Get(partition.Log)
 	overdue, _ := e.Overdue(partition.ID)
 	switch covered := e.SnapshotCoversTrimPoint(partition); {

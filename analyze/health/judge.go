@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverlog"
 	"restate-lint/snapshots/stores"
 )
@@ -348,8 +349,8 @@ func (j *assessor) starting() []cluster.NodeID {
 }
 
 // unreadable are the documents in the metadata store that no server can read.
-func (j *assessor) unreadable() []snapshots.Kind {
-	return those([]snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig, snapshots.PartitionTable}, j.Unreadable)
+func (j *assessor) unreadable() []documents.Kind {
+	return those([]documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}, j.Unreadable)
 }
 
 // onDisk reports whether the capture has databases of servers, and nothing that they said. People copy those when no node answers.

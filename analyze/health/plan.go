@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverconfig"
 	"restate-lint/snapshots/serverlog"
 )
@@ -248,7 +249,7 @@ func (p *planner) stuck(stopped []cluster.PartitionID) {
 	}
 	id := stuck[0]
 	p.needs[ReadServerLog] = Partitions(stuck...)
-	never := p.EffectiveMetadata().Logs.Len() == 0 && p.Captured(snapshots.BifrostConfig)
+	never := p.EffectiveMetadata().Logs.Len() == 0 && p.Captured(documents.BifrostConfig)
 	if p.Repository.Holds(id) && p.TrimPoint(p.EffectiveMetadata().Partitions.Get(id).Log) == 0 || never {
 		p.needs[OwnSnapshots] = Args{} // it needs no snapshot, and one is in its way
 	}
@@ -440,7 +441,7 @@ func (p *planner) save() (steps []Step) {
 }
 
 // Repair are the steps for a document that somebody edited. What is right may be nowhere but in the memory of the nodes.
-func Repair(s *snapshots.Snapshot, kind snapshots.Kind) []Step {
+func Repair(s *snapshots.Snapshot, kind documents.Kind) []Step {
 	return ActionSet{SaveMemory: {Document: kind}, RepairDocument: {Document: kind}}.Steps(s)
 }
 

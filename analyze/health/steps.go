@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // A Step is one thing to do, as data. Its words are made when it is printed.
@@ -547,7 +548,7 @@ func (n ActionID) Command(about Args) Message {
 // trims all logs if none is named, or if the capture does not have all.
 func (n ActionSet) AddTrim(need ActionID, s *snapshots.Snapshot, logs ...cluster.LogID) {
 	var partitions []cluster.PartitionID
-	if !s.Captured(snapshots.BifrostConfig) {
+	if !s.Captured(documents.BifrostConfig) {
 		logs = nil
 	}
 	for _, log := range logs {

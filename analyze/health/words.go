@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
@@ -25,7 +26,7 @@ type Args struct {
 	Partitions []cluster.PartitionID
 	// Count of Total is what a statement counts.
 	Count, Total int
-	Document     snapshots.Kind
+	Document     documents.Kind
 	// Text is the value for {}, such as a replication or an address.
 	Text string
 }
@@ -219,10 +220,10 @@ func agree(things int, forms string) string {
 }
 
 // remembered are the metadata documents that servers keep in memory, with the tables that show them.
-var remembered = map[snapshots.Kind]struct{ name, table string }{
-	snapshots.NodesConfig:    {"list of nodes", "nodes"},
-	snapshots.BifrostConfig:  {"log metadata", "logs"},
-	snapshots.PartitionTable: {"partition table", "partitions"},
+var remembered = map[documents.Kind]struct{ name, table string }{
+	documents.NodesConfig:    {"list of nodes", "nodes"},
+	documents.BifrostConfig:  {"log metadata", "logs"},
+	documents.PartitionTable: {"partition table", "partitions"},
 }
 
 // cut says where the network is cut.

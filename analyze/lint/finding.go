@@ -7,8 +7,9 @@ import (
 	"strings"
 
 	"restate-lint/analyze/health"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -35,8 +36,8 @@ type Finding struct {
 	Observed string `json:"observed"`
 	Expected string `json:"expected"`
 	// Why says what it means for the data.
-	Why string             `json:"why,omitempty"`
-	At  snapshots.Position `json:"location"`
+	Why string        `json:"why,omitempty"`
+	At  text.Position `json:"location"`
 	// SortKey orders findings about one subject: a damaged chain may have an index twice.
 	SortKey int `json:"-"`
 	// CausedBy are the fingerprints of the findings that explain this one. The engine fills them in.
@@ -65,8 +66,8 @@ type Step = health.Step
 
 // Related is a place that explains a finding.
 type Related struct {
-	Message string             `json:"message"`
-	At      snapshots.Position `json:"location"`
+	Message string        `json:"message"`
+	At      text.Position `json:"location"`
 }
 
 // A Suppression says by what, and why, a finding does not count.
@@ -92,7 +93,7 @@ type Subject struct {
 	Segment    *cluster.SegmentIndex `json:"segment,omitempty"`
 	Loglet     *cluster.LogletID     `json:"loglet,omitempty"`
 	Node       *cluster.NodeID       `json:"node,omitempty"`
-	NodeName   snapshots.Untrusted   `json:"name,omitempty"` // "restate-3"; it tells nothing apart
+	NodeName   text.Untrusted        `json:"name,omitempty"` // "restate-3"; it tells nothing apart
 	Partition  *cluster.PartitionID  `json:"partition,omitempty"`
 	Deployment string                `json:"deployment,omitempty"`
 	Document   string                `json:"document,omitempty"` // "nodes_config"
@@ -156,10 +157,10 @@ func (s Subject) Entity() string {
 }
 
 // WholeDocument is the position of a finding that no single value is to blame for.
-func WholeDocument(d *snapshots.Document) snapshots.Position { return d.At(d.Offset, "") }
+func WholeDocument(d *documents.Document) text.Position { return d.At(d.Offset, "") }
 
 // SubjectDocument is a whole document, or a part of it that is no entity.
-func SubjectDocument(kind snapshots.Kind, part string) Subject {
+func SubjectDocument(kind documents.Kind, part string) Subject {
 	return Subject{Document: string(kind), Part: part}
 }
 
@@ -167,12 +168,12 @@ func SubjectDocument(kind snapshots.Kind, part string) Subject {
 func SubjectSetting(name string) Subject { return Subject{Document: "restate.toml", Part: name} }
 
 // See is one place that explains a finding.
-func See(at snapshots.Position, format string, args ...any) []Related {
+func See(at text.Position, format string, args ...any) []Related {
 	return []Related{{Message: fmt.Sprintf(format, args...), At: at}}
 }
 
 // AddRelated adds one more.
-func (f *Finding) AddRelated(at snapshots.Position, format string, args ...any) {
+func (f *Finding) AddRelated(at text.Position, format string, args ...any) {
 	f.Related = append(f.Related, See(at, format, args...)...)
 }
 

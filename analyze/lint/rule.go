@@ -10,6 +10,8 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -37,7 +39,7 @@ type Rule struct {
 	Summary string
 	Doc     Doc
 	// Requires are the documents without which the rule is undecided.
-	Requires []snapshots.Kind
+	Requires []documents.Kind
 	// Since is the first release of Restate that the rule applies to; the zero value means every one.
 	Since cluster.Release
 	// Options are what an operator may set.
@@ -145,19 +147,19 @@ type Pass struct {
 	// Dropped is how many more findings there were than are kept.
 	Dropped int
 	// Lacking are the kinds of documents that the rule missed while it ran.
-	Lacking []snapshots.Kind
+	Lacking []documents.Kind
 	// Crash says what the rule panicked with; empty when it did not.
 	Crash string
 
 	ofLog  map[cluster.LogID]int
-	Places map[snapshots.Position]bool // of settings that were reported
+	Places map[text.Position]bool // of settings that were reported
 }
 
 // Check runs the rule over a snapshot and its condition, for the given target and with the given values of its options. A panic ends
 // the rule and keeps what it found before.
 func (r *Rule) Check(snapshot *snapshots.Snapshot, now *health.Status, target cluster.Release, options map[string]int64) (pass *Pass) {
 	pass = &Pass{Snapshot: snapshot, Condition: now, Target: target, rule: r, options: options}
-	pass.ofLog, pass.Places = make(map[cluster.LogID]int), make(map[snapshots.Position]bool)
+	pass.ofLog, pass.Places = make(map[cluster.LogID]int), make(map[text.Position]bool)
 	pass.most = min(2*FindingsOfLog+int(snapshot.Size/BytesOfFinding), FindingsOfRule)
 	defer func() {
 		if problem := recover(); problem != nil {
@@ -198,14 +200,14 @@ func (p *Pass) SkipIfAtLimit(log *snapshots.Log, more int) bool {
 
 // MarkMissing says that a part of the check needs a document, or a part of one, that was not captured or cannot be decoded:
 // without a finding the rule is undecided.
-func (p *Pass) MarkMissing(kind snapshots.Kind) {
+func (p *Pass) MarkMissing(kind documents.Kind) {
 	if !slices.Contains(p.Lacking, kind) {
 		p.Lacking = append(p.Lacking, kind)
 	}
 }
 
 // Requires reports whether a part of the check has what it needs of a document, and notes it if not.
-func (p *Pass) Requires(known bool, kind snapshots.Kind) bool {
+func (p *Pass) Requires(known bool, kind documents.Kind) bool {
 	if !known {
 		p.MarkMissing(kind)
 	}
@@ -213,7 +215,7 @@ func (p *Pass) Requires(known bool, kind snapshots.Kind) bool {
 }
 
 // Has reports whether a part of the check can run. What it lacks is noted.
-func (p *Pass) Has(needs ...snapshots.Kind) bool {
+func (p *Pass) Has(needs ...documents.Kind) bool {
 	missing, possible := Evidence(p.Snapshot, needs...)
 	for _, kind := range missing {
 		p.MarkMissing(kind)
@@ -225,14 +227,14 @@ func (p *Pass) Has(needs ...snapshots.Kind) bool {
 // all. It runs over the logs, the rows of a query's result and the files of a snapshot repository that could be read; without a
 // finding it is then undecided. It does not run over a nodes configuration with holes, which would make registered nodes look
 // unknown.
-func Evidence(snapshot *snapshots.Snapshot, needs ...snapshots.Kind) (missing []snapshots.Kind, possible bool) {
+func Evidence(snapshot *snapshots.Snapshot, needs ...documents.Kind) (missing []documents.Kind, possible bool) {
 	possible = true
 	for _, kind := range needs {
 		if snapshot.Captured(kind) {
 			continue
 		}
 		missing = append(missing, kind)
-		partly := kind == snapshots.BifrostConfig && snapshot.Logs != nil || (kind.Live() || kind == snapshots.SnapshotRepository) && snapshot.Document(kind) != nil
+		partly := kind == documents.BifrostConfig && snapshot.Logs != nil || (kind.Live() || kind == documents.SnapshotRepository) && snapshot.Document(kind) != nil
 		possible = possible && partly
 	}
 	return missing, possible
@@ -240,7 +242,7 @@ func Evidence(snapshot *snapshots.Snapshot, needs ...snapshots.Kind) (missing []
 
 // IsComplete reports whether a kind of document was captured as a whole, and the rule missed nothing of it so far. Only then does
 // the absence of something mean anything.
-func (p *Pass) IsComplete(kind snapshots.Kind) bool {
+func (p *Pass) IsComplete(kind documents.Kind) bool {
 	return p.Snapshot.Captured(kind) && !slices.Contains(p.Lacking, kind)
 }
 

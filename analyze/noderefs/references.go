@@ -8,6 +8,8 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 )
 
 // An Index has what a capture names some nodes for.
@@ -32,7 +34,7 @@ type Node struct {
 	// whose elections are frozen, and Pinned those whose leader ought to be the node. All are ascending.
 	Current, Next, Leads, Frozen, Pinned []cluster.PartitionID
 	// At is the first place that names it, and PartitionAt the first replica set or policy.
-	At, PartitionAt snapshots.Position
+	At, PartitionAt text.Position
 }
 
 // To looks for references to some nodes.
@@ -51,7 +53,7 @@ func Find(s *snapshots.Snapshot, want func(cluster.NodeID) bool) *Index {
 		index.addLog(log, s.Live.TrimPoint(log))
 	}
 	for _, epoch := range s.Epochs {
-		if s.Partitions.Len() == 0 || !s.Captured(snapshots.PartitionTable) || s.Partitions.Get(epoch.Partition) != nil {
+		if s.Partitions.Len() == 0 || !s.Captured(documents.PartitionTable) || s.Partitions.Get(epoch.Partition) != nil {
 			index.addEpoch(epoch) // others are left over: there is no such partition
 		}
 	}
@@ -78,7 +80,7 @@ func (n *Node) Needed() bool {
 func (n *Node) Used() bool { return len(n.Nodesets) > 0 || n.Needed() }
 
 // meet returns the entry of a node that stands at some place. Few places are ever asked for, and finding one takes time.
-func (index *Index) meet(id cluster.NodeID, at func() snapshots.Position) *Node {
+func (index *Index) meet(id cluster.NodeID, at func() text.Position) *Node {
 	if index.nodes[id] == nil {
 		index.nodes[id] = &Node{ID: id, At: at()}
 	}
@@ -106,24 +108,24 @@ func (index *Index) addSegment(at Segment) {
 	index.Unaddressable = index.Unaddressable || segment.Loglet != at.ID()
 	for k, id := range segment.Placement.Nodeset {
 		if index.want(id) {
-			n := index.meet(id, func() snapshots.Position { return at.Log.MemberAt(at.Place, k) })
+			n := index.meet(id, func() text.Position { return at.Log.MemberAt(at.Place, k) })
 			n.Nodesets = appendOnce(n.Nodesets, at)
 		}
 	}
 	if id := segment.Sequencer.ID; index.want(id) {
-		n := index.meet(id, func() snapshots.Position { return at.Log.SequencerAt(at.Place) })
+		n := index.meet(id, func() text.Position { return at.Log.SequencerAt(at.Place) })
 		n.Sequences = append(n.Sequences, at)
 	}
 }
 
 func (index *Index) addEpoch(epoch *snapshots.Epoch) {
-	meet := func(id cluster.NodeID, at snapshots.Position) *Node {
+	meet := func(id cluster.NodeID, at text.Position) *Node {
 		if !index.want(id) {
 			return new(Node)
 		}
-		return index.meet(id, func() snapshots.Position { return at })
+		return index.meet(id, func() text.Position { return at })
 	}
-	add := func(n *Node, list *[]cluster.PartitionID, at snapshots.Position) {
+	add := func(n *Node, list *[]cluster.PartitionID, at text.Position) {
 		*list = appendOnce(*list, epoch.Partition)
 		if n.PartitionAt.Source == nil {
 			n.PartitionAt = at

@@ -5,6 +5,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 )
 
 // An Age says what a segment is still good for. Several can be joined with |.
@@ -46,7 +47,7 @@ func (s Segment) ID() cluster.LogletID { return cluster.NewLogletID(s.Log.ID, s.
 func (s Segment) String() string { return s.ID().String() }
 
 // MemberAt is where its nodeset has a node.
-func (s Segment) MemberAt(id cluster.NodeID) snapshots.Position {
+func (s Segment) MemberAt(id cluster.NodeID) text.Position {
 	return s.Log.MemberAt(s.Place, slices.Index(s.Get().Placement.Nodeset, id))
 }
 

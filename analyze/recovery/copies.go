@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/datadir"
 )
@@ -220,7 +221,7 @@ func (c *DataDir) readAlone(fsys fs.FS) {
 		if store.LogServer != nil {
 			c.Records = store.LogServer.Records()
 		}
-		c.services = c.services || slices.ContainsFunc(store.Values, func(v stores.Value) bool { return v.Key == string(snapshots.SchemaRegistry) })
+		c.services = c.services || slices.ContainsFunc(store.Values, func(v stores.Value) bool { return v.Key == string(documents.SchemaRegistry) })
 	}
 	for _, partition := range c.partitions {
 		c.services = c.services || partition.Services != nil

@@ -14,6 +14,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 )
 
@@ -231,7 +232,7 @@ func TestAStoreThatIsNotKept(t *testing.T) {
 		s, err := captures[0].Read()
 		d.must(err)
 		if !gone {
-			s.Document(snapshots.SchemaRegistry).Version--
+			s.Document(documents.SchemaRegistry).Version--
 		}
 		r, err := NewPlan("", s, captures[0].FS, Request{Lost: []string{"N2", "N3"}, NewStore: gone})
 		d.must(err)

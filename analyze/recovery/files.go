@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/recovery/internal/seed"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 )
 
@@ -72,7 +73,7 @@ const mostVersions = 100_000
 
 // files are what the steps need, by their names: the documents, and the script that puts them.
 func (r *Plan) files() (map[string][]byte, error) {
-	documents, err := r.documents()
+	docs, err := r.documents()
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +82,7 @@ func (r *Plan) files() (map[string][]byte, error) {
 		fingerprint = r.captured.Repository.Latest[0].Fingerprint
 	}
 	files := map[string][]byte{"fingerprint": fmt.Appendln(nil, uint64(fingerprint))}
-	for _, d := range documents {
+	for _, d := range docs {
 		if d.Version > mostVersions && !r.kept {
 			return nil, fmt.Errorf("%w with version %d of %s: each one takes a command. Ask Restate's developers", ErrNoRecovery, d.Version, d.Key)
 		}
@@ -114,24 +115,24 @@ func (r *Plan) documents() ([]seed.Document, error) {
 	for i := range r.Partitions {
 		begin[i] = r.Partitions[i].begin
 	}
-	documents := seed.Begin(begin, r.servers, r.workers)
-	for i, d := range []*snapshots.Document{s.Document(snapshots.BifrostConfig), s.Document(snapshots.PartitionTable)} {
+	docs := seed.Begin(begin, r.servers, r.workers)
+	for i, d := range []*documents.Document{s.Document(documents.BifrostConfig), s.Document(documents.PartitionTable)} {
 		if d != nil {
-			documents[len(documents)-2+i].Version = d.Version
+			docs[len(docs)-2+i].Version = d.Version
 		}
 	}
 	if r.services != nil && !r.kept {
-		documents = append(documents, *r.services)
+		docs = append(docs, *r.services)
 	}
 	if r.kept || r.anew() {
-		return documents, nil
+		return docs, nil
 	}
 	var text bytes.Buffer
 	if err := load.Print(&text, s.Nodes.Document); err != nil {
 		return nil, err
 	}
 	nodes, err := seed.StartAnew(text.Bytes(), r.states())
-	return append(documents, seed.Document{Key: string(snapshots.NodesConfig), Text: nodes, Version: s.Nodes.Document.Version}), err
+	return append(docs, seed.Document{Key: string(documents.NodesConfig), Text: nodes, Version: s.Nodes.Document.Version}), err
 }
 
 // states are those of the log servers that get another one.

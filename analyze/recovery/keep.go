@@ -14,6 +14,7 @@ import (
 	"restate-lint/analyze/recovery/internal/seed"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/repository"
 	"restate-lint/snapshots/stores/datadir"
@@ -47,7 +48,7 @@ func (r *Plan) missing(fsys fs.FS) (missing []health.Message) {
 		return nil
 	}
 	ask := func(row health.Template, values ...any) { missing = append(missing, say(row, values...)) }
-	if !exists(fsys, repositoryFolder) && !s.Captured(snapshots.SnapshotRepository) {
+	if !exists(fsys, repositoryFolder) && !s.Captured(documents.SnapshotRepository) {
 		ask("Copy the snapshot repository into a folder {} beside the data directories, or make that folder if the cluster had no snapshots.", repositoryFolder)
 	}
 	for _, id := range r.unseen() {
@@ -181,7 +182,7 @@ func (r *Plan) keep(fsys fs.FS) (missing []health.Message, err error) {
 func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []health.Message, err error) {
 	s := r.captured
 	for _, d := range s.Documents {
-		if d.Kind == snapshots.RuleBook || d.Kind == snapshots.SchemaRegistry && !s.CompactSchema {
+		if d.Kind == documents.RuleBook || d.Kind == documents.SchemaRegistry && !s.CompactSchema {
 			var text bytes.Buffer
 			if err := load.Print(&text, d); err != nil {
 				return nil, err
@@ -284,7 +285,7 @@ func (r *Plan) catchUp(p *seed.Partition, latest *repository.LatestSnapshot, log
 
 // read takes over the services and rules that a partition knows. Of a registry in the compact encoding, a part cannot be read.
 func (r *Plan) read(p datadir.Partition) {
-	for kind, payload := range map[snapshots.Kind][]byte{snapshots.SchemaRegistry: p.Services, snapshots.RuleBook: p.Rules} {
+	for kind, payload := range map[documents.Kind][]byte{documents.SchemaRegistry: p.Services, documents.RuleBook: p.Rules} {
 		if value, err := valuejson.New(string(kind), payload); err == nil && value.Err == nil && payload[0] != valuejson.CodecSchema {
 			r.renew(&seed.Document{Key: string(kind), Text: value.Text, Version: cluster.Version(value.Version)})
 		}
@@ -294,7 +295,7 @@ func (r *Plan) read(p datadir.Partition) {
 // renew takes over a service registry or a rule book if it is newer.
 func (r *Plan) renew(d *seed.Document) {
 	newest := &r.services
-	if d.Key == string(snapshots.RuleBook) {
+	if d.Key == string(documents.RuleBook) {
 		newest = &r.rules
 	}
 	if *newest == nil || d.Version > (*newest).Version {
@@ -304,7 +305,7 @@ func (r *Plan) renew(d *seed.Document) {
 
 // outdated reports whether the store has an older version of a document than a partition. Then it is a backup, and services would answer 404.
 func (r *Plan) outdated(d *seed.Document) bool {
-	return d != nil && slices.ContainsFunc(r.captured.Documents, func(stored *snapshots.Document) bool { return stored.Key() == d.Key && stored.Version < d.Version })
+	return d != nil && slices.ContainsFunc(r.captured.Documents, func(stored *documents.Document) bool { return stored.Key() == d.Key && stored.Version < d.Version })
 }
 
 // losses says in sentences what is lost of partitions.

@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/health"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 )
 
@@ -25,7 +26,7 @@ func TestVerify(t *testing.T) {
 		return func(s *snapshots.Snapshot) {
 			each(func(p *snapshots.ProcessorStatus) { p.Services = known })(s)
 			if stored > 0 {
-				s.Schema = &snapshots.Document{Version: stored}
+				s.Schema = &documents.Document{Version: stored}
 			}
 		}
 	}

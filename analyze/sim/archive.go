@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // A node without data starts a partition from its newest snapshot and the rest of the log, or from the whole log where it was never trimmed.
@@ -92,7 +93,7 @@ func (e *Evidence) SnapshotCoversTrimPoint(partition *snapshots.Partition) Trist
 	if latest := e.Repository.Get(partition.ID); trimmed == 0 || latest != nil {
 		return answer(trimmed == 0 || latest.MinAppliedLSN >= trimmed && e.Flaw(latest) == "")
 	}
-	if e.Captured(snapshots.SnapshotRepository) && !e.Repository.Holds(partition.ID) {
+	if e.Captured(documents.SnapshotRepository) && !e.Repository.Holds(partition.ID) {
 		return No
 	}
 	switch leader := e.Leading(partition.ID); {

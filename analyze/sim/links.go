@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 )
 
 // settles is how long after its start what others say of a node is out of date.
@@ -83,7 +84,7 @@ func (e *Evidence) inferLiveness() {
 // replaced are the dead nodes at whose address another one runs: a server got another name. What the address answers is of the new node.
 func (e *Evidence) replaced() map[cluster.NodeID]bool {
 	var dead []*snapshots.Node
-	living := make(map[snapshots.Untrusted]bool)
+	living := make(map[text.Untrusted]bool)
 	for i := range e.Nodes {
 		node := e.Nodes[i].Node
 		switch now := e.Live.Node(node.ID); {

@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 )
 
 // A Difference is how one picture of a cluster differs from another.
@@ -159,7 +160,7 @@ func settingChange(before, after analyze.Facts, nodes []cluster.NodeID) (was, is
 	changed := slices.DeleteFunc(slices.Clone(nodes), func(node cluster.NodeID) bool { return on(before, node).Same(on(after, node)) })
 	said := func(f analyze.Facts) (value analyze.Value) {
 		for i, node := range changed {
-			if this := snapshots.Untrusted(on(f, node).Text).String(); i == 0 {
+			if this := text.Untrusted(on(f, node).Text).String(); i == 0 {
 				value.Text = this
 			} else if this != value.Text {
 				value.Text = "different"
@@ -285,9 +286,9 @@ func weight(f *lint.Finding) int {
 type Diff struct {
 	analyze.Heading
 	// BeforeName is the name of the first capture. Heading is about the second one.
-	BeforeName snapshots.Untrusted `json:"since"`
-	Before     *health.Status      `json:"before"`
-	After      *health.Status      `json:"after"`
+	BeforeName text.Untrusted `json:"since"`
+	Before     *health.Status `json:"before"`
+	After      *health.Status `json:"after"`
 	// Services are those of the second capture.
 	Services []analyze.ServiceDescription `json:"services,omitzero"`
 	*Difference

@@ -7,6 +7,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -134,7 +135,7 @@ func from(label string) teller {
 
 // renamed says what an untrusted text was and is.
 func renamed(label string) teller {
-	quoted := func(v analyze.Value) analyze.Value { return analyze.Value{Text: snapshots.Untrusted(v.Text).String()} }
+	quoted := func(v analyze.Value) analyze.Value { return analyze.Value{Text: text.Untrusted(v.Text).String()} }
 	return func(level int, before, after analyze.Value) string {
 		return from(label)(level, quoted(before), quoted(after))
 	}

@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
 	"restate-lint/snapshots/wording"
 )
@@ -250,7 +251,7 @@ func (p *State) partitions(s *snapshots.Snapshot, used *snapshots.CachedMetadata
 		if epoch.Current != nil {
 			facts["replicas"] = analyze.NodeSet(epoch.Current.ReplicaSet)
 		}
-		if s.Remembered(snapshots.EpochMetadata) {
+		if s.Remembered(documents.EpochMetadata) {
 			continue // nodes do not say what is in the way of the controller
 		}
 		var set []string

@@ -59,20 +59,20 @@ func age(s *snapshots.Snapshot) (sum cluster.Version) {
 // split returns a snapshot for each document that changes are told of.
 func split(s *snapshots.Snapshot) (list []*snapshots.Snapshot) {
 	if s.Nodes != nil {
-		list = append(list, &snapshots.Snapshot{Documents: []*snapshots.Document{s.Nodes.Document}, Nodes: s.Nodes})
+		list = append(list, &snapshots.Snapshot{Documents: []*documents.Document{s.Nodes.Document}, Nodes: s.Nodes})
 	}
 	if s.Logs != nil {
-		list = append(list, &snapshots.Snapshot{Documents: []*snapshots.Document{s.Logs.Document}, Logs: s.Logs})
+		list = append(list, &snapshots.Snapshot{Documents: []*documents.Document{s.Logs.Document}, Logs: s.Logs})
 	}
 	for _, epoch := range s.Epochs {
-		list = append(list, &snapshots.Snapshot{Documents: []*snapshots.Document{epoch.Document}, Epochs: []*snapshots.Epoch{epoch}})
+		list = append(list, &snapshots.Snapshot{Documents: []*documents.Document{epoch.Document}, Epochs: []*snapshots.Epoch{epoch}})
 	}
 	return list
 }
 
 // read returns a snapshot with a value, if changes are told of it and it can be read.
 func read(value stores.Value) []*snapshots.Snapshot {
-	if value.Payload == nil || documents.KindOf(value.Key) == snapshots.SchemaRegistry {
+	if value.Payload == nil || documents.KindOf(value.Key) == documents.SchemaRegistry {
 		return nil
 	}
 	r := snapshots.NewReader(value.Key)

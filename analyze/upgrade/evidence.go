@@ -7,17 +7,19 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
 // An answer is what a capture says about a question. Without an observation it is no, or unknown if something is missing.
 type answer struct {
 	observed []string
-	at       []snapshots.Position
+	at       []text.Position
 	missing  string
 }
 
-func (a *answer) add(at snapshots.Position, format string, args ...any) {
+func (a *answer) add(at text.Position, format string, args ...any) {
 	a.observed, a.at = append(a.observed, fmt.Sprintf(format, args...)), append(a.at, at)
 }
 
@@ -33,7 +35,7 @@ type question func(*snapshots.Snapshot) answer
 // sets asks whether servers run with a setting. They say it themselves, or their restate.toml does.
 func sets(setting string) question {
 	return func(s *snapshots.Snapshot) (a answer) {
-		named := make(map[snapshots.Untrusted]bool) // nodes with a restate.toml; one that names no node is that of all
+		named := make(map[text.Untrusted]bool) // nodes with a restate.toml; one that names no node is that of all
 		for _, c := range s.Configs {
 			named[c.NodeName] = true
 			if c.Has(setting) && !c.Off(setting) {
@@ -44,7 +46,7 @@ func sets(setting string) question {
 			a.add(found.At(), "%v runs with %s", found.Node, setting)
 		}
 		lacking := func(node *snapshots.Node) bool { return !named[node.Name] && !named[""] }
-		if !s.Captured(snapshots.LiveConfig) && (len(named) == 0 || slices.ContainsFunc(active(s), lacking)) {
+		if !s.Captured(documents.LiveConfig) && (len(named) == 0 || slices.ContainsFunc(active(s), lacking)) {
 			a.missing = "sql/config, or restate.toml of every node"
 		}
 		return a
@@ -100,7 +102,7 @@ func has(entry string) question {
 }
 
 func clusterFeatures(s *snapshots.Snapshot) (a answer) {
-	if s.Nodes == nil || s.Remembered(snapshots.NodesConfig) {
+	if s.Nodes == nil || s.Remembered(documents.NodesConfig) {
 		a.missing = "nodes_config"
 	} else if len(s.Nodes.Features) > 0 {
 		a.add(s.Nodes.FeaturesAt, "%s", strings.Join(s.Nodes.Features, ", "))
@@ -151,7 +153,7 @@ func policies(s *snapshots.Snapshot) (a answer) {
 // withoutVqueues are nodes older than Restate 1.8 that lack the setting for vqueues, though partitions have them. Any node can get such a partition.
 func withoutVqueues(s *snapshots.Snapshot) map[cluster.NodeID]bool {
 	without := make(map[cluster.NodeID]bool)
-	if s.Captured(snapshots.LiveConfig) && len(having(s)["vqueues"]) > 0 {
+	if s.Captured(documents.LiveConfig) && len(having(s)["vqueues"]) > 0 {
 		for _, node := range active(s) {
 			if !node.Release.AtLeast(1, 8, 0) {
 				without[node.ID] = true
@@ -201,7 +203,7 @@ func oldProtocols(s *snapshots.Snapshot) (a answer) {
 // limitsInvocations looks for a limit of concurrent invocations that is not the default of Restate 1.7 or 1.8.
 func limitsInvocations(s *snapshots.Snapshot) (a answer) {
 	const limit = "worker.invoker.concurrent-invocations-limit"
-	if !s.Captured(snapshots.LiveConfig) {
+	if !s.Captured(documents.LiveConfig) {
 		return sets(limit)(s)
 	}
 	for _, setting := range s.Live.Set(limit) {
@@ -215,9 +217,9 @@ func limitsInvocations(s *snapshots.Snapshot) (a answer) {
 func compactSchema(s *snapshots.Snapshot) (a answer) {
 	switch {
 	case s.CompactSchema:
-		a.add(snapshots.Position{}, "schema_registry is in this encoding")
+		a.add(text.Position{}, "schema_registry is in this encoding")
 	case s.Registry == nil && !s.HasNoSchema():
-		a.missing = string(snapshots.SchemaRegistry)
+		a.missing = string(documents.SchemaRegistry)
 	}
 	return a
 }

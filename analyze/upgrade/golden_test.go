@@ -16,6 +16,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // What every captured cluster has to do for each release that it can go to, or back to. -update writes it anew.
@@ -29,7 +30,7 @@ func TestWaysOfRealClusters(t *testing.T) {
 		for _, path := range paths {
 			name := strings.TrimSuffix(filepath.Base(path), ".txtar")
 			s := snapshotOf(t, captured(t, name))
-			s.Name = snapshots.Untrusted(name)
+			s.Name = text.Untrusted(name)
 			all = append(all, s)
 		}
 	}

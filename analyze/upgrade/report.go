@@ -10,8 +10,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -47,10 +47,10 @@ const (
 
 // A Report is the answer with its reasons. Its JSON form holds no times or absolute paths.
 type Report struct {
-	SchemaVersion int                 `json:"schema_version"`
-	Tool          analyze.Tool        `json:"tool"`
-	Capture       snapshots.Untrusted `json:"snapshot"`
-	ClusterName   snapshots.Untrusted `json:"cluster_name"`
+	SchemaVersion int            `json:"schema_version"`
+	Tool          analyze.Tool   `json:"tool"`
+	Capture       text.Untrusted `json:"snapshot"`
+	ClusterName   text.Untrusted `json:"cluster_name"`
 	// From is the oldest release that the cluster runs, and Running which nodes run what.
 	From       cluster.Release `json:"from"`
 	Running    []Run           `json:"running"`
@@ -101,18 +101,18 @@ type Item struct {
 	Row     string `json:"row,omitempty"`
 	Message string `json:"message"`
 	// Observed is what was seen; Missing what would have to be captured, for what is undecided.
-	Observed  string               `json:"observed,omitempty"`
-	Missing   string               `json:"missing,omitempty"`
-	Locations []snapshots.Position `json:"locations"`
-	Steps     []health.Step        `json:"steps"`
-	Evidence  string               `json:"evidence,omitempty"`
+	Observed  string          `json:"observed,omitempty"`
+	Missing   string          `json:"missing,omitempty"`
+	Locations []text.Position `json:"locations"`
+	Steps     []health.Step   `json:"steps"`
+	Evidence  string          `json:"evidence,omitempty"`
 
 	oldest cluster.Release // if the only remedy is to go back no further than this
 }
 
 // Locate fills in the lines of all locations.
 func (r *Report) Locate() error {
-	var all []*snapshots.Position
+	var all []*text.Position
 	for ; r != nil; r = r.Instead {
 		for _, items := range [][]Item{r.Blockers, r.Warnings, r.Undecided} {
 			for i := range items {

@@ -9,6 +9,8 @@ import (
 	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -44,7 +46,7 @@ type Removable struct {
 type NodeRemoval struct {
 	Node cluster.NodeID `json:"node"`
 	// What follows, up to Location, is left out of a node that is not registered.
-	Name         snapshots.Untrusted  `json:"name,omitempty"`
+	Name         text.Untrusted       `json:"name,omitempty"`
 	Class        cluster.Class        `json:"class"`
 	Roles        []cluster.Role       `json:"roles,omitempty"`
 	StorageState cluster.StorageState `json:"storage_state,omitempty"`
@@ -109,27 +111,27 @@ func (r *remover) lacks() {
 	unreadable, _ := s.Nodes.Unreadable()
 	r.restKnown = len(unreadable) == 0
 	if !r.restKnown {
-		r.undecided.Add("nodes", "nobody can tell what would remain without a node: "+analyze.CannotBeRead(unreadable), snapshots.NodesConfig)
+		r.undecided.Add("nodes", "nobody can tell what would remain without a node: "+analyze.CannotBeRead(unreadable), documents.NodesConfig)
 	}
 	if s.ClusterMismatch() != nil {
 		r.restKnown = false
-		r.undecided.Add("clusters", "the capture has documents of two clusters", snapshots.NodesConfig)
+		r.undecided.Add("clusters", "the capture has documents of two clusters", documents.NodesConfig)
 	}
 	switch {
 	case s.Logs == nil:
-		r.undecided.Add("nodesets", "the capture does not show which nodesets name a node", snapshots.BifrostConfig)
-	case !s.Captured(snapshots.BifrostConfig):
-		r.undecided.Add("nodesets", "some logs could not be read", snapshots.BifrostConfig)
+		r.undecided.Add("nodesets", "the capture does not show which nodesets name a node", documents.BifrostConfig)
+	case !s.Captured(documents.BifrostConfig):
+		r.undecided.Add("nodesets", "some logs could not be read", documents.BifrostConfig)
 	case r.references.Undecodable > 0:
-		r.undecided.Add("nodesets", "the nodeset of "+wording.Count(r.references.Undecodable, "segment")+" cannot be decoded", snapshots.BifrostConfig)
+		r.undecided.Add("nodesets", "the nodeset of "+wording.Count(r.references.Undecodable, "segment")+" cannot be decoded", documents.BifrostConfig)
 	}
-	if !s.Captured(snapshots.EpochMetadata) {
-		r.undecided.Add("replica sets", "the capture does not show which replica sets and leadership policies name a node", snapshots.EpochMetadata)
+	if !s.Captured(documents.EpochMetadata) {
+		r.undecided.Add("replica sets", "the capture does not show which replica sets and leadership policies name a node", documents.EpochMetadata)
 	} else if slices.ContainsFunc(s.Epochs, func(e *snapshots.Epoch) bool { return e.Current == nil }) {
 		r.undecided.Add("replica sets", "the epoch metadata has no replica sets, as up to Restate 1.3")
 	}
-	if !s.Captured(snapshots.PartitionTable) {
-		r.undecided.Add("capacity", "the capture does not show how many copies partitions need", snapshots.PartitionTable)
+	if !s.Captured(documents.PartitionTable) {
+		r.undecided.Add("capacity", "the capture does not show how many copies partitions need", documents.PartitionTable)
 	}
 }
 

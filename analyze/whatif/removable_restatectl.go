@@ -9,6 +9,7 @@ import (
 	"restate-lint/analyze/noderefs"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // A RestatectlReason is why `restatectl nodes remove` refuses a node, or why it accepts one without looking further.
@@ -58,7 +59,7 @@ func (r *remover) restatectl(node *snapshots.Node, named *noderefs.Node) Restate
 		return answer(false, GroundLoglet, r.logletRefusals(named)...)
 	case r.references.Unaddressable:
 		return answer(false, GroundPanic, "to be present")
-	case !r.snapshot.Captured(snapshots.BifrostConfig) || r.references.Undecodable > 0:
+	case !r.snapshot.Captured(documents.BifrostConfig) || r.references.Undecodable > 0:
 		accepts.Accepts = nil
 	}
 	if isMetadataServer(node) {

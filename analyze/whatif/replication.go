@@ -6,6 +6,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // A ReplicationAnswer says whether the registered nodes could fulfil a default replication of new segments and of partitions.
@@ -73,7 +74,7 @@ func NewReplicationAnswer(version string, s *snapshots.Snapshot, replication clu
 	undecided := analyze.UndecidedParts{}
 	partitions := replicaSetsWith(s, replication, silent)
 	if s.Logs == nil {
-		undecided.Add("logs", "the capture does not show the configured nodeset size. It is assumed to be automatic", snapshots.BifrostConfig)
+		undecided.Add("logs", "the capture does not show the configured nodeset size. It is assumed to be automatic", documents.BifrostConfig)
 	}
 	if partitions == nil {
 		undecided.Add("partitions", "no node has the role worker")

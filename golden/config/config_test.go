@@ -15,7 +15,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/golden/config"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 )
 
 const whole = `# everything that can be said
@@ -72,7 +72,7 @@ func TestParse(t *testing.T) {
 		},
 		Profiles: []config.Value[analyze.Profile]{
 			{Position: at(15, 3), Is: analyze.Profile{Name: "nightly", Summary: "what the job looks at", Rules: []string{"*"}, Skip: []string{"node-keeps-restarting", "snapshot-*"},
-				Documents: []snapshots.Kind{snapshots.NodesConfig, snapshots.EpochMetadata}, FailOn: "never", Show: "warning", RequireComplete: true}},
+				Documents: []documents.Kind{documents.NodesConfig, documents.EpochMetadata}, FailOn: "never", Show: "warning", RequireComplete: true}},
 			{Position: at(23, 3), Is: analyze.Profile{Name: "plain", Summary: "everything", FailOn: "error", Show: "note"}},
 		},
 		Suppressions: []config.Value[config.Suppression]{

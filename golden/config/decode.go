@@ -14,7 +14,7 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/golden/safefile"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
 )
 
 // What a file may have at most. The parser takes time that grows with the square of the depth, and of the number of keys.
@@ -40,7 +40,7 @@ func (p *Problem) Error() string {
 	if p.Line > 0 {
 		place = fmt.Sprintf(":%d:%d", p.Line, p.Column)
 	}
-	return format.Clean(snapshots.Untrusted(p.File).String() + place + ": " + p.Message)
+	return format.Clean(text.Untrusted(p.File).String() + place + ": " + p.Message)
 }
 
 func problemOf(file string, err error) *Problem {

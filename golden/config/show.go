@@ -12,7 +12,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
 )
 
 // An Effective configuration applies to some captures. Each part says where it comes from.
@@ -104,7 +104,7 @@ var shown string
 
 // String describes the configuration for people. What differs from what is usual has that in brackets.
 func (e *Effective) String() string {
-	functions := template.FuncMap{"clean": format.Clean, "name": func(name string) string { return snapshots.Untrusted(name).String() }}
+	functions := template.FuncMap{"clean": format.Clean, "name": func(name string) string { return text.Untrusted(name).String() }}
 	var b strings.Builder
 	columns := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	_ = template.Must(template.New("").Funcs(functions).Parse(shown)).Execute(columns, e) // a builder takes everything

@@ -13,8 +13,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/golden/config"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 )
 
 func parse(t testing.TB, text string) *config.File {
@@ -120,7 +120,7 @@ func finding(rule string, segment uint32, node string) lint.Finding {
 }
 
 func result(name string, state analyze.State, findings ...lint.Finding) *analyze.Result {
-	r := &analyze.Result{Name: snapshots.Untrusted(name), Findings: findings}
+	r := &analyze.Result{Name: text.Untrusted(name), Findings: findings}
 	for _, rule := range rules.All() {
 		o := analyze.Outcome{Rule: rule.ID, State: state}
 		for _, f := range findings {

@@ -19,6 +19,7 @@ import (
 	"restate-lint/analyze/upgrade"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -68,7 +69,7 @@ func (c *call) find(arguments ...string) (failures []analyze.Failure) {
 		c.fail(problem)
 		failure := analyze.Failure{Capture: ".", Reason: problem.Error()}
 		if of, ok := errors.AsType[*load.PathError](problem); ok {
-			failure = analyze.Failure{Capture: snapshots.Untrusted(of.Name()), Path: of.Path, Reason: of.Err.Error()}
+			failure = analyze.Failure{Capture: text.Untrusted(of.Name()), Path: of.Path, Reason: of.Err.Error()}
 		}
 		failures = append(failures, failure)
 	}
@@ -132,13 +133,13 @@ type outcome[T any] struct {
 func readOne[T any](capture load.Capture, do func(load.Capture, *snapshots.Snapshot) (T, error)) (o outcome[T]) {
 	defer func() {
 		if problem := recover(); problem != nil {
-			o.failure = &analyze.Failure{Capture: snapshots.Untrusted(capture.Name), Reason: cmp.Or(fmt.Sprint(problem), "panic"), Crashed: true}
+			o.failure = &analyze.Failure{Capture: text.Untrusted(capture.Name), Reason: cmp.Or(fmt.Sprint(problem), "panic"), Crashed: true}
 		}
 	}()
 	s, err := capture.Read()
 	if err != nil {
 		err = s.NoDocumentsError(len(capture.Files) == 1, health.Glimpse(s.Observations))
-		return outcome[T]{failure: &analyze.Failure{Capture: snapshots.Untrusted(capture.Name), Reason: err.Error()}}
+		return outcome[T]{failure: &analyze.Failure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}}
 	}
 	o.made, o.err = do(capture, s)
 	return o

@@ -12,8 +12,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/golden/config"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // withConfig adds the flags that choose a configuration to others.
@@ -96,11 +96,11 @@ func shortPath(path string) string {
 // today is the day by which things expire: that of SOURCE_DATE_EPOCH, as in reproducible builds, or of the clock.
 func (c *call) today() (string, error) {
 	now := time.Now()
-	text := strings.TrimSpace(c.Getenv("SOURCE_DATE_EPOCH"))
-	if seconds, err := strconv.ParseUint(text, 10, 37); err == nil { // so that years have four digits
+	content := strings.TrimSpace(c.Getenv("SOURCE_DATE_EPOCH"))
+	if seconds, err := strconv.ParseUint(content, 10, 37); err == nil { // so that years have four digits
 		now = time.Unix(int64(seconds), 0)
-	} else if text != "" {
-		return "", usagef("SOURCE_DATE_EPOCH: %q is not a number of seconds since 1970", snapshots.Untrusted(text))
+	} else if content != "" {
+		return "", usagef("SOURCE_DATE_EPOCH: %q is not a number of seconds since 1970", text.Untrusted(content))
 	}
 	return now.UTC().Format(time.DateOnly), nil
 }

@@ -16,7 +16,7 @@ import (
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/lint"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
 )
 
 // Name is how the program calls itself.
@@ -36,7 +36,7 @@ type Environment struct {
 }
 
 // shown is a name or a path, of a capture or the command line, as people may see it.
-func shown(name string) string { return snapshots.Untrusted(name).String() }
+func shown(name string) string { return text.Untrusted(name).String() }
 
 func isTerminal(stream any) bool {
 	file, ok := stream.(*os.File)

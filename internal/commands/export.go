@@ -13,6 +13,7 @@ import (
 
 	"restate-lint/golden/safefile"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/stores"
 )
@@ -61,7 +62,7 @@ func export(c *call) error {
 			c.print(path + ": null: the key does not exist\n")
 		default:
 			c.print(fmt.Sprintf("%s: %v from %s\n", path, d.Version, d.Source.Name))
-			if d.Kind == snapshots.RuleBook {
+			if d.Kind == documents.RuleBook {
 				c.printError("%s: restatectl metadata get cannot print the rule book, which is in bilrost; this is restate-lint's own form of it", path)
 			}
 		}
@@ -75,18 +76,18 @@ func export(c *call) error {
 }
 
 // documentsToExport are the documents of the metadata store by the names of their files; nil for a key that does not exist.
-func documentsToExport(s *snapshots.Snapshot) map[string]*snapshots.Document {
-	files := make(map[string]*snapshots.Document)
+func documentsToExport(s *snapshots.Snapshot) map[string]*documents.Document {
+	files := make(map[string]*documents.Document)
 	for _, gap := range s.Gaps {
 		// Nobody asked a store for the epochs that it does not have.
 		stored := slices.ContainsFunc(s.Stores, func(store *stores.Store) bool { return s.StoreName(store) == gap.Source })
-		if gap.Null && gap.Key != "" && (gap.Kind == snapshots.SchemaRegistry || !stored) {
+		if gap.Null && gap.Key != "" && (gap.Kind == documents.SchemaRegistry || !stored) {
 			files[gap.Key+".json"] = nil
 		}
 	}
 	for _, d := range s.Documents {
 		switch {
-		case d.Kind == snapshots.RuleBook, d.Kind == snapshots.SchemaRegistry && s.CompactSchema:
+		case d.Kind == documents.RuleBook, d.Kind == documents.SchemaRegistry && s.CompactSchema:
 			files[d.Key()+".decoded.json"] = d
 		case d.Kind.Stored():
 			files[d.Key()+".json"] = d
@@ -96,7 +97,7 @@ func documentsToExport(s *snapshots.Snapshot) map[string]*snapshots.Document {
 }
 
 // exportDocument writes one file, which is there as a whole or not at all.
-func exportDocument(root *os.Root, name string, d *snapshots.Document) error {
+func exportDocument(root *os.Root, name string, d *documents.Document) error {
 	text := bytes.NewBufferString("null\n")
 	if d != nil {
 		if !d.Complete {

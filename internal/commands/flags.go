@@ -11,7 +11,7 @@ import (
 
 	"restate-lint/analyze/format"
 	"restate-lint/rules/spelling"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
 )
 
 // toggle is a flag without a value.
@@ -98,7 +98,7 @@ func nodeWords(what string, values []string) (words []string, err error) {
 			word = strings.TrimSpace(word)
 			file, isFile := strings.CutPrefix(word, "@")
 			if file == "" {
-				return nil, usagef("%s: %q names no node", what, snapshots.Untrusted(value))
+				return nil, usagef("%s: %q names no node", what, text.Untrusted(value))
 			} else if !isFile {
 				words = append(words, word)
 			} else if words, err = appendListed(words, file); err != nil {

@@ -11,7 +11,7 @@ import (
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden"
 	"restate-lint/rules/spelling"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
 )
 
 func goldenAcceptCommand() command {
@@ -95,7 +95,7 @@ func known(keys []string, verdicts []*golden.Verdict) error {
 	}
 	for _, key := range keys {
 		if !slices.Contains(there, key) {
-			return usagef("--key: no difference is called %q%s", snapshots.Untrusted(key), spelling.DidYouMean(key, there))
+			return usagef("--key: no difference is called %q%s", text.Untrusted(key), spelling.DidYouMean(key, there))
 		}
 	}
 	return nil

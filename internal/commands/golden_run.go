@@ -17,6 +17,7 @@ import (
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // goldenFlags are those of every golden command, with its own ones. Verb says what it does with differences, and pending what with that flag.
@@ -67,7 +68,7 @@ func withVerdicts(decides bool, step func(*goldenRun) error) func(*call) error {
 
 func (run *goldenRun) openStores() (err error) {
 	if info, err := os.Stat(run.store.Dir); run.store.Dir == "" || err == nil && !info.IsDir() {
-		return usagef("--dir: %q is not a directory", snapshots.Untrusted(run.store.Dir))
+		return usagef("--dir: %q is not a directory", text.Untrusted(run.store.Dir))
 	}
 	if run.IsSet("pending") {
 		run.pending = &golden.Store{Dir: run.String("pending"), Pending: true}

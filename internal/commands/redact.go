@@ -11,7 +11,7 @@ import (
 
 	"restate-lint/golden/safefile"
 	"restate-lint/internal/redact"
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
@@ -44,7 +44,7 @@ func share(c *call) error {
 	if err == nil && namesFile != "" {
 		var names []byte
 		for _, name := range slices.Sorted(maps.Keys(r.Names)) {
-			names = fmt.Appendf(names, "%s\t%v\n", name, snapshots.Untrusted(r.Names[name]))
+			names = fmt.Appendf(names, "%s\t%v\n", name, text.Untrusted(r.Names[name]))
 		}
 		err = writePrivate(c, namesFile, names)
 	}

@@ -16,6 +16,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/text"
 )
@@ -147,7 +148,7 @@ func (m *minimizer) read() *snapshots.Snapshot {
 // holds reports whether the rest says the same: the cluster is no better and no worse, and nothing is found that the whole capture does not have.
 func (m *minimizer) holds() bool {
 	s := m.read()
-	odd := slices.DeleteFunc(slices.Clone(s.Gaps), func(gap snapshots.Gap) bool { return gap.Source == "" })
+	odd := slices.DeleteFunc(slices.Clone(s.Gaps), func(gap documents.Gap) bool { return gap.Source == "" })
 	if len(odd)+len(s.Oddities) > m.unread {
 		return false
 	}

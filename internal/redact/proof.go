@@ -15,6 +15,7 @@ import (
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // elsewhere are parts of a report that differ although it says the same.
@@ -39,11 +40,11 @@ func (n *names) prove(original *snapshots.Snapshot, files []load.Text) error {
 	}
 	plain := []string{`\x24`, "$", `\x60`, "`"}
 	pairs := slices.Clone(plain)
-	for given, text := range n.original {
-		if shown := snapshots.Untrusted(text).String(); strings.Contains(shown, "…") {
-			text = shown
+	for given, content := range n.original {
+		if shown := text.Untrusted(content).String(); strings.Contains(shown, "…") {
+			content = shown
 		}
-		pairs = append(pairs, given, strings.ToLower(text))
+		pairs = append(pairs, given, strings.ToLower(content))
 	}
 	before, after := said(original, strings.NewReplacer(plain...)), said(shared, strings.NewReplacer(pairs...))
 	for i := range max(len(before), len(after)) {
@@ -60,9 +61,9 @@ func (n *names) prove(original *snapshots.Snapshot, files []load.Text) error {
 func said(s *snapshots.Snapshot, originals *strings.Replacer) (lines []string) {
 	report := analyze.Check(s, rules.All(), analyze.Options{})
 	report.FillLayout()
-	text, _ := json.Marshal(report) // made to be printed
+	content, _ := json.Marshal(report) // made to be printed
 	var result any
-	_ = json.Unmarshal(text, &result) // which was JSON before
+	_ = json.Unmarshal(content, &result) // which was JSON before
 	flatten("", result, originals, &lines)
 	slices.Sort(lines)
 	return lines
@@ -82,10 +83,10 @@ func flatten(at string, value any, originals *strings.Replacer, lines *[]string)
 			flatten(at, inner, originals, lines)
 		}
 	case string:
-		text := originals.Replace(strings.ReplaceAll(strings.ToLower(value), "_", "-")) // names of settings are shown as variables, too
-		text, _, _ = strings.Cut(text, "…")                                             // what follows depends on the length of names
-		text, _, _ = strings.Cut(text, "/part/")                                        // which joins names to others
-		words := strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) })
+		content := originals.Replace(strings.ReplaceAll(strings.ToLower(value), "_", "-")) // names of settings are shown as variables, too
+		content, _, _ = strings.Cut(content, "…")                                          // what follows depends on the length of names
+		content, _, _ = strings.Cut(content, "/part/")                                     // which joins names to others
+		words := strings.FieldsFunc(content, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) })
 		slices.Sort(words)                                                        // names are listed in their order
 		*lines = append(*lines, at+": "+strings.Join(slices.Compact(words), " ")) // a node that is called like its id is not named
 	default:

@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // A Capture is one that can be shared.
@@ -53,7 +54,7 @@ func New(original load.Capture, by string, keep ...string) (*Capture, error) {
 			err = errors.New("it has far more in it than real captures: leave out what nobody needs")
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%v: %w", snapshots.Untrusted(f.Name), err)
+			return nil, fmt.Errorf("%v: %w", text.Untrusted(f.Name), err)
 		} else if rewritten != nil {
 			redacted.Files = append(redacted.Files, *rewritten)
 		}

@@ -15,8 +15,8 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/redact"
 	"restate-lint/rules"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
+	"restate-lint/snapshots/text"
 )
 
 // captures are real ones, also of databases, and of a bucket with documents in bilrost.
@@ -50,7 +50,7 @@ func TestNoNameOfAClusterIsLeft(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			names := []snapshots.Untrusted{s.ClusterName()}
+			names := []text.Untrusted{s.ClusterName()}
 			for _, service := range s.Registry.Services() {
 				names = append(names, service.Name)
 			}

@@ -61,12 +61,12 @@ func (r *rewriter) file(f load.Text) (*load.Text, error) {
 	reader := snapshots.NewReader("")
 	reader.File(source, "", false)
 	s := reader.Snapshot()
-	gaps := slices.DeleteFunc(s.Gaps, func(gap snapshots.Gap) bool { return gap.Source == "" })
+	gaps := slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Source == "" })
 	out := &load.Text{Name: r.names.file(f.Name)}
 	r.spend(100)
 	var err error
 	start := bytes.TrimLeft(f.Content, " \t\r\n\ufeff")
-	isJSON := slices.ContainsFunc(s.Documents, func(d *snapshots.Document) bool { return d.Kind != snapshots.SnapshotRepository }) ||
+	isJSON := slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind != documents.SnapshotRepository }) ||
 		s.Manifest != nil || f.Name == load.Databases || len(s.Documents) > 0 && jsonStart.Match(start)
 	switch {
 	case len(start) == 0: // an empty file says that there was nothing

@@ -5,7 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 )
 
 const logsHead, logsList = `{"version":%d,"config":null,`, `"logs":[[0,{"chain":[]}],[1,{"chain":[]}],[2,{"chain":[]}],[3,{"chain":[]}]]`
@@ -36,7 +37,7 @@ func TestWhatFollowsTheLogsIsChecked(t *testing.T) {
 		}
 		gaps := sourced(s)
 		for _, oddity := range s.Oddities {
-			if oddity.Kind == snapshots.DuplicateKey {
+			if oddity.Kind == text.DuplicateKey {
 				gaps = append(gaps, "twice")
 			}
 		}
@@ -54,7 +55,7 @@ func TestATruncatedRivalDoesNotWin(t *testing.T) {
 			if err != nil || len(s.Rivals) != 2 {
 				t.Fatal(err, s.Rivals)
 			}
-			if s.Logs.Document.Version != 3 || !s.Captured(snapshots.BifrostConfig) || s.Document(snapshots.BifrostConfig) != s.Logs.Document {
+			if s.Logs.Document.Version != 3 || !s.Captured(documents.BifrostConfig) || s.Document(documents.BifrostConfig) != s.Logs.Document {
 				t.Errorf("%q in %s: kept %v, complete %t", cut, names[0], s.Logs.Document.Version, s.Logs.Document.Complete)
 			}
 			if gaps := sourced(s); len(gaps) != 1 {
@@ -67,7 +68,7 @@ func TestATruncatedRivalDoesNotWin(t *testing.T) {
 		t.Errorf("gaps %q", gaps)
 	}
 	s, _ = read(map[string]string{"a.json": logsOf(3, `,"x":`), "b.json": logsOf(2, `,"x":`)})
-	if gaps := sourced(s); len(gaps) != 2 || s.Logs.Document.Version != 3 || s.Captured(snapshots.BifrostConfig) {
+	if gaps := sourced(s); len(gaps) != 2 || s.Logs.Document.Version != 3 || s.Captured(documents.BifrostConfig) {
 		t.Errorf("both cut: kept %v, gaps %q", s.Logs.Document.Version, gaps)
 	}
 }
@@ -80,7 +81,7 @@ func TestFieldsThatAreNotReadAreJSON(t *testing.T) {
 		`"` + strings.Repeat("a", 1<<20) + `"`: true,
 	} {
 		s, err := read(map[string]string{"n.json": head + value + `}`})
-		if gaps := sourced(s); err != nil || s.Captured(snapshots.NodesConfig) != sound || (len(gaps) == 0) != sound {
+		if gaps := sourced(s); err != nil || s.Captured(documents.NodesConfig) != sound || (len(gaps) == 0) != sound {
 			t.Errorf("%.40s: %v, gaps %q", value, err, gaps)
 		}
 	}

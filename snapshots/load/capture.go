@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/archives"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/internal/storescan"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/stores/valuejson"
@@ -95,7 +96,7 @@ func (c Capture) Read() (*snapshots.Snapshot, error) {
 		r.File(text.NewSource(c.FS, name), "", alone)
 	}
 	for _, problem := range found.Unread {
-		r.Gap(snapshots.Gap{Source: snapshots.Untrusted(problem.Source), Reason: problem.Reason})
+		r.Gap(documents.Gap{Source: text.Untrusted(problem.Source), Reason: problem.Reason})
 	}
 	r.Stores(found.Stores, left)
 	for _, gap := range archiveGaps(c.at, c.Files) {
@@ -132,7 +133,7 @@ func Read(name string, fsys fs.FS, files ...string) (*snapshots.Snapshot, error)
 }
 
 // Print writes a document as `restatectl metadata get` prints it, byte for byte, however it was laid out.
-func Print(w io.Writer, d *snapshots.Document) error {
+func Print(w io.Writer, d *documents.Document) error {
 	raw, err := d.Text()
 	if err != nil {
 		return err
@@ -145,7 +146,7 @@ func Print(w io.Writer, d *snapshots.Document) error {
 }
 
 // archiveGaps are what is wrong with the archives that the files of a folder come from, as far as they were read.
-func archiveGaps(at folder, files []string) (gaps []snapshots.Gap) {
+func archiveGaps(at folder, files []string) (gaps []documents.Gap) {
 	tree, ok := at.fsys.(*archives.FS)
 	if !ok {
 		return nil

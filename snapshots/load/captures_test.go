@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 )
 
 // What is read of every real capture is what its note counts, which was derived by other means when it was made.
@@ -63,7 +63,7 @@ func TestCapturesMatchTheirNotes(t *testing.T) {
 				t.Errorf("unexpected nodes %v", nodes)
 			}
 			for key, want := range note.Derived.Versions {
-				if d := s.Document(snapshots.Kind(key)); d == nil || uint32(d.Version) != want {
+				if d := s.Document(documents.Kind(key)); d == nil || uint32(d.Version) != want {
 					t.Errorf("%s is %v, want v%d", key, d, want)
 				}
 			}
@@ -86,13 +86,13 @@ func TestCapturesMatchTheirNotes(t *testing.T) {
 			}
 			for _, gap := range s.Gaps {
 				switch {
-				case gap.Kind == snapshots.SchemaRegistry && strings.HasPrefix(gap.Reason, "null"): // until the first deployment
+				case gap.Kind == documents.SchemaRegistry && strings.HasPrefix(gap.Reason, "null"): // until the first deployment
 				case gap.Key == "rule_book" && gap.Reason == "empty": // restatectl cannot print it
 				default:
 					t.Errorf("gap %v", gap)
 				}
 			}
-			for _, kind := range []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig, snapshots.PartitionTable, snapshots.EpochMetadata} {
+			for _, kind := range []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.EpochMetadata} {
 				if !s.Captured(kind) {
 					t.Errorf("%s is not captured", kind)
 				}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
 )
 
@@ -47,7 +47,7 @@ func TestACompactRegistrySaysTheSameAsItsJSONForm(t *testing.T) {
 		t.Fatal(err, want.CompactSchema)
 	}
 	got, err := Read("compact", os.DirFS(dir), "schema_registry")
-	if err != nil || !got.CompactSchema || !got.Captured(snapshots.SchemaRegistry) {
+	if err != nil || !got.CompactSchema || !got.Captured(documents.SchemaRegistry) {
 		t.Fatal(err, got.Gaps)
 	}
 	if got, want := said(got.Registry), said(want.Registry); got != want || strings.Count(got, "\n") < 10 {
@@ -82,7 +82,7 @@ func TestWhatRestatectlCannotPrintIsOneGap(t *testing.T) {
 		}
 		var reasons []string
 		for _, gap := range s.Gaps {
-			if gap.Kind == snapshots.SchemaRegistry {
+			if gap.Kind == documents.SchemaRegistry {
 				reasons = append(reasons, gap.Reason)
 			}
 		}

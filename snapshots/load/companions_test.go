@@ -11,6 +11,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/text"
 )
 
 const markerText = `{"cluster_name":"c","cluster_fingerprint":12591687028427125161,"max_version":"1.7.12","current_version":"1.7.11","min_forward_compatible_version":"1.6.0","is_provisioned":true,"use_multi_db_layout":true}`
@@ -67,7 +68,7 @@ func TestConfigurationsAreToldFromTheirContent(t *testing.T) {
 		!c.Off("disable-telemetry") || c.Off("metadata-client.addresses") {
 		t.Errorf("%+v", c)
 	}
-	lines, err := c.Source.Lines([]snapshots.Position{c.At("worker.invoker.retry-policy"), c.At("worker.snapshots"), c.At("nothing")})
+	lines, err := c.Source.Lines([]text.Position{c.At("worker.invoker.retry-policy"), c.At("worker.snapshots"), c.At("nothing")})
 	if err != nil || lines[0].At.Line != 6 || lines[1].At.Line != 7 || lines[2].At.Line != 1 {
 		t.Errorf("%+v %v", lines, err)
 	}

@@ -7,6 +7,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -25,7 +26,7 @@ func TestOneTruncationIsOneGap(t *testing.T) {
 	const text = `{"version":1,"config":null,"logs":[[0,{"chain":[]}],[1,{"chain":[]}]],"modified_at":7}`
 	for end := strings.Index(text, "[["); end < len(text); end++ {
 		s, err := read(map[string]string{"b.json": text[:end]})
-		if got := sourced(s); err != nil || len(got) != 1 || s.Captured(snapshots.BifrostConfig) {
+		if got := sourced(s); err != nil || len(got) != 1 || s.Captured(documents.BifrostConfig) {
 			t.Errorf("cut at %d: %v, gaps %q", end, err, got)
 		}
 	}

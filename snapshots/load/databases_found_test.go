@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/stores"
 )
 
@@ -39,12 +39,12 @@ func TestDisksAreWitnessesOfTheirOwn(t *testing.T) {
 			t.Errorf("%v: says %s", w.Loglet, w.Witness())
 		}
 	}
-	if d := s.Document(snapshots.LogStore); d == nil || d.Kind.Live() || len(s.Documents) != 1 {
+	if d := s.Document(documents.LogStore); d == nil || d.Kind.Live() || len(s.Documents) != 1 {
 		t.Errorf("%+v", s.Documents)
 	}
 	files["sql.json"] = &fstest.MapFile{Data: []byte(`[{"plain_node_id":"N1","gen_node_id":"N1:2","loglet_id":"7_0","local_tail":4,"is_sealed":false,"trim_point":2,"known_global_tail":4}]`)}
 	s = readLaid(t, files)
-	if len(s.Live.Loglets) != 1 || strings.HasPrefix(s.Live.Loglets[0].Witness(), "the disk of ") || s.Live.Loglets[0].Witness() != "N1" || len(s.Stores) != 1 || s.Document(snapshots.LogStore) != nil {
+	if len(s.Live.Loglets) != 1 || strings.HasPrefix(s.Live.Loglets[0].Witness(), "the disk of ") || s.Live.Loglets[0].Witness() != "N1" || len(s.Stores) != 1 || s.Document(documents.LogStore) != nil {
 		t.Errorf("%+v", s.Live.Loglets)
 	}
 }

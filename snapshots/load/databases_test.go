@@ -15,6 +15,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/stores"
 	"restate-lint/snapshots/text"
 )
@@ -52,18 +53,18 @@ func readLaid(t testing.TB, files fstest.MapFS) *snapshots.Snapshot {
 	return s
 }
 
-func wholeText(t testing.TB, d *snapshots.Document) string {
+func wholeText(t testing.TB, d *documents.Document) string {
 	t.Helper()
 	f, err := d.Source.Open(0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	text, err := io.ReadAll(f)
+	content, err := io.ReadAll(f)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(text)
+	return string(content)
 }
 
 // The directory of a server that was killed gives the documents that restatectl had printed.
@@ -75,7 +76,7 @@ func TestMetadataServerOnDisk(t *testing.T) {
 	}
 	for _, key := range []string{"bifrost_config", "nodes_config", "pp_epoch_2"} {
 		want := string(whole(t, killedText+"/"+key+".json"))
-		i := slices.IndexFunc(s.Documents, func(d *snapshots.Document) bool { return d.Key() == key })
+		i := slices.IndexFunc(s.Documents, func(d *documents.Document) bool { return d.Key() == key })
 		if got := wholeText(t, s.Documents[i]); got != want {
 			t.Errorf("%s differs: %s", key, got)
 		}
@@ -91,10 +92,10 @@ func TestDatabaseAmongOtherFiles(t *testing.T) {
 	layDown(t, files, killedText, "d")
 	files["d/notes.log"] = &fstest.MapFile{Data: []byte("text")}
 	s := readLaid(t, files)
-	if d := s.Document(snapshots.NodesConfig); d == nil || d.Source.Name != "d/nodes_config.json" {
+	if d := s.Document(documents.NodesConfig); d == nil || d.Source.Name != "d/nodes_config.json" {
 		t.Errorf("%+v", d)
 	}
-	if d := s.Document(snapshots.PartitionTable); d == nil || d.Source.Name != "d#partition_table" {
+	if d := s.Document(documents.PartitionTable); d == nil || d.Source.Name != "d#partition_table" {
 		t.Errorf("%+v", d)
 	}
 }
@@ -111,15 +112,15 @@ func TestLogServerOnDisk(t *testing.T) {
 	if w.Loglet != cluster.NewLogletID(0, 3) || w.Node.ID != 1 || w.LocalTail != 6 || w.GlobalTail != 6 || w.TrimPoint != 5 || !w.Sealed {
 		t.Errorf("%+v", w)
 	}
-	d := s.Document(snapshots.LogStore)
+	d := s.Document(documents.LogStore)
 	if d == nil || d.Source.Name != "n1/log-store#loglet_workers" || !d.Complete || s.StoreOf(d.Source) != s.Stores[0] {
 		t.Fatalf("%+v", d)
 	}
-	text := wholeText(t, d)
-	if int64(len(text)) != d.Source.Size || !strings.HasPrefix(text[w.At().Offset:], `{"plain_node_id":"N1","loglet_id":"0_3",`) {
-		t.Errorf("%d bytes of %d, and at %d: %.60s", len(text), d.Source.Size, w.At().Offset, text[w.At().Offset:])
+	content := wholeText(t, d)
+	if int64(len(content)) != d.Source.Size || !strings.HasPrefix(content[w.At().Offset:], `{"plain_node_id":"N1","loglet_id":"0_3",`) {
+		t.Errorf("%d bytes of %d, and at %d: %.60s", len(content), d.Source.Size, w.At().Offset, content[w.At().Offset:])
 	}
-	lines, err := d.Source.Lines([]snapshots.Position{w.At()})
+	lines, err := d.Source.Lines([]text.Position{w.At()})
 	if err != nil || lines[0].At.Line != 4 {
 		t.Errorf("line %d: %v", lines[0].At.Line, err)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
 )
 
 // memory is a file system of a few files.
@@ -77,8 +78,8 @@ type dumper struct {
 func (d *dumper) line(format string, values ...any) { fmt.Fprintf(d, format+"\n", values...) }
 
 // place renders a position as source:line:column.
-func (d *dumper) place(at snapshots.Position) string {
-	lines, err := at.Source.Lines([]snapshots.Position{at})
+func (d *dumper) place(at text.Position) string {
+	lines, err := at.Source.Lines([]text.Position{at})
 	if err != nil {
 		d.t.Fatal(err)
 	}
@@ -86,8 +87,8 @@ func (d *dumper) place(at snapshots.Position) string {
 }
 
 // under is what stands at a position, up to a few bytes.
-func (d *dumper) under(at snapshots.Position) string {
-	lines, err := at.Source.Lines([]snapshots.Position{at})
+func (d *dumper) under(at text.Position) string {
+	lines, err := at.Source.Lines([]text.Position{at})
 	if err != nil {
 		d.t.Fatal(err)
 	}
@@ -95,9 +96,9 @@ func (d *dumper) under(at snapshots.Position) string {
 	return string(text[:min(len(text), 24)])
 }
 
-var oddityNames = map[snapshots.OddityKind]string{
-	snapshots.DuplicateKey: "duplicate key", snapshots.ControlCharacter: "control character", snapshots.InvalidUTF8: "invalid UTF-8", snapshots.ForeignText: "foreign text",
-	snapshots.RoundedNumber: "rounded number", snapshots.UnknownValue: "unknown value", snapshots.InvalidValue: "invalid value",
+var oddityNames = map[text.OddityKind]string{
+	text.DuplicateKey: "duplicate key", text.ControlCharacter: "control character", text.InvalidUTF8: "invalid UTF-8", text.ForeignText: "foreign text",
+	text.RoundedNumber: "rounded number", text.UnknownValue: "unknown value", text.InvalidValue: "invalid value",
 }
 
 func (d *dumper) oddity(o snapshots.Anomaly) string {

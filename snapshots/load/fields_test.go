@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
 )
 
 // Whoever reports a value points at the place where it stands.
@@ -26,7 +27,7 @@ func TestPositionsOfFields(t *testing.T) {
 	a, b, removed := s.Nodes.Get(1), s.Nodes.Get(2), s.Nodes.Get(3)
 	e := s.Epoch(4)
 	for _, place := range []struct {
-		at      snapshots.Position
+		at      text.Position
 		pointer string
 		text    string // what stands there
 	}{
@@ -79,7 +80,7 @@ func TestPositionsOfWhatADocumentLeavesOut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, at := range []snapshots.Position{s.Nodes.FingerprintAt, s.Nodes.FeaturesAt, s.Partitions.ReplicationAt} {
+	for _, at := range []text.Position{s.Nodes.FingerprintAt, s.Nodes.FeaturesAt, s.Partitions.ReplicationAt} {
 		if at.Source == nil || at.Offset != 0 || at.Pointer != "" {
 			t.Errorf("%+v, want the document", at)
 		}

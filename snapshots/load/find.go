@@ -388,7 +388,7 @@ func (f *finder) list(at folder) (files, folders []string) {
 // holdsDocument reports whether a file was meant to be a document, or is one or a store. Names are quicker to look at.
 func (f *finder) holdsDocument(fsys fs.FS, files []string) bool {
 	meant := func(file string) bool {
-		return documents.NamesDocument(file) && (path.Ext(file) == ".json" || path.Ext(file) == "") || snapshots.TableIn(file) == snapshots.LiveNodes
+		return documents.NamesDocument(file) && (path.Ext(file) == ".json" || path.Ext(file) == "") || snapshots.TableIn(file) == documents.LiveNodes
 	}
 	holds := func(file string) bool {
 		return storescan.Holds(fsys, file) || f.reader.HoldsDocument(text.NewSource(fsys, file))

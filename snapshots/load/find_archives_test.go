@@ -19,7 +19,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 )
 
 // pack makes an archive in the form that a name asks for; a compressed file holds the only one of the files.
@@ -239,8 +239,8 @@ func TestDamagedArchivesAreGaps(t *testing.T) {
 
 // A source in an archive can be opened at any place, as often as one likes, and has the size and hash of what it holds.
 func TestSourcesInArchives(t *testing.T) {
-	documents := captured(t, "bifrost_config.json")
-	for name, document := range documents {
+	docs := captured(t, "bifrost_config.json")
+	for name, document := range docs {
 		files := map[string]string{"c/metadata/bifrost_config.json": string(document)}
 		plain, err := Read("c", fstest.MapFS{"f": {Data: document}}, "f")
 		if err != nil {
@@ -265,7 +265,7 @@ func TestSourcesInArchives(t *testing.T) {
 				t.Fatal(form, err)
 			}
 			source := s.Logs.Document.Source
-			if got := dumpedLogs(t, s); len(got) != len(want) || !s.Captured(snapshots.BifrostConfig) {
+			if got := dumpedLogs(t, s); len(got) != len(want) || !s.Captured(documents.BifrostConfig) {
 				t.Errorf("%s: %s: %d logs, want %d; gaps %v", name, form, len(got), len(want), s.Gaps)
 			}
 			if found, err := source.SHA256(); err != nil || found != hash || source.Size != int64(len(document)) || source.Name != "metadata/bifrost_config.json" {
@@ -293,11 +293,11 @@ func TestStandardInput(t *testing.T) {
 	}
 	defer dir.Close()
 	for name, test := range map[string]struct {
-		in        io.Reader
-		paths     string
-		want      string
-		documents int
-		problem   string
+		in      io.Reader
+		paths   string
+		want    string
+		docs    int
+		problem string
 	}{
 		"a document":            {strings.NewReader(smallNodes), "-", "stdin: stdin", 1, ""},
 		"documents":             {iotest.OneByteReader(strings.NewReader(smallNodes + "\n" + smallEpoch + `{"version":3,"num_partitions":1,"partitions":[]}`)), "-", "stdin: stdin", 2, ""},
@@ -325,7 +325,7 @@ func TestStandardInput(t *testing.T) {
 			}
 			for _, c := range captures {
 				s, err := c.Read()
-				if err != nil || len(s.Documents) != test.documents || c.Path != "" {
+				if err != nil || len(s.Documents) != test.docs || c.Path != "" {
 					t.Errorf("%s: %d documents, %v", c.Name, len(s.Documents), err)
 				}
 			}

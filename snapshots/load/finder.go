@@ -31,7 +31,7 @@ type PathError struct {
 }
 
 func (e *PathError) Error() string {
-	text := snapshots.Untrusted(e.Path).String() + ": " + e.Err.Error()
+	text := text.Untrusted(e.Path).String() + ": " + e.Err.Error()
 	if e.Hint != "" {
 		text += ": " + e.Hint
 	}

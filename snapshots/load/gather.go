@@ -144,7 +144,7 @@ func (g *gatherer) readLogs(at folder) error {
 		shown := filepath.Join(at.shown, filepath.FromSlash(label))
 		switch {
 		case serverlog.HasLog(source):
-			source.Name = snapshots.Untrusted(label)
+			source.Name = text.Untrusted(label)
 			err = g.readLog(source)
 		case isUTF16(source):
 			err = errUTF16

@@ -6,14 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 )
 
 // Damaged rows before the first sound one are not all told of.
 func TestDamagedLinesAreBounded(t *testing.T) {
 	s, _ := read(map[string]string{"a.jsonl": strings.Repeat(`{"plain_node_id":"N1","state":x}`+"\n", 1000)})
-	if gaps := slices.DeleteFunc(s.Gaps, func(g snapshots.Gap) bool { return g.Source == "" }); len(gaps) == 0 || len(gaps) > 20 {
+	if gaps := slices.DeleteFunc(s.Gaps, func(g documents.Gap) bool { return g.Source == "" }); len(gaps) == 0 || len(gaps) > 20 {
 		t.Errorf("%d gaps", len(gaps))
 	}
 }

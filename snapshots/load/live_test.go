@@ -16,6 +16,8 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 )
 
 var updateLive = flag.Bool("update-live", false, "write what is read into the files of testdata/live")
@@ -24,13 +26,13 @@ var updateLive = flag.Bool("update-live", false, "write what is read into the fi
 // it does not depend on how the results are laid out.
 func dumpLive(t testing.TB, s *snapshots.Snapshot, places bool) string {
 	d := dumper{t: t}
-	at := func(at snapshots.Position) string {
+	at := func(at text.Position) string {
 		if !places {
 			return ""
 		}
 		return fmt.Sprintf(", at %s %s", d.place(at), at.Pointer)
 	}
-	kinds := make(map[snapshots.Kind]bool)
+	kinds := make(map[documents.Kind]bool)
 	for _, document := range s.Documents {
 		if document.Kind.Live() && places {
 			d.line("%s, complete %t, %s", document.Key(), document.Complete, d.place(document.At(document.Offset, "")))
@@ -38,7 +40,7 @@ func dumpLive(t testing.TB, s *snapshots.Snapshot, places bool) string {
 		kinds[document.Kind] = true
 	}
 	if l := s.Live; l != nil {
-		for _, kind := range []snapshots.Kind{snapshots.NodesConfig, snapshots.BifrostConfig, snapshots.PartitionTable} {
+		for _, kind := range []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable} {
 			if view := l.View(kind); view != nil {
 				d.line("view of %s: %v%s", kind, view.Version, at(view.At()))
 			}
@@ -167,7 +169,7 @@ func TestBothFormsOfARealResultAreReadAlike(t *testing.T) {
 			continue
 		}
 		got, want := dumpLive(t, byLine, false), dumpLive(t, array, false)
-		if got != want || want == "" && array.Documents[0].Kind != snapshots.LiveReplicaSets {
+		if got != want || want == "" && array.Documents[0].Kind != documents.LiveReplicaSets {
 			t.Errorf("%s\ngot\n%s\nwant\n%s", path, got, want)
 		}
 		if array.Documents[0].Kind != byLine.Documents[0].Kind || !array.Documents[0].Complete || !byLine.Documents[0].Complete {
@@ -247,7 +249,7 @@ func TestQueryResultsThatAreNotThereAreNotMissing(t *testing.T) {
 			t.Errorf("gap: %v", gap)
 		}
 	}
-	if s.Captured(snapshots.LiveNodes) || s.Live.Node(1) != nil || s.Live.View(snapshots.NodesConfig) != nil {
+	if s.Captured(documents.LiveNodes) || s.Live.Node(1) != nil || s.Live.View(documents.NodesConfig) != nil {
 		t.Error("something is known of a table that was not captured")
 	}
 	if point := s.Live.TrimPoint(&snapshots.Log{}); point.Worker != nil {
@@ -318,7 +320,7 @@ func FuzzReadLive(f *testing.F) {
 		if s.Live == nil {
 			return
 		}
-		var rows []snapshots.Position
+		var rows []text.Position
 		for i := range s.Live.Nodes {
 			rows = append(rows, s.Live.Nodes[i].At())
 		}
@@ -341,7 +343,7 @@ func FuzzReadLive(f *testing.F) {
 			return a.Loglet < b.Loglet || a.Loglet == b.Loglet && a.Node.ID < b.Node.ID
 		})
 		for _, d := range s.Documents {
-			damaged := slices.ContainsFunc(s.Gaps, func(g snapshots.Gap) bool { return g.Kind == d.Kind && g.Source != "" })
+			damaged := slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool { return g.Kind == d.Kind && g.Source != "" })
 			if d.Kind.Live() && d.Complete == damaged {
 				t.Errorf("%s: complete %t, with the gaps %v", d.Key(), d.Complete, s.Gaps)
 			}

@@ -7,6 +7,8 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/text"
 )
 
 func nodesOf(t *testing.T, entries ...string) *snapshots.Snapshot {
@@ -28,10 +30,10 @@ func TestAnEntryOfUnknownShapeIsNoActiveNode(t *testing.T) {
 		if member := s.Nodes.Member(3); member != (cluster.Member{Node: 3}) {
 			t.Errorf("%s: as a member it is %+v", entry, member)
 		}
-		if s.Captured(snapshots.NodesConfig) || !slices.ContainsFunc(s.Gaps, func(g snapshots.Gap) bool { return g.Kind == snapshots.NodesConfig && g.Source != "" }) {
+		if s.Captured(documents.NodesConfig) || !slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool { return g.Kind == documents.NodesConfig && g.Source != "" }) {
 			t.Errorf("%s: the document counts as complete, with the gaps %v", entry, s.Gaps)
 		}
-		if !slices.ContainsFunc(s.Oddities, func(o snapshots.Anomaly) bool { return o.What == "entry of N3" && o.Kind == snapshots.InvalidValue }) {
+		if !slices.ContainsFunc(s.Oddities, func(o snapshots.Anomaly) bool { return o.What == "entry of N3" && o.Kind == text.InvalidValue }) {
 			t.Errorf("%s: it is not odd: %v", entry, s.Oddities)
 		}
 		if s.Nodes.Class(1) != cluster.Active || s.Nodes.Class(2) != cluster.Unknown || s.Nodes.Newest() != 3 {
@@ -47,7 +49,7 @@ func TestAGenerationThatIsNotKnownIsZero(t *testing.T) {
 		if node := s.Nodes.Get(1); node.Generation != (cluster.GenerationalNodeID{}) || s.Nodes.Class(1) != cluster.Active {
 			t.Errorf("%s: the generation is %v", generation, node.Generation)
 		}
-		if len(s.Oddities) != 1 || !s.Captured(snapshots.NodesConfig) {
+		if len(s.Oddities) != 1 || !s.Captured(documents.NodesConfig) {
 			t.Errorf("%s: oddities %v", generation, s.Oddities)
 		}
 	}

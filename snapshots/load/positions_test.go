@@ -11,7 +11,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
 )
 
 // The founding case: the unknown node N9 in the tail of log 1 is found on its line, at its very digit.
@@ -32,7 +32,7 @@ func TestPositionOfAnUnknownNode(t *testing.T) {
 			}
 			found = true
 			at := log.MemberAt(tail, k)
-			lines, err := at.Source.Lines([]snapshots.Position{at})
+			lines, err := at.Source.Lines([]text.Position{at})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -71,9 +71,9 @@ func TestPositionsInSegments(t *testing.T) {
 		}
 		lines := strings.Split(string(document), "\n")
 		next := 0 // the first line behind the segment before
-		check := func(what string, at snapshots.Position, column int) {
+		check := func(what string, at text.Position, column int) {
 			t.Helper()
-			got, err := at.Source.Lines([]snapshots.Position{at})
+			got, err := at.Source.Lines([]text.Position{at})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -97,7 +97,7 @@ func TestPositionsInSegments(t *testing.T) {
 					t.Errorf("%s: %s leads to %v, want %v", name, at.Pointer, got, want)
 				}
 				if segment.Placement != nil {
-					for what, at := range map[string]snapshots.Position{"loglet id": log.LogletAt(i), "sequencer": log.SequencerAt(i), "replication": log.ReplicationAt(i)} {
+					for what, at := range map[string]text.Position{"loglet id": log.LogletAt(i), "sequencer": log.SequencerAt(i), "replication": log.ReplicationAt(i)} {
 						check(what, at, fields[what].FindStringSubmatchIndex(line)[2])
 					}
 					column := nodeset.FindStringSubmatchIndex(line)[2]
@@ -146,7 +146,7 @@ func TestPositionsBehindEscapes(t *testing.T) {
 			if len(log.Segments) != 2 || log.Segments[1].Placement == nil {
 				t.Fatalf("%s: got %v, %v", params, log.Segments, log.Defects)
 			}
-			for name, at := range map[string]snapshots.Position{"9]": log.MemberAt(1, 0), `\"N1:1`: log.SequencerAt(1), `{\"node`: log.ReplicationAt(1)} {
+			for name, at := range map[string]text.Position{"9]": log.MemberAt(1, 0), `\"N1:1`: log.SequencerAt(1), `{\"node`: log.ReplicationAt(1)} {
 				if exact := exactly(t, at); !strings.HasPrefix(document[exact.Offset:], name) {
 					t.Errorf("%s: %.20s stands where %s belongs", params, document[exact.Offset:], name)
 				}
@@ -163,9 +163,9 @@ func TestPositionsBehindEscapes(t *testing.T) {
 }
 
 // exactly is a position with its line and its exact offset.
-func exactly(t testing.TB, at snapshots.Position) snapshots.Position {
+func exactly(t testing.TB, at text.Position) text.Position {
 	t.Helper()
-	lines, err := at.Source.Lines([]snapshots.Position{at})
+	lines, err := at.Source.Lines([]text.Position{at})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -183,11 +183,11 @@ func FuzzRead(f *testing.F) {
 	f.Add([]byte(pointer), "snapshots/c/7/latest.json")
 	f.Add([]byte("601\tc/7/latest.json\n602\tc/7/"+oneFolder+"/metadata.json\n"), "listing.txt")
 	f.Add([]byte("\xef\xbb\xbf\x1b[0mINFO\nnull\n[]{}"), "nodes_config.json")
-	f.Fuzz(func(t *testing.T, text []byte, name string) {
+	f.Fuzz(func(t *testing.T, content []byte, name string) {
 		if !fs.ValidPath(name) || name == "." {
 			name = "b.json"
 		}
-		s, err := Read("test", fstest.MapFS{name: {Data: text}}, name)
+		s, err := Read("test", fstest.MapFS{name: {Data: content}}, name)
 		if (err == nil) != (len(s.Documents) > 0 || s.OnlySettings()) {
 			t.Errorf("%d documents, error %v", len(s.Documents), err)
 		}
@@ -196,8 +196,8 @@ func FuzzRead(f *testing.F) {
 				t.Error(gap)
 			}
 		}
-		inside := func(at snapshots.Position) bool {
-			return at.Source != nil && at.Offset >= 0 && at.Offset < int64(len(text))
+		inside := func(at text.Position) bool {
+			return at.Source != nil && at.Offset >= 0 && at.Offset < int64(len(content))
 		}
 		for _, oddity := range s.Oddities {
 			if oddity.Document == nil || !inside(oddity.At) {
@@ -206,7 +206,7 @@ func FuzzRead(f *testing.F) {
 		}
 		for _, log := range asWritten(s.Logs) {
 			for i, segment := range log.Segments {
-				places := []snapshots.Position{log.SegmentAt(i), log.ParamsAt(i), log.SequencerAt(i)}
+				places := []text.Position{log.SegmentAt(i), log.ParamsAt(i), log.SequencerAt(i)}
 				if segment.Placement != nil {
 					places = append(places, log.MemberAt(i, len(segment.Placement.Nodeset)-1))
 				}

@@ -13,10 +13,10 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 )
 
-func printed(t testing.TB, d *snapshots.Document) string {
+func printed(t testing.TB, d *documents.Document) string {
 	t.Helper()
 	var out bytes.Buffer
 	if err := Print(&out, d); err != nil {
@@ -90,7 +90,7 @@ func TestDamagedDocumentsAreNotPrinted(t *testing.T) {
 			`{"version":1,"cluster_name":"c","nodes":[[1,tombstone]]`, `{"version":1,"nodes":[[1,"Tombstone"]`, `{"version":1,"nodes":[[1,"Tombstone"]],"x":tru}`,
 		} {
 			s, _ := Read("x", fstest.MapFS{"nodes_config.json": {Data: []byte(text)}}, "nodes_config.json")
-			d := s.Document(snapshots.NodesConfig)
+			d := s.Document(documents.NodesConfig)
 			if d == nil {
 				t.Fatalf("%s: %v", text, s.Gaps)
 			}

@@ -7,7 +7,7 @@ import (
 	"testing/fstest"
 	"time"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/repository"
 )
 
@@ -150,7 +150,7 @@ func TestDamagedPointersAreGaps(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s.Captured(snapshots.SnapshotRepository) {
+		if s.Captured(documents.SnapshotRepository) {
 			t.Fatalf("cut at byte %d, the repository counts as whole", n)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
 )
 
@@ -27,17 +28,17 @@ func TestCapturedMeansAllOfIt(t *testing.T) {
 	tests := []struct {
 		name  string
 		files map[string]string
-		kind  snapshots.Kind
+		kind  documents.Kind
 		want  bool
 	}{
-		{"a whole document", map[string]string{"n": smallNodes}, snapshots.NodesConfig, true},
-		{"a document that ends early", map[string]string{"n": smallNodes[:len(smallNodes)-3], "p": table}, snapshots.NodesConfig, false},
-		{"no document", map[string]string{"p": table}, snapshots.NodesConfig, false},
-		{"a null beside others", map[string]string{"p": table, "schema_registry.json": "null"}, snapshots.SchemaRegistry, false},
-		{"every epoch", map[string]string{"p": table, "a": epoch(0), "b": epoch(1)}, snapshots.EpochMetadata, true},
-		{"not every epoch", map[string]string{"p": table, "a": epoch(0)}, snapshots.EpochMetadata, false},
-		{"epochs without a table", map[string]string{"a": epoch(0)}, snapshots.EpochMetadata, true},
-		{"a damaged copy beside a whole one", map[string]string{"a": smallNodes, "b": smallNodes[:len(smallNodes)-3]}, snapshots.NodesConfig, true},
+		{"a whole document", map[string]string{"n": smallNodes}, documents.NodesConfig, true},
+		{"a document that ends early", map[string]string{"n": smallNodes[:len(smallNodes)-3], "p": table}, documents.NodesConfig, false},
+		{"no document", map[string]string{"p": table}, documents.NodesConfig, false},
+		{"a null beside others", map[string]string{"p": table, "schema_registry.json": "null"}, documents.SchemaRegistry, false},
+		{"every epoch", map[string]string{"p": table, "a": epoch(0), "b": epoch(1)}, documents.EpochMetadata, true},
+		{"not every epoch", map[string]string{"p": table, "a": epoch(0)}, documents.EpochMetadata, false},
+		{"epochs without a table", map[string]string{"a": epoch(0)}, documents.EpochMetadata, true},
+		{"a damaged copy beside a whole one", map[string]string{"a": smallNodes, "b": smallNodes[:len(smallNodes)-3]}, documents.NodesConfig, true},
 	}
 	for _, test := range tests {
 		s, err := read(test.files)
@@ -100,7 +101,7 @@ func TestPartitionsAndEpochsByID(t *testing.T) {
 	if p := s.Partitions.Get(5); p == nil || p.Log != 8 || s.Partitions.Get(1) != nil || s.Epoch(1) != nil {
 		t.Errorf("partition 5 is %+v", p)
 	}
-	if d := s.Document(snapshots.EpochMetadata); d == nil || d.Key() != "pp_epoch_0" {
+	if d := s.Document(documents.EpochMetadata); d == nil || d.Key() != "pp_epoch_0" {
 		t.Errorf("the first epoch is %+v", d)
 	}
 }
@@ -149,9 +150,9 @@ func TestSourcesHash(t *testing.T) {
 			t.Error("an offset beyond the end can be opened")
 		}
 	}
-	for _, open := range []func(s *snapshots.Source) error{
-		func(s *snapshots.Source) error { _, err := s.SHA256(); return err },
-		func(s *snapshots.Source) error { _, err := s.Lines([]snapshots.Position{{Offset: 1}}); return err },
+	for _, open := range []func(s *text.Source) error{
+		func(s *text.Source) error { _, err := s.SHA256(); return err },
+		func(s *text.Source) error { _, err := s.Lines([]text.Position{{Offset: 1}}); return err },
 	} {
 		if err := open(text.NewSource(fstest.MapFS{}, "gone.json")); err == nil || err.Error() != "gone.json: file does not exist" {
 			t.Errorf("a missing file gives %v", err)
@@ -161,7 +162,7 @@ func TestSourcesHash(t *testing.T) {
 
 // Same looks at what is said, not at how.
 func TestSameDocuments(t *testing.T) {
-	document := func(text string) *snapshots.Document {
+	document := func(text string) *documents.Document {
 		s, err := read(map[string]string{"x": text})
 		if err != nil {
 			t.Fatal(err)
@@ -217,11 +218,11 @@ func TestMostPartitions(t *testing.T) {
 		}
 		start := time.Now()
 		s, err := read(map[string]string{"p": table, "e": epochs.String()})
-		if err != nil || len(s.Epochs) != c.Logs || !s.Captured(snapshots.EpochMetadata) || len(s.Rivals) > 0 {
+		if err != nil || len(s.Epochs) != c.Logs || !s.Captured(documents.EpochMetadata) || len(s.Rivals) > 0 {
 			t.Errorf("%d epochs, %v", len(s.Epochs), err)
 		}
 		s, err = read(map[string]string{"p": table, "e": string(c.Epoch(7))})
-		if err != nil || len(s.Gaps) != 4 || s.Captured(snapshots.EpochMetadata) {
+		if err != nil || len(s.Gaps) != 4 || s.Captured(documents.EpochMetadata) {
 			t.Errorf("%d gaps, %v", len(s.Gaps), err)
 		}
 		return time.Since(start)

@@ -10,6 +10,7 @@ import (
 
 	"restate-lint/internal/testing/testdump"
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 )
 
 const capturedOutage = "../testdata/captures/faults-1.8.1/9-n3-n5-dead"
@@ -91,7 +92,7 @@ func TestSamplesStandInForTables(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.Live.Node(3).State != snapshots.Dead || s.Live.Node(1).State != snapshots.Alive || len(s.Live.Processors) == 0 || s.Live.View(snapshots.NodesConfig) != nil {
+	if s.Live.Node(3).State != snapshots.Dead || s.Live.Node(1).State != snapshots.Alive || len(s.Live.Processors) == 0 || s.Live.View(documents.NodesConfig) != nil {
 		t.Error(dumpLive(t, s, true))
 	}
 }

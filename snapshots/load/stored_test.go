@@ -16,6 +16,7 @@ import (
 	"testing/fstest"
 
 	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/stores"
 )
 
@@ -109,7 +110,7 @@ func TestStoresHoldWhatWasCaptured(t *testing.T) {
 					t.Fatalf("%d documents of %d, gaps %v, oddities %v, rivals %v", len(s.Documents), len(want), s.Gaps, s.Oddities, s.Rivals)
 				}
 				for _, d := range s.Documents {
-					if string(d.Source.Name) != c.prefix+"#"+d.Key() || !d.Complete || d.Source.Secret != (d.Kind == snapshots.SchemaRegistry) {
+					if string(d.Source.Name) != c.prefix+"#"+d.Key() || !d.Complete || d.Source.Secret != (d.Kind == documents.SchemaRegistry) {
 						t.Errorf("%+v of %+v", d, d.Source)
 					}
 					for _, from := range []int64{0, d.Source.Size / 3} {
@@ -287,7 +288,7 @@ func TestHalfAValue(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := s.Document(snapshots.NodesConfig)
+	d := s.Document(documents.NodesConfig)
 	if d == nil || d.Complete || d.Version != 8 || s.ClusterName() != "fmtcluster" || !slices.ContainsFunc(gapsOf(s), func(gap string) bool { return strings.Contains(gap, "not UTF-8") }) {
 		t.Errorf("%+v, gaps %q", d, gapsOf(s))
 	}
@@ -304,7 +305,7 @@ func TestValuesInFilesOfTheirOwn(t *testing.T) {
 	if err != nil || len(s.Documents) != 8 || len(s.Gaps) > 0 || len(s.Stores) != 1 || s.Stores[0].Format == "" {
 		t.Fatalf("%v: %d documents, gaps %v, %+v", err, len(s.Documents), s.Gaps, s.Stores)
 	}
-	if got := s.Document(snapshots.NodesConfig).Source.Name; got != "raw/etcd_nodes_config.bin" {
+	if got := s.Document(documents.NodesConfig).Source.Name; got != "raw/etcd_nodes_config.bin" {
 		t.Errorf("the source is %s", got)
 	}
 }

@@ -3,7 +3,7 @@ package load
 import (
 	"errors"
 
-	"restate-lint/snapshots"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/internal/storescan"
 	"restate-lint/snapshots/text"
 )
@@ -51,7 +51,7 @@ func (c Capture) Texts() (texts []Text, stores int, err error) {
 	}
 	for _, d := range s.Documents {
 		name := string(d.Source.Name)
-		if d.Kind == snapshots.LogStore { // the description has it
+		if d.Kind == documents.LogStore { // the description has it
 			continue
 		} else if s.StoreOf(d.Source) != nil {
 			name = metadataFolder + "/" + d.Key() + ".json"

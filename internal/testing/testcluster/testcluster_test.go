@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"restate-lint/internal/testing/testcluster"
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/load"
 )
 
@@ -76,7 +76,7 @@ func TestReadsAsMadeUp(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if len(s.Oddities) > 0 || len(s.Gaps) != 1 || s.Gaps[0].Kind != snapshots.SchemaRegistry {
+		if len(s.Oddities) > 0 || len(s.Gaps) != 1 || s.Gaps[0].Kind != documents.SchemaRegistry {
 			t.Errorf("%+v: oddities %v, gaps %v", c, s.Oddities, s.Gaps)
 		}
 		var next uint64
@@ -102,7 +102,7 @@ func TestReadsAsMadeUp(t *testing.T) {
 				}
 			}
 		}
-		if !s.Captured(snapshots.BifrostConfig) {
+		if !s.Captured(documents.BifrostConfig) {
 			t.Errorf("gaps %v", s.Gaps)
 		}
 		if references[cluster.Unknown] != c.Unknown || (references[cluster.Removed] > 0) != (c.Removed > 0) {

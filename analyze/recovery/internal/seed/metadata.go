@@ -13,6 +13,7 @@ import (
 
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/stores/datadir"
 )
 
@@ -49,7 +50,7 @@ type Partition struct {
 // Begin returns the documents of partitions and their logs. Only the given nodes have something of them: an empty one has no say about older records.
 func Begin(partitions []Partition, servers, workers Group) []Document {
 	var table, logs []any
-	var documents []Document
+	var docs []Document
 	for _, p := range partitions {
 		table = append(table, []any{p.ID, map[string]any{"key_range": map[string]any{"start": p.Start, "end": p.End}, "cf_name": nil, "db_name": nil, "log_id": p.Log}})
 		var chain []any
@@ -67,18 +68,18 @@ func Begin(partitions []Partition, servers, workers Group) []Document {
 		if len(p.Workers) == 0 {
 			p.Workers = workers.Nodes
 		}
-		documents = append(documents, document(fmt.Sprint("pp_epoch_", p.ID), p.Known.Version, map[string]any{
+		docs = append(docs, document(fmt.Sprint("pp_epoch_", p.ID), p.Known.Version, map[string]any{
 			"epoch": p.Known.Epoch, "leader_metadata": nil, "next": nil,
 			"current": map[string]any{
 				"version": p.Known.Replicas + 1, "replica_set": numbers(p.Workers), "replication": workers.Replication.String(), "context": struct{}{}, "modified_at": 1,
 			},
 		}))
 	}
-	return append(documents,
-		document(string(snapshots.BifrostConfig), 0, map[string]any{"logs": logs, "modified_at": nil, "config": map[string]any{
+	return append(docs,
+		document(string(documents.BifrostConfig), 0, map[string]any{"logs": logs, "modified_at": nil, "config": map[string]any{
 			"default_provider": map[string]any{"replicated": map[string]any{"replication_property": servers.Replication.String(), "target_nodeset_size": servers.Size}},
 		}}),
-		document(string(snapshots.PartitionTable), 0, map[string]any{
+		document(string(documents.PartitionTable), 0, map[string]any{
 			"num_partitions": len(partitions), "partitions": table, "replication": map[string]any{"limit": workers.Replication.String()},
 		}))
 }
