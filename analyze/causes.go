@@ -112,7 +112,7 @@ func explain(e *sim.Evidence, findings []lint.Finding) {
 
 // things are those of one kind that a finding is about.
 func things(now sim.Scenarios, f *lint.Finding, what causeLink) (list []any) {
-	s, subject := now[0].Snapshot, &f.Subject
+	s, subject := now[0].Evidence().Snapshot, &f.Subject
 	log := subject.Log
 	if subject.Partition != nil && s.Partitions.Get(*subject.Partition) != nil {
 		log = &s.Partitions.Get(*subject.Partition).Log

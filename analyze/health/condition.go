@@ -132,7 +132,7 @@ func (c *Status) ToleratesNodeFailure() bool { return c.spare }
 // nothing.
 func (c *Status) MayMissStore() bool {
 	return c.evidence != nil && c.Metadata.Members == 0 &&
-		slices.ContainsFunc(c.evidence.Nodes, func(n sim.Node) bool { return !c.IsSilent(n.ID) && !c.evidence.Manifest.AskedStore(n.ID) })
+		slices.ContainsFunc(c.evidence.NodeStates, func(n sim.Node) bool { return !c.IsSilent(n.ID) && !c.evidence.Snapshot.Manifest.AskedStore(n.ID) })
 }
 
 // Unwitnessed are the living nodes between which a cut of the network leaves no trace: only nodes with the role admin tell whom they reach. There are at
@@ -141,7 +141,7 @@ func (c *Status) Unwitnessed() (ids []cluster.NodeID) {
 	if c.evidence == nil {
 		return nil
 	}
-	for _, node := range c.evidence.Nodes {
+	for _, node := range c.evidence.NodeStates {
 		if len(node.Roles) > 0 && !node.Has(cluster.RoleAdmin) && !c.IsSilent(node.ID) {
 			ids = append(ids, node.ID)
 		}

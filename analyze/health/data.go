@@ -13,15 +13,15 @@ import (
 func (j *assessor) data() {
 	l, c := &j.losses, j.now
 	c.Data, l.nodes = Safe, make(nodeSet)
-	l.emptied, l.away = j.WipedLogServers()
-	if len(l.away)+len(j.absent()) > 0 || !j.Captured(documents.NodesConfig) || !j.Captured(documents.BifrostConfig) {
+	l.emptied, l.away = j.snapshot.WipedLogServers()
+	if len(l.away)+len(j.absent()) > 0 || !j.snapshot.Captured(documents.NodesConfig) || !j.snapshot.Captured(documents.BifrostConfig) {
 		c.worsen(UndecidedData)
 	}
 	unreadable := func(log *snapshots.Log) bool {
 		return slices.ContainsFunc(log.Segments, func(s snapshots.Segment) bool { return s.Undecodable() })
 	}
-	for log := range j.Snapshot.Logs.All() {
-		if used := j.EffectiveMetadata().Logs.Get(log.ID); used != nil && unreadable(log) {
+	for log := range j.snapshot.Logs.All() {
+		if used := j.snapshot.EffectiveMetadata().Logs.Get(log.ID); used != nil && unreadable(log) {
 			log = used
 		}
 		if unreadable(log) {
@@ -29,8 +29,8 @@ func (j *assessor) data() {
 		}
 		j.copies(log)
 	}
-	for _, partition := range j.Partitions {
-		switch j.SnapshotCoversTrimPoint(&partition) {
+	for _, partition := range j.evidence.EffectivePartitions {
+		switch j.evidence.SnapshotCoversTrimPoint(&partition) {
 		case sim.No:
 			c.SnapshotCoverage.Missing = append(c.SnapshotCoverage.Missing, partition.ID)
 			c.worsen(AtRisk)
@@ -38,7 +38,7 @@ func (j *assessor) data() {
 			c.SnapshotCoverage.Unknown = append(c.SnapshotCoverage.Unknown, partition.ID)
 			c.worsen(UndecidedData)
 		}
-		if slices.ContainsFunc(j.Live.ProcessorsOf(partition.ID), func(p snapshots.ProcessorStatus) bool { return p.Broken == "ahead_of_log" }) {
+		if slices.ContainsFunc(j.snapshot.Live.ProcessorsOf(partition.ID), func(p snapshots.ProcessorStatus) bool { return p.Broken == "ahead_of_log" }) {
 			c.worsen(AtRisk) // it has records that its log has lost
 		}
 	}
@@ -53,7 +53,7 @@ func (c *Status) worsen(to Data) {
 // copies judges the copies of the records that a log still has.
 func (j *assessor) copies(log *snapshots.Log) {
 	l, c := &j.losses, j.now
-	trimmed, endless := j.TrimPoint(log.ID), false
+	trimmed, endless := j.evidence.TrimPoint(log.ID), false
 	for i, segment := range log.Segments {
 		end := cluster.MaxLSN
 		if i+1 < len(log.Segments) {
@@ -85,7 +85,7 @@ func (j *assessor) copies(log *snapshots.Log) {
 		if gone == 0 {
 			continue
 		}
-		if checker := j.Checker(segment.Placement); checker != nil && !c.blocked {
+		if checker := j.evidence.Checker(segment.Placement); checker != nil && !c.blocked {
 			c.blocked = !checker.WriteQuorum(func(m cluster.Member) bool { return j.hasCopies(m.Node) }) // a node that is down can return
 		}
 		c.worsen(AtRisk)
@@ -97,12 +97,12 @@ func (j *assessor) copies(log *snapshots.Log) {
 
 // hasCopies is false for a node whose copies are gone, or count for nobody. A node that never existed lost none.
 func (j *assessor) hasCopies(id cluster.NodeID) bool {
-	member := j.Snapshot.Nodes.Member(id)
+	member := j.snapshot.Nodes.Member(id)
 	return member.Class == cluster.Unknown || !member.Lost()
 }
 
 // unapplied reports whether nodes run the partition of a log, and none of them has applied a record from an LSN on.
 func (j *assessor) unapplied(log cluster.LogID, from cluster.LSN) bool {
-	said := j.Live.ProcessorsOf(j.PartitionOfLog(log))
+	said := j.snapshot.Live.ProcessorsOf(j.evidence.PartitionOfLog(log))
 	return len(said) > 0 && !slices.ContainsFunc(said, func(p snapshots.ProcessorStatus) bool { return p.LastAppliedLSN >= from })
 }

@@ -32,12 +32,12 @@ const (
 // FreshStarts says whether every partition could be rebuilt if only the partition stores of the workers were lost.
 func FreshStarts(e *sim.Evidence) []Bootstrap {
 	list := []Bootstrap{}
-	if e.Snapshot.Nodes == nil || e.ClusterMismatch() != nil {
+	if e.Snapshot.Nodes == nil || e.Snapshot.ClusterMismatch() != nil {
 		return list
 	}
 	now := e.Scenarios()
-	for i := range e.Partitions {
-		partition := &e.Partitions[i]
+	for i := range e.EffectivePartitions {
+		partition := &e.EffectivePartitions[i]
 		from, why := start(e, now, partition)
 		i := slices.IndexFunc(list, func(other Bootstrap) bool { return other.From == from && other.Why.Same(why) })
 		if i < 0 {
@@ -50,17 +50,17 @@ func FreshStarts(e *sim.Evidence) []Bootstrap {
 }
 
 func start(e *sim.Evidence, now sim.Scenarios, partition *snapshots.Partition) (from Source, why Message) {
-	latest, leader := e.Repository.Get(partition.ID), e.Leading(partition.ID)
+	latest, leader := e.Snapshot.Repository.Get(partition.ID), e.Leading(partition.ID)
 	if latest != nil { // Restate looks for a snapshot first, even if the log has everything
-		if flaw := e.Flaw(latest); flaw != "" {
+		if flaw := e.Snapshot.Flaw(latest); flaw != "" {
 			return FromNothing, Say("the newest snapshot {}", flaw)
 		}
 	}
-	at, known := e.Place(partition.ID), e.Captured(documents.SnapshotRepository)
-	log := e.EffectiveMetadata().Logs.Get(partition.Log)
+	at, known := e.Place(partition.ID), e.Snapshot.Captured(documents.SnapshotRepository)
+	log := e.Snapshot.EffectiveMetadata().Logs.Get(partition.Log)
 	overdue, _ := e.Overdue(partition.ID)
 	switch covered := e.SnapshotCoversTrimPoint(partition); {
-	case covered == sim.No && known && !e.Repository.Holds(partition.ID):
+	case covered == sim.No && known && !e.Snapshot.Repository.Holds(partition.ID):
 		return FromNothing, Say("the log was trimmed, and there is no snapshot")
 	case covered == sim.No:
 		return FromNothing, Say("the log was trimmed further than the newest snapshot reaches")
@@ -72,9 +72,9 @@ func start(e *sim.Evidence, now sim.Scenarios, partition *snapshots.Partition) (
 		return FromNothing, Say("nodes that are down have the only copies of some records")
 	case covered == sim.Unknown:
 		return FromUndecidable, Say("the capture does not show the newest snapshot (restate-lint capture --snapshots BUCKET does)")
-	case e.TrimPoint(partition.Log) > 0 || e.Repository.Holds(partition.ID) || !known && leader != nil && leader.ArchivedLSN > 0:
+	case e.TrimPoint(partition.Log) > 0 || e.Snapshot.Repository.Holds(partition.ID) || !known && leader != nil && leader.ArchivedLSN > 0:
 		return FromSnapshot, nil
-	case log == nil || e.Live.TrimPoint(log).Worker == nil:
+	case log == nil || e.Snapshot.Live.TrimPoint(log).Worker == nil:
 		return FromUndecidable, Say("the capture does not show how far the log was trimmed")
 	}
 	return FromLog, nil

@@ -12,7 +12,7 @@ import (
 
 // say adds a statement to the headline. The most important one comes first.
 func (c *Status) say(row Template, about Args) {
-	c.Headline = append(c.Headline, about.say(row, c.evidence.EffectiveMetadata().Nodes)...)
+	c.Headline = append(c.Headline, about.say(row, c.evidence.Snapshot.EffectiveMetadata().Nodes)...)
 }
 
 // sayOf says something of nodes, if there are any.
@@ -25,7 +25,7 @@ func (c *Status) sayOf(nodes []cluster.NodeID, row Template) {
 // headline says what does not work, what is wrong with nodes, what the next failure would do, and what is wrong with the data.
 func (j *assessor) headline() {
 	if j.now.SelfProvisioned() {
-		j.now.say("{nodes} made a cluster of its own: no other node joined it.", Nodes(j.Nodes[0].ID))
+		j.now.say("{nodes} made a cluster of its own: no other node joined it.", Nodes(j.evidence.NodeStates[0].ID))
 	}
 	j.now.say(j.trouble())
 	for _, kind := range j.unreadable() {
@@ -37,7 +37,7 @@ func (j *assessor) headline() {
 	}
 	j.aboutWeak()
 	j.now.sayOf(j.starting(), "{nodes} {is|are} still starting.")
-	j.now.sayOf(slices.DeleteFunc(distinct(j.Observations.Members()), func(id cluster.NodeID) bool { return j.Cluster.Class(id) != cluster.Removed }),
+	j.now.sayOf(slices.DeleteFunc(distinct(j.snapshot.Observations.Members()), func(id cluster.NodeID) bool { return j.evidence.EffectiveNodes.Class(id) != cluster.Removed }),
 		"{nodes} {was|were} removed, and still {counts|count} in the metadata store.")
 	j.now.sayOf(j.cutSequencers(), "{nodes} {does|do} not reach enough log servers.")
 	if j.now.Service == Degraded || j.now.Service == Working && !j.onDisk() {
@@ -80,7 +80,7 @@ func (j *assessor) aboutSilent() {
 	var nodes [len(silences)][]cluster.NodeID
 	for _, id := range j.missed() {
 		is := dead
-		switch node := j.Node(id); {
+		switch node := j.evidence.Node(id); {
 		case j.now.IsWeak(id): // said below
 			continue
 		case node.Storage == cluster.StorageDataLoss:
@@ -110,7 +110,7 @@ func (j *assessor) aboutWeak() {
 		if len(nodes) == 0 {
 			continue
 		}
-		first, ends := j.Node(nodes[0]), j.otherEnds(nodes[0])
+		first, ends := j.evidence.Node(nodes[0]), j.otherEnds(nodes[0])
 		link := known.fault == Unreached && len(ends) == 1
 		switch {
 		case known.fault == CutOff:
@@ -129,7 +129,7 @@ func (j *assessor) aboutWeak() {
 
 // aboutReserve says what the next failure would do.
 func (j *assessor) aboutReserve() {
-	critical, single := j.now.critical(), len(j.Nodes) == 1
+	critical, single := j.now.critical(), len(j.evidence.NodeStates) == 1
 	members := j.nodes(func(n *sim.Node) bool { return n.IsMetadataMember() })
 	if !single && len(members) == 1 && j.now.IsCritical(members[0]) {
 		j.now.sayOf(members, "{nodes} is the only metadata server.")
@@ -163,7 +163,7 @@ func (j *assessor) aboutSpare() {
 	switch {
 	case j.now.Data == AtRisk || j.now.Data == Lost || len(j.unreadable()) > 0 || j.no((*sim.Scenario).CanPlaceSegment):
 		return
-	case j.unplaced, j.now.Basis == Observed && (j.Live == nil || len(j.Live.Processors) == 0):
+	case j.unplaced, j.now.Basis == Observed && (j.snapshot.Live == nil || len(j.snapshot.Live.Processors) == 0):
 		j.now.say(unseen, Args{})
 		return
 	case len(j.losses.away) > 0:
@@ -193,7 +193,7 @@ const unseen = "The capture does not show how the partitions are."
 func (j *assessor) neededZone() string {
 	zones := make(map[cluster.Location][]cluster.NodeID)
 	for _, id := range j.living(every) {
-		if zone, located := j.Node(id).Location.Domain(cluster.ZoneScope); located {
+		if zone, located := j.evidence.Node(id).Location.Domain(cluster.ZoneScope); located {
 			zones[zone] = append(zones[zone], id)
 		}
 	}
@@ -218,20 +218,20 @@ func (j *assessor) trouble() (says Template, about Args) {
 	all := func(are func(cluster.PartitionID) bool) bool {
 		return stopped.Count > 0 && !slices.ContainsFunc(partitions.Stopped, func(id cluster.PartitionID) bool { return !are(id) })
 	}
-	unasked := j.now.Metadata.State == Stopped && j.Manifest.MetadataStoreUnresponsive() && j.now.Metadata.Members == 0
+	unasked := j.now.Metadata.State == Stopped && j.snapshot.Manifest.MetadataStoreUnresponsive() && j.now.Metadata.Members == 0
 	switch {
 	case j.now.Basis == SingleObserver:
 		return j.troubleHere()
 	case len(logs.Stopped) > 0 && len(logs.Stopped) >= stopped.Count:
 		j.aboutLogs()
-	case stopped.Count > 0 && !j.ReadsSchema(j.Release()):
-		stopped.Text = j.Release().String()
+	case stopped.Count > 0 && !j.snapshot.ReadsSchema(j.evidence.Release()):
+		stopped.Text = j.evidence.Release().String()
 		return "{count} of {total} partitions cannot answer: Restate {} cannot read the service registry.", stopped
 	case stopped.Count > 0 && j.no((*sim.Scenario).HasIngress) && len(j.living(every)) > 0:
 		says = "No request comes in: no node that accepts them is up."
 	case all(j.frozen):
 		return "{count} of {total} partitions cannot answer: leader election is frozen.", stopped
-	case j.foreignSnapshots() && all(func(id cluster.PartitionID) bool { return j.Place(id).CannotStart }):
+	case j.foreignSnapshots() && all(func(id cluster.PartitionID) bool { return j.evidence.Place(id).CannotStart }):
 		return "{count} of {total} partitions cannot answer: the snapshots belong to another cluster.", stopped
 	case stopped.Count > 0:
 		return "{count} of {total} partitions cannot answer.", stopped
@@ -282,7 +282,7 @@ func (j *assessor) aboutLogs() {
 		j.now.say("{count} of {total} logs cannot be written.", Args{Count: len(logs.Stopped), Total: logs.Total})
 	}
 	if j.no((*sim.Scenario).CanPlaceSegment) && len(j.missed()) == 0 {
-		servers, copies := j.living((*snapshots.Node).IsNodesetCandidate), j.Snapshot.Logs.DefaultProvider.Replication.Copies()
+		servers, copies := j.living((*snapshots.Node).IsNodesetCandidate), j.snapshot.Logs.DefaultProvider.Replication.Copies()
 		if copies > len(servers) {
 			j.now.say("Replication needs {total} nodes, there {is|are} {count}.", Args{Nodes: servers, Count: len(servers), Total: copies})
 		}

@@ -17,10 +17,11 @@ func every(*snapshots.Node) bool { return true }
 
 // A assessor finds out how a cluster is: it asks the worlds, which know each node and each way between two.
 type assessor struct {
-	*sim.Evidence
-	now    *Status
-	worlds sim.Scenarios
-	losses losses
+	snapshot *snapshots.Snapshot
+	evidence *sim.Evidence
+	now      *Status
+	worlds   sim.Scenarios
+	losses   losses
 	// silent are the nodes that do not answer. Besides those that the capture shows as down, the caller may have named some.
 	silent nodeSet
 	named  bool // the caller did
@@ -61,15 +62,15 @@ func (j *assessor) without(id cluster.NodeID) sim.Scenarios {
 
 // up reports whether a node runs for sure, and stays up.
 func (j *assessor) up(id cluster.NodeID) bool {
-	node := j.Node(id)
+	node := j.evidence.Node(id)
 	return node != nil && !j.silent[id] && !node.CrashLooping
 }
 
 // nodes are those that belong to the cluster, and of which something holds.
 func (j *assessor) nodes(holds func(*sim.Node) bool) (ids []cluster.NodeID) {
-	for i := range j.Nodes {
-		if holds(&j.Nodes[i]) {
-			ids = append(ids, j.Nodes[i].ID)
+	for i := range j.evidence.NodeStates {
+		if holds(&j.evidence.NodeStates[i]) {
+			ids = append(ids, j.evidence.NodeStates[i].ID)
 		}
 	}
 	return ids
@@ -77,7 +78,7 @@ func (j *assessor) nodes(holds func(*sim.Node) bool) (ids []cluster.NodeID) {
 
 // logs are those in use of which something holds, in ascending order.
 func (j *assessor) logs(holds func(cluster.LogID) bool) (ids []cluster.LogID) {
-	for log := range j.EffectiveMetadata().Logs.All() {
+	for log := range j.snapshot.EffectiveMetadata().Logs.All() {
 		if holds(log.ID) {
 			ids = append(ids, log.ID)
 		}
@@ -101,7 +102,7 @@ func (j *assessor) downOrImpaired(id cluster.NodeID) bool { return !j.up(id) || 
 func (j *assessor) misses(id cluster.NodeID) []cluster.NodeID {
 	for _, group := range j.groups {
 		if slices.Contains(group, id) {
-			return those(j.Misses(id), func(other cluster.NodeID) bool { return slices.Contains(group, other) })
+			return those(j.evidence.Misses(id), func(other cluster.NodeID) bool { return slices.Contains(group, other) })
 		}
 	}
 	return nil
@@ -110,8 +111,8 @@ func (j *assessor) misses(id cluster.NodeID) []cluster.NodeID {
 // otherEnds are the nodes that one misses. If only restatectl missed it, that is the node beside which it ran.
 func (j *assessor) otherEnds(id cluster.NodeID) []cluster.NodeID {
 	ends := j.misses(id)
-	if len(ends) == 0 && j.Node(id).Flaky && j.Manifest != nil && j.Manifest.Node != 0 {
-		return []cluster.NodeID{j.Manifest.Node}
+	if len(ends) == 0 && j.evidence.Node(id).Flaky && j.snapshot.Manifest != nil && j.snapshot.Manifest.Node != 0 {
+		return []cluster.NodeID{j.snapshot.Manifest.Node}
 	}
 	return ends
 }
@@ -150,26 +151,26 @@ func (j *assessor) parts() {
 	}
 	writers := j.living((*snapshots.Node).IsNodesetCandidate)
 	nodeset := func(id cluster.LogID) []cluster.NodeID {
-		if placement := j.Tail(id).Placement; placement != nil {
+		if placement := j.evidence.Tail(id).Placement; placement != nil {
 			return placement.Nodeset[:min(len(placement.Nodeset), cluster.MaxNodesetSize)]
 		}
 		return writers // one of them may be needed for a new segment
 	}
 	// If all is known but whether a partition could start anew, nobody should count on that.
 	sure := j.worlds.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.Unknown && j.worlds.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Unknown
-	for log := range j.EffectiveMetadata().Logs.All() {
+	for log := range j.snapshot.EffectiveMetadata().Logs.All() {
 		asks := func(w *sim.Scenario) sim.Tristate { return w.LogWritable(log.ID) }
-		j.now.Logs.add(log.ID, j.state(j.PartitionOfLog(log.ID), sure, asks, central, nodeset(log.ID)))
+		j.now.Logs.add(log.ID, j.state(j.evidence.PartitionOfLog(log.ID), sure, asks, central, nodeset(log.ID)))
 	}
 	cut := j.cutSequencers()
-	for i := range j.Partitions {
-		partition := &j.Partitions[i]
-		at := j.Place(partition.ID)
+	for i := range j.evidence.EffectivePartitions {
+		partition := &j.evidence.EffectivePartitions[i]
+		at := j.evidence.Place(partition.ID)
 		j.unplaced = j.unplaced || !at.Known
 		asks := func(w *sim.Scenario) sim.Tristate { return w.PartitionAvailable(partition.ID) }
 		needed := [][]cluster.NodeID{central, nodeset(partition.Log), at.Replicas, {at.Leader}}
 		if !slices.ContainsFunc(at.Replicas, j.up) { // it reads its old records again
-			needed = append(needed, j.Sources(partition))
+			needed = append(needed, j.evidence.Sources(partition))
 		}
 		state := j.state(partition.ID, sure && at.Known, asks, needed...)
 		if state != Stopped && slices.ContainsFunc(at.Replicas, func(id cluster.NodeID) bool { return slices.Contains(cut, id) }) {
@@ -187,7 +188,7 @@ func (j *assessor) state(of cluster.PartitionID, sure bool, asks question, nodes
 	state := states[j.worlds.Unanimous(asks)]
 	for _, id := range slices.Concat(nodes...) {
 		j.asked++
-		if j.asked > mostAsked || len(j.lost)*len(j.Nodes) > mostAsked || state == Stopped || state == Undecided {
+		if j.asked > mostAsked || len(j.lost)*len(j.evidence.NodeStates) > mostAsked || state == Stopped || state == Undecided {
 			break
 		}
 		if !j.up(id) {
@@ -242,8 +243,8 @@ func (j *assessor) stops(ws sim.Scenarios) (logs []cluster.LogID, partitions []c
 	logs = j.logs(func(id cluster.LogID) bool {
 		return ws.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.LogWritable(id) }) == sim.No
 	})
-	for i := range j.Partitions {
-		id := j.Partitions[i].ID
+	for i := range j.evidence.EffectivePartitions {
+		id := j.evidence.EffectivePartitions[i].ID
 		if ws.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.PartitionAvailable(id) }) == sim.No {
 			partitions = append(partitions, id)
 		}
@@ -262,13 +263,13 @@ func (j *assessor) fails(ws sim.Scenarios) bool {
 
 // oneSided reports whether the nodes that answer see an outage, and silent ones may run behind a cut. Nobody can tell then how the cluster is.
 func (j *assessor) oneSided() bool {
-	away := slices.ContainsFunc(j.Nodes, func(n sim.Node) bool { return n.Runs == sim.Unknown })
+	away := slices.ContainsFunc(j.evidence.NodeStates, func(n sim.Node) bool { return n.Runs == sim.Unknown })
 	return away && !j.fails(j.worlds) && j.fails(j.worlds[:1])
 }
 
 // sealed are the logs whose next write has to open a new segment, in ascending order.
 func (j *assessor) sealed() []cluster.LogID {
-	return j.logs(func(id cluster.LogID) bool { return j.Tail(id).Kind == snapshots.SealMarker })
+	return j.logs(func(id cluster.LogID) bool { return j.evidence.Tail(id).Kind == snapshots.SealMarker })
 }
 
 // missed are the silent nodes that the cluster still counts on: not those that were drained and are about to be removed.
@@ -300,21 +301,21 @@ func (j *assessor) serve() Service {
 
 // unanswered reports whether a silent node may run: behind a cut, or nobody called it dead, or nobody tried to connect.
 func (j *assessor) unanswered(node *sim.Node) bool {
-	quiet := j.Live.Node(node.ID) == nil || node.FailureReason == snapshots.Throttled && j.renamed(node.Node) == nil
+	quiet := j.snapshot.Live.Node(node.ID) == nil || node.FailureReason == snapshots.Throttled && j.renamed(node.Node) == nil
 	return node.Runs == sim.Unknown || node.Runs == sim.No && quiet
 }
 
 // unready are the living nodes whose copies of partitions do not get ready, and the partitions that miss them.
 func (j *assessor) unready() (nodes []cluster.NodeID, partitions []cluster.PartitionID) {
-	if !j.ReadsSchema(j.Release()) {
+	if !j.snapshot.ReadsSchema(j.evidence.Release()) {
 		return nil, nil // no copy starts, with a snapshot or without
 	}
-	for i := range j.Partitions {
-		partition := &j.Partitions[i]
-		if state := j.now.Partitions.State(partition.ID); state != NoRedundancy && state != Stopped || j.TrimPoint(partition.Log) == 0 {
+	for i := range j.evidence.EffectivePartitions {
+		partition := &j.evidence.EffectivePartitions[i]
+		if state := j.now.Partitions.State(partition.ID); state != NoRedundancy && state != Stopped || j.evidence.TrimPoint(partition.Log) == 0 {
 			continue
 		}
-		late := slices.DeleteFunc(slices.Clone(j.Place(partition.ID).Late), j.downOrImpaired)
+		late := slices.DeleteFunc(slices.Clone(j.evidence.Place(partition.ID).Late), j.downOrImpaired)
 		if len(late) > 0 {
 			nodes, partitions = append(nodes, late...), append(partitions, partition.ID)
 		}
@@ -324,10 +325,10 @@ func (j *assessor) unready() (nodes []cluster.NodeID, partitions []cluster.Parti
 
 // absent are the log servers whose disks are missing among captured data directories. Nobody can tell what they hold.
 func (j *assessor) absent() []cluster.NodeID {
-	if len(j.Markers) == 0 || j.Observed || j.Live != nil && len(j.Live.Nodes) > 0 {
+	if len(j.snapshot.Markers) == 0 || j.evidence.Observed || j.snapshot.Live != nil && len(j.snapshot.Live.Nodes) > 0 {
 		return nil
 	}
-	disks := those(j.Stores, func(s *stores.Store) bool { return s.Kind == stores.LogServer })
+	disks := those(j.snapshot.Stores, func(s *stores.Store) bool { return s.Kind == stores.LogServer })
 	servers := j.nodes(func(n *sim.Node) bool {
 		return n.Storage == cluster.StorageReadWrite || n.Storage == cluster.StorageReadOnly
 	})
@@ -335,8 +336,8 @@ func (j *assessor) absent() []cluster.NodeID {
 		return nil
 	}
 	there := make(nodeSet)
-	if j.Live != nil {
-		for _, loglet := range j.Live.Loglets {
+	if j.snapshot.Live != nil {
+		for _, loglet := range j.snapshot.Live.Loglets {
 			there[loglet.Node.ID] = true
 		}
 	}
@@ -350,12 +351,12 @@ func (j *assessor) starting() []cluster.NodeID {
 
 // unreadable are the documents in the metadata store that no server can read.
 func (j *assessor) unreadable() []documents.Kind {
-	return those([]documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}, j.Unreadable)
+	return those([]documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}, j.snapshot.Unreadable)
 }
 
 // onDisk reports whether the capture has databases of servers, and nothing that they said. People copy those when no node answers.
 func (j *assessor) onDisk() bool {
-	return (j.Live == nil || len(j.Live.Nodes) == 0) && slices.ContainsFunc(j.Stores, func(s *stores.Store) bool { return s.Kind == stores.MetadataServer || s.Kind == stores.LogServer })
+	return (j.snapshot.Live == nil || len(j.snapshot.Live.Nodes) == 0) && slices.ContainsFunc(j.snapshot.Stores, func(s *stores.Store) bool { return s.Kind == stores.MetadataServer || s.Kind == stores.LogServer })
 }
 
 // outside are the names of the places for metadata outside the cluster.
@@ -363,7 +364,7 @@ var outside = map[string]string{"etcd": "etcd", "object-store": "an object store
 
 // store names where the metadata is kept outside the cluster; empty where it is not, or that is not known.
 func (j *assessor) store() string {
-	for _, setting := range j.Live.SettingsOf(snapshots.MetadataStore) {
+	for _, setting := range j.snapshot.Live.SettingsOf(snapshots.MetadataStore) {
 		if name, known := outside[setting.Value]; known {
 			return name
 		}
@@ -373,7 +374,7 @@ func (j *assessor) store() string {
 
 // renamed is the node that runs at the address of one that is down, under another name; nil if there is none. It is the same server.
 func (j *assessor) renamed(node *snapshots.Node) *snapshots.Node {
-	same := j.Cluster.Registered(func(n *snapshots.Node) bool {
+	same := j.evidence.EffectiveNodes.Registered(func(n *snapshots.Node) bool {
 		return n.Address != "" && n.Address == node.Address && n.Name != node.Name && j.up(n.ID)
 	})
 	return cmp.Or(same...)
@@ -384,7 +385,7 @@ func (j *assessor) zoneOf(nodes []cluster.NodeID) string {
 	if len(nodes) < 2 {
 		return ""
 	}
-	zone, located := j.Node(nodes[0]).Location.Domain(cluster.ZoneScope)
+	zone, located := j.evidence.Node(nodes[0]).Location.Domain(cluster.ZoneScope)
 	all := j.nodes(func(n *sim.Node) bool {
 		other, _ := n.Location.Domain(cluster.ZoneScope)
 		return other == zone
@@ -399,18 +400,18 @@ func (j *assessor) zoneOf(nodes []cluster.NodeID) string {
 // named: somebody asks what happens without them.
 func (j *assessor) weak(named []cluster.NodeID) {
 	listed := make(nodeSet)
-	for log := range j.EffectiveMetadata().Logs.All() {
-		if placement := j.Tail(log.ID).Placement; placement != nil {
+	for log := range j.snapshot.EffectiveMetadata().Logs.All() {
+		if placement := j.evidence.Tail(log.ID).Placement; placement != nil {
 			for _, id := range placement.Nodeset {
 				listed[id] = true
 			}
 		}
 	}
 	// While the metadata is migrated, all nodes are without their other roles.
-	servers := slices.ContainsFunc(j.Nodes, func(n sim.Node) bool { return n.Has(cluster.RoleLogServer) })
+	servers := slices.ContainsFunc(j.evidence.NodeStates, func(n sim.Node) bool { return n.Has(cluster.RoleLogServer) })
 	shaky := len(j.nodes(func(n *sim.Node) bool { return n.Flaky }))
-	for i := range j.Nodes {
-		node := &j.Nodes[i]
+	for i := range j.evidence.NodeStates {
+		node := &j.evidence.NodeStates[i]
 		fault := Fault("")
 		switch {
 		case slices.Contains(named, node.ID):
@@ -426,11 +427,11 @@ func (j *assessor) weak(named []cluster.NodeID) {
 			}
 		case len(j.misses(node.ID)) > 0:
 			fault = Unreached
-		case j.Live.IsClosed(node.ID):
+		case j.snapshot.Live.IsClosed(node.ID):
 			fault = Closed
 		case listed[node.ID] && servers && len(node.Roles) > 0 && !node.Has(cluster.RoleLogServer) && node.Storage != cluster.StorageDisabled:
 			fault = NoLogServer
-		case node.IsMetadataMember() && j.Observations.Standby(node.ID):
+		case node.IsMetadataMember() && j.snapshot.Observations.Standby(node.ID):
 			fault = NoVote
 		case node.NoStore:
 			fault = NoStore
@@ -470,15 +471,15 @@ func (j *assessor) weakWith(fault Fault) (nodes []cluster.NodeID) {
 
 // waiting are the logs whose sequencers wait before they try again.
 func (j *assessor) waiting() []cluster.LogID {
-	return j.logs(func(id cluster.LogID) bool { return j.Waits(id) && j.now.Basis != SingleObserver })
+	return j.logs(func(id cluster.LogID) bool { return j.evidence.Waits(id) && j.now.Basis != SingleObserver })
 }
 
 // cutSequencers are the nodes whose logs wait though all their log servers are well: the network between them must be cut. A sequencer beside a log server
 // may wait because others were away just now.
 func (j *assessor) cutSequencers() (nodes []cluster.NodeID) {
 	for _, log := range j.waiting() {
-		tail := j.Tail(log)
-		by := j.Node(tail.Sequencer.ID)
+		tail := j.evidence.Tail(log)
+		by := j.evidence.Node(tail.Sequencer.ID)
 		if by != nil && !by.Has(cluster.RoleLogServer) && !slices.ContainsFunc(tail.Placement.Nodeset, j.downOrImpaired) {
 			nodes = append(nodes, by.ID)
 		}
@@ -488,25 +489,25 @@ func (j *assessor) cutSequencers() (nodes []cluster.NodeID) {
 
 // frozen reports whether a partition waits for nothing but a new leader, which nobody may choose.
 func (j *assessor) frozen(id cluster.PartitionID) bool {
-	at := j.Place(id)
+	at := j.evidence.Place(id)
 	return at.Frozen && !j.up(at.Leader) && j.now.Metadata.State != Stopped && slices.ContainsFunc(at.Replicas, j.up)
 }
 
 // foreignSnapshots reports whether a server logged that it found the snapshots of another cluster.
 func (j *assessor) foreignSnapshots() bool {
-	return slices.ContainsFunc(j.UnresolvedErrors, func(t serverlog.Message) bool { return t.Reason == serverlog.ForeignSnapshots })
+	return slices.ContainsFunc(j.snapshot.UnresolvedErrors, func(t serverlog.Message) bool { return t.Reason == serverlog.ForeignSnapshots })
 }
 
 // stray are the other metadata servers that the only node of a cluster was told of. With auto-provision it has made a cluster of its own, and each of the others
 // may have done so, too.
 func (j *assessor) stray() (others []string) {
-	provisions := slices.ContainsFunc(j.Live.SettingsOf("auto-provision"), func(s *snapshots.Setting) bool { return s.Value == "true" })
-	if len(j.Nodes) != 1 || !provisions {
+	provisions := slices.ContainsFunc(j.snapshot.Live.SettingsOf("auto-provision"), func(s *snapshots.Setting) bool { return s.Value == "true" })
+	if len(j.evidence.NodeStates) != 1 || !provisions {
 		return nil
 	}
-	for _, setting := range j.Live.SettingsOf(snapshots.MetadataAddresses) {
+	for _, setting := range j.snapshot.Live.SettingsOf(snapshots.MetadataAddresses) {
 		for _, address := range setting.Texts() {
-			if strings.TrimSuffix(address, "/") != strings.TrimSuffix(string(j.Nodes[0].Address), "/") && askable().MatchString(address) {
+			if strings.TrimSuffix(address, "/") != strings.TrimSuffix(string(j.evidence.NodeStates[0].Address), "/") && askable().MatchString(address) {
 				others = append(others, address)
 			}
 		}

@@ -26,11 +26,11 @@ func From(e *sim.Evidence, silent ...cluster.NodeID) *Status {
 		Unresponsive: []cluster.NodeID{}, Impaired: []WeakNode{}, Metadata: Metadata{State: Undecided}, Logs: newGroup[cluster.LogID](), Partitions: newGroup[cluster.PartitionID](), Steps: []Step{},
 		SnapshotCoverage: Snapshots{[]cluster.PartitionID{}, []cluster.PartitionID{}}, evidence: e,
 	}
-	_, listed := e.Cluster.Unreadable()
+	_, listed := e.EffectiveNodes.Unreadable()
 	switch {
 	case e.Snapshot.Nodes == nil:
 		c.withoutNodes(e.Snapshot)
-	case e.ClusterMismatch() != nil:
+	case e.Snapshot.ClusterMismatch() != nil:
 		c.Headline = Say("The capture has documents of two clusters. It does not show how either of them is.")
 		c.Steps = ActionSet{OneCluster: {}}.Steps(e.Snapshot)
 	case !listed:
@@ -62,9 +62,9 @@ func (c *Status) judge(e *sim.Evidence, silent []cluster.NodeID) {
 	if e.Observed {
 		c.Basis = Observed
 	}
-	j := &assessor{Evidence: e, now: c, worlds: e.Scenarios().Without(silent...), silent: make(nodeSet), lost: make(map[cluster.NodeID]sim.Scenarios)}
-	for i := range e.Nodes {
-		if node := &e.Nodes[i]; node.Runs != sim.Yes || slices.Contains(silent, node.ID) {
+	j := &assessor{snapshot: e.Snapshot, evidence: e, now: c, worlds: e.Scenarios().Without(silent...), silent: make(nodeSet), lost: make(map[cluster.NodeID]sim.Scenarios)}
+	for i := range e.NodeStates {
+		if node := &e.NodeStates[i]; node.Runs != sim.Yes || slices.Contains(silent, node.ID) {
 			j.silent[node.ID], j.named = true, j.named || node.Runs == sim.Yes
 			c.Unresponsive = append(c.Unresponsive, node.ID)
 		}
@@ -77,12 +77,12 @@ func (c *Status) judge(e *sim.Evidence, silent []cluster.NodeID) {
 	}
 	j.weak(silent)
 	j.parts()
-	c.Unseen = e.Observed && c.Partitions.Total > 0 && (e.Live == nil || len(e.Live.Processors) == 0)
+	c.Unseen = e.Observed && c.Partitions.Total > 0 && (e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0)
 	c.needed = slices.DeleteFunc(c.critical(), j.hasToRestart)
 	if living := j.living(every); !j.named && len(living) > 0 && j.oneSided() {
 		c.Basis, c.Witness = SingleObserver, living[0]
-		if e.Manifest != nil && j.up(e.Manifest.Node) {
-			c.Witness = e.Manifest.Node
+		if e.Snapshot.Manifest != nil && j.up(e.Snapshot.Manifest.Node) {
+			c.Witness = e.Snapshot.Manifest.Node
 		}
 	}
 	j.data()
@@ -93,7 +93,7 @@ func (c *Status) judge(e *sim.Evidence, silent []cluster.NodeID) {
 		c.Steps = ActionSet{Start: Nodes(j.nodes(func(*sim.Node) bool { return true })...), SeeBack: {}}.Steps(e.Snapshot)
 	}
 	c.Steps = append(c.Steps, j.steps()...)
-	if c.Service == Working && e.Damaged() {
+	if c.Service == Working && e.Snapshot.Damaged() {
 		c.Service, c.Headline = UndecidedService, Say("A part of the capture cannot be read. What is left shows no outage.")
 	}
 }

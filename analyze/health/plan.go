@@ -42,7 +42,7 @@ type planner struct {
 // steps are what to do, the most urgent first.
 func (j *assessor) steps() []Step {
 	if others := j.now.expected; len(others) > 0 { // anything else would bring the stray cluster to life
-		return ActionSet{AskOthers: {Nodes: j.now.Unresponsive, Text: others[0]}, KeepOne: {}}.Steps(j.Snapshot)
+		return ActionSet{AskOthers: {Nodes: j.now.Unresponsive, Text: others[0]}, KeepOne: {}}.Steps(j.snapshot)
 	}
 	p := &planner{assessor: j, needs: ActionSet{Needed: Nodes(j.now.needed...)}, missed: j.missed()}
 	saved := p.save()
@@ -91,12 +91,12 @@ func (j *assessor) steps() []Step {
 				logs = append(logs, segment.Log())
 			}
 		}
-		p.needs.AddTrim(Trim, p.Snapshot, distinct(logs)...)
+		p.needs.AddTrim(Trim, p.snapshot, distinct(logs)...)
 	}
 	p.needs.Add(SnapshotGap, Partitions(p.now.SnapshotCoverage.Missing...))
-	steps := slices.Concat(saved, p.needs.Steps(p.Snapshot))
+	steps := slices.Concat(saved, p.needs.Steps(p.snapshot))
 	if len(steps) == 0 && p.now.Basis == Observed && len(p.now.Partitions.Undecided) > 0 { // their leaders may be changing just now
-		return ActionSet{SeeLeaders: {}}.Steps(p.Snapshot)
+		return ActionSet{SeeLeaders: {}}.Steps(p.snapshot)
 	}
 	return steps
 }
@@ -108,7 +108,7 @@ func split(ids []cluster.NodeID, want func(cluster.NodeID) bool) (wanted, others
 
 // take removes those of the missed nodes that need something else.
 func (p *planner) take(want func(*snapshots.Node) bool) (taken []cluster.NodeID) {
-	taken, p.missed = split(p.missed, func(id cluster.NodeID) bool { return want(p.Cluster.Get(id)) })
+	taken, p.missed = split(p.missed, func(id cluster.NodeID) bool { return want(p.evidence.EffectiveNodes.Get(id)) })
 	return taken
 }
 
@@ -118,7 +118,7 @@ func (p *planner) mend() {
 	p.now.parted, p.now.link = Args{Nodes: p.weakWith(CutOff), Groups: p.groups}, p.cutLink()
 	for _, weak := range p.now.Impaired {
 		p.needs[weak.Fault.row().mend] = p.now.toMend(weak.Fault, p.weakWith(weak.Fault)...)
-		if found := serverconfig.Placeholder.FindString(string(p.Cluster.Get(weak.Node).Address)); found != "" && weak.Fault == Unreached {
+		if found := serverconfig.Placeholder.FindString(string(p.evidence.EffectiveNodes.Get(weak.Node).Address)); found != "" && weak.Fault == Unreached {
 			p.needs[FillIn] = Args{Nodes: []cluster.NodeID{weak.Node}, Text: serverconfig.ShownPlaceholder(found)}
 			delete(p.needs, Reach)
 		}
@@ -132,7 +132,7 @@ func (p *planner) mend() {
 		delete(p.needs, Rejoin)
 	}
 	p.redirect()
-	if store := p.store(); store != "" && p.now.Metadata.State == Stopped && p.Manifest.MetadataStoreUnresponsive() {
+	if store := p.store(); store != "" && p.now.Metadata.State == Stopped && p.snapshot.Manifest.MetadataStoreUnresponsive() {
 		p.needs[StoreBack] = Args{Text: store}
 	}
 }
@@ -144,7 +144,7 @@ func (p *planner) redirect() {
 	if off := p.weakWith(CutOff); len(off) > 0 && len(accepts) > 0 && !p.fails(p.worlds.Without(off...)) { // the others lead everything
 		p.needs[SendNone] = Nodes(off...)
 	}
-	parted := slices.DeleteFunc(p.weakWith(Unreached), func(id cluster.NodeID) bool { return p.Node(id).Flaky })
+	parted := slices.DeleteFunc(p.weakWith(Unreached), func(id cluster.NodeID) bool { return p.evidence.Node(id).Flaky })
 	if len(accepts) == 0 || len(parted) == 0 {
 		return
 	}
@@ -169,7 +169,7 @@ func (p *planner) takeOut() {
 	}
 	renamed := p.take(func(n *snapshots.Node) bool { runs := p.renamed(n); return runs != nil && runs.ID > n.ID })
 	if len(renamed) > 0 {
-		before := p.Cluster.Get(renamed[0])
+		before := p.evidence.EffectiveNodes.Get(renamed[0])
 		p.needs[Rename] = OldName(before, p.renamed(before))
 		p.restart = append(p.restart, p.renamed(before).ID)
 	}
@@ -191,7 +191,7 @@ func (p *planner) more(missed []cluster.NodeID, later bool) {
 	switch {
 	case later: // other steps come first
 	case done.Unanimous((*sim.Scenario).CanPlaceSegment) == sim.No:
-		if lower, ok := cluster.LowerForLogs(p.Logs.DefaultProvider.Replication, p.after(missed)); ok {
+		if lower, ok := cluster.LowerForLogs(p.snapshot.Logs.DefaultProvider.Replication, p.after(missed)); ok {
 			p.needs[LowerReplication] = Args{Text: lower.String()}
 		}
 	case len(closed) > 0 && done.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.No:
@@ -200,8 +200,8 @@ func (p *planner) more(missed []cluster.NodeID, later bool) {
 	p.needs.Add(UnfreezePlacement, Partitions(slices.DeleteFunc(slices.Clone(p.now.Partitions.Stopped), p.movable)...))
 	// These do not answer for another reason than their logs.
 	stopped := slices.DeleteFunc(slices.Clone(p.now.Partitions.Stopped), func(id cluster.PartitionID) bool {
-		log := p.Snapshot.EffectiveMetadata().Partitions.Get(id).Log
-		return slices.Contains(logs, log) || !p.Place(id).Frozen && !slices.Contains(partitions, id)
+		log := p.snapshot.EffectiveMetadata().Partitions.Get(id).Log
+		return slices.Contains(logs, log) || !p.evidence.Place(id).Frozen && !slices.Contains(partitions, id)
 	})
 	stopped = p.blamed(stopped)
 	p.stuck(stopped)
@@ -213,14 +213,14 @@ func (p *planner) blamed(stopped []cluster.PartitionID) (others []cluster.Partit
 	var ended []cluster.PartitionID
 	var invocations []string
 	for _, id := range stopped {
-		i := slices.IndexFunc(p.UnresolvedErrors, func(t serverlog.Message) bool {
+		i := slices.IndexFunc(p.snapshot.UnresolvedErrors, func(t serverlog.Message) bool {
 			return t.Kind == serverlog.ProcessorFailed && t.ID == uint32(id) && t.About != ""
 		})
 		if i < 0 {
 			others = append(others, id)
 			continue
 		}
-		ended, invocations = append(ended, id), append(invocations, p.UnresolvedErrors[i].About)
+		ended, invocations = append(ended, id), append(invocations, p.snapshot.UnresolvedErrors[i].About)
 	}
 	p.needs.Add(EndInvocation, Args{Partitions: ended, Text: strings.Join(invocations, " && "+killInvocation)})
 	return others
@@ -228,18 +228,18 @@ func (p *planner) blamed(stopped []cluster.PartitionID) (others []cluster.Partit
 
 // after are the log servers once missed nodes are back.
 func (p *planner) after(missed []cluster.NodeID) []cluster.Member {
-	return p.Cluster.Candidates(func(n *snapshots.Node) bool {
+	return p.evidence.EffectiveNodes.Candidates(func(n *snapshots.Node) bool {
 		return n.IsNodesetCandidate() && (p.up(n.ID) || slices.Contains(missed, n.ID) || p.now.IsWeak(n.ID))
 	})
 }
 
 // stuck is for partitions that no node can start.
 func (p *planner) stuck(stopped []cluster.PartitionID) {
-	stuck := those(stopped, func(id cluster.PartitionID) bool { return p.Place(id).CannotStart })
+	stuck := those(stopped, func(id cluster.PartitionID) bool { return p.evidence.Place(id).CannotStart })
 	if len(stuck) == 0 {
 		return
 	}
-	if !p.ReadsSchema(p.Release()) {
+	if !p.snapshot.ReadsSchema(p.evidence.Release()) {
 		p.needs[NewerRelease], p.needs[SeePartitions] = Args{}, Args{}
 		return
 	}
@@ -249,18 +249,18 @@ func (p *planner) stuck(stopped []cluster.PartitionID) {
 	}
 	id := stuck[0]
 	p.needs[ReadServerLog] = Partitions(stuck...)
-	never := p.EffectiveMetadata().Logs.Len() == 0 && p.Captured(documents.BifrostConfig)
-	if p.Repository.Holds(id) && p.TrimPoint(p.EffectiveMetadata().Partitions.Get(id).Log) == 0 || never {
+	never := p.snapshot.EffectiveMetadata().Logs.Len() == 0 && p.snapshot.Captured(documents.BifrostConfig)
+	if p.snapshot.Repository.Holds(id) && p.evidence.TrimPoint(p.snapshot.EffectiveMetadata().Partitions.Get(id).Log) == 0 || never {
 		p.needs[OwnSnapshots] = Args{} // it needs no snapshot, and one is in its way
 	}
-	if !never && !slices.ContainsFunc(p.Live.ProcessorsOf(id), func(p snapshots.ProcessorStatus) bool { return p.Broken != "" }) {
+	if !never && !slices.ContainsFunc(p.snapshot.Live.ProcessorsOf(id), func(p snapshots.ProcessorStatus) bool { return p.Broken != "" }) {
 		p.needs[OlderRelease] = Args{}
 	}
 }
 
 // movable is false for a partition that may run on dead nodes only.
 func (p *planner) movable(id cluster.PartitionID) bool {
-	at := p.Place(id)
+	at := p.evidence.Place(id)
 	return !at.PlacementFrozen || slices.ContainsFunc(at.Replicas, p.up)
 }
 
@@ -269,7 +269,7 @@ func (p *planner) lead(stopped []cluster.PartitionID) {
 	var hanging []cluster.NodeID
 	var frozen []cluster.PartitionID
 	for _, id := range stopped {
-		switch at := p.Place(id); {
+		switch at := p.evidence.Place(id); {
 		case p.frozen(id):
 			frozen = append(frozen, id)
 		case !at.Stalled, at.Leader != sim.NoNode && !p.up(at.Leader):
@@ -360,8 +360,8 @@ func (c *Status) Before(leaving cluster.NodeID) []Step {
 // goneForGood gets the logs going again if nodes are gone for good. Nothing can be changed without a metadata majority.
 func (p *planner) goneForGood(first []cluster.NodeID) {
 	for _, log := range p.now.Logs.Stopped {
-		placement := p.Tail(log).Placement
-		if p.now.Metadata.State == Stopped || p.Checker(placement) == nil {
+		placement := p.evidence.Tail(log).Placement
+		if p.now.Metadata.State == Stopped || p.evidence.Checker(placement) == nil {
 			continue
 		}
 		if !p.no(func(w *sim.Scenario) sim.Tristate { return w.CanSeal(placement) }) { // a new node is enough for a new segment
@@ -396,21 +396,21 @@ func OldName(before, now *snapshots.Node) Args {
 
 // inTurn tells apart the nodes that must start first: the metadata servers, if the others may know only one of them.
 func (p *planner) inTurn(ended []cluster.NodeID) (first, then []cluster.NodeID) {
-	if !slices.ContainsFunc(p.Live.SettingsOf(snapshots.MetadataAddresses), func(s *snapshots.Setting) bool { return len(s.Texts()) == 1 }) {
+	if !slices.ContainsFunc(p.snapshot.Live.SettingsOf(snapshots.MetadataAddresses), func(s *snapshots.Setting) bool { return len(s.Texts()) == 1 }) {
 		return nil, nil
 	}
-	return split(ended, func(id cluster.NodeID) bool { return p.Cluster.Get(id).IsMetadataMember() })
+	return split(ended, func(id cluster.NodeID) bool { return p.evidence.EffectiveNodes.Get(id).IsMetadataMember() })
 }
 
 // replace makes new copies of records where nodes have lost theirs or left, and lets nodes come back without their data.
 func (p *planner) replace(lost []cluster.NodeID) {
 	p.needs.Add(WriteElsewhere, Logs(p.losses.open...))
 	if len(p.losses.nodes) > 0 {
-		p.needs.AddTrim(NewCopies, p.Snapshot)
+		p.needs.AddTrim(NewCopies, p.snapshot)
 	} else if p.losses.strange {
-		p.needs.AddTrim(Trim, p.Snapshot)
+		p.needs.AddTrim(Trim, p.snapshot)
 	}
-	p.needs.Add(OlderCopy, Nodes(those(sorted(p.losses.nodes), p.Restored)...))
+	p.needs.Add(OlderCopy, Nodes(those(sorted(p.losses.nodes), p.snapshot.Restored)...))
 	if _, missing := p.needs[SetRepository]; missing {
 		p.needs[SetRepository] = Nodes(p.now.critical()...)
 	}
@@ -418,7 +418,7 @@ func (p *planner) replace(lost []cluster.NodeID) {
 		return
 	}
 	for _, id := range lost {
-		p.needs.AddEmptyDisk(p.now, p.Cluster.Get(id))
+		p.needs.AddEmptyDisk(p.now, p.evidence.EffectiveNodes.Get(id))
 		if p.losses.nodes[id] {
 			p.needs[OldDisk] = Nodes(lost...)
 		}
@@ -435,7 +435,7 @@ func (p *planner) replace(lost []cluster.NodeID) {
 // save keeps what only the memory of the servers has: the metadata store holds something that none of them can read.
 func (p *planner) save() (steps []Step) {
 	for _, kind := range p.unreadable() {
-		steps = append(steps, Repair(p.Snapshot, kind)...)
+		steps = append(steps, Repair(p.snapshot, kind)...)
 	}
 	return steps
 }

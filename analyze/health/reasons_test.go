@@ -159,7 +159,7 @@ func TestAMissingTableInventsNothing(t *testing.T) {
 			s := networkSample(t, name, func(files fstest.MapFS) { delete(files, "restatectl/sql-"+table+".json") })
 			s.Markers = []*disks.Marker{{}}
 			c := health.Assess(s)
-			if slices.ContainsFunc(c.Evidence().Nodes, func(n sim.Node) bool { return n.Ahead > time.Hour }) ||
+			if slices.ContainsFunc(c.Evidence().NodeStates, func(n sim.Node) bool { return n.Ahead > time.Hour }) ||
 				slices.ContainsFunc(c.Steps, func(step health.Step) bool { return step.Need == health.FindDisks }) {
 				t.Errorf("%s without %s: %s", name, table, c.Headline)
 			}
@@ -170,7 +170,7 @@ func TestAMissingTableInventsNothing(t *testing.T) {
 // A step that is about one node leaves out no other that the cluster needs, unless that one has to restart.
 func TestStepsNameAllNodesThatMustKeepRunning(t *testing.T) {
 	c := health.Assess(networkSample(t, "lossy-node-1-asked-n5", func(fstest.MapFS) {}))
-	for _, node := range c.Evidence().Nodes {
+	for _, node := range c.Evidence().NodeStates {
 		if c.IsCritical(node.ID) != strings.Contains(c.Steps[0].Warning.String(), node.ID.String()) {
 			t.Errorf("%v is needed: %v; and the danger is %q", node.ID, c.IsCritical(node.ID), c.Steps[0].Warning)
 		}

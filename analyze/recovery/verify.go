@@ -113,7 +113,7 @@ func (r *Plan) unfinished(s *snapshots.Snapshot) (steps []health.Step) {
 	if s.Live != nil {
 		processors = s.Live.Processors
 	}
-	nodes := sim.NewEvidence(s).Nodes
+	nodes := sim.NewEvidence(s).NodeStates
 	stopped := func(id cluster.NodeID) bool {
 		return !slices.ContainsFunc(nodes, func(n sim.Node) bool { return n.ID == id && n.Runs == sim.Yes })
 	}

@@ -26,7 +26,7 @@ func (e *Evidence) repository(id cluster.PartitionID) Tristate {
 	if late, _ := e.Overdue(id); late != nil {
 		return No
 	}
-	if e.Repository.Get(id) != nil || leader != nil && e.Live.Number(snapshots.SnapshotInterval) > 0 && leader.ArchivedLSN > 0 {
+	if e.Snapshot.Repository.Get(id) != nil || leader != nil && e.Snapshot.Live.Number(snapshots.SnapshotInterval) > 0 && leader.ArchivedLSN > 0 {
 		return Yes
 	}
 	return Unknown
@@ -39,25 +39,25 @@ const due = 2 * time.Minute
 // snapshots are made, and where nobody can tell.
 func (e *Evidence) Overdue(id cluster.PartitionID) (leader *snapshots.ProcessorStatus, records cluster.LSN) {
 	leader = e.Leading(id)
-	interval := cluster.LSN(min(e.Live.Number(snapshots.SnapshotInterval), 1<<32))
-	pause, readable := e.Live.Duration(snapshots.SnapshotPause)
+	interval := cluster.LSN(min(e.Snapshot.Live.Number(snapshots.SnapshotInterval), 1<<32))
+	pause, readable := e.Snapshot.Live.Duration(snapshots.SnapshotPause)
 	if leader == nil || interval == 0 && pause == 0 || !readable {
 		return nil, 0
 	}
-	if uptime := e.Observations.Uptime(leader.Node.ID); uptime > 0 && uptime < due {
+	if uptime := e.Snapshot.Observations.Uptime(leader.Node.ID); uptime > 0 && uptime < due {
 		return nil, 0
 	}
 	// Nodes know the oldest snapshot that is kept. What is on the disk of the leader was written for a newer one.
-	kept := cluster.LSN(min(max(e.Live.Number(snapshots.SnapshotsRetained), 1), 1<<20))
+	kept := cluster.LSN(min(max(e.Snapshot.Live.Number(snapshots.SnapshotsRetained), 1), 1<<20))
 	newest := leader.ArchivedLSN
 	last := leader.Durable
 	most := interval * (kept + 1)
-	latest := e.Repository.Get(id)
+	latest := e.Snapshot.Repository.Get(id)
 	if latest != nil {
 		newest, most = max(newest, latest.MinAppliedLSN), 2*interval
 	}
 	if pause > 0 { // both have to pass, and only the snapshot says when it was made
-		if latest == nil || latest.CreatedAt.IsZero() || e.Live.At.Sub(latest.CreatedAt) < 3*pause+time.Minute {
+		if latest == nil || latest.CreatedAt.IsZero() || e.Snapshot.Live.At.Sub(latest.CreatedAt) < 3*pause+time.Minute {
 			return nil, 0
 		}
 		last = leader.LastAppliedLSN
@@ -71,7 +71,7 @@ func (e *Evidence) Overdue(id cluster.PartitionID) (leader *snapshots.ProcessorS
 
 // Leading is what the leader of a partition said; nil where there is none.
 func (e *Evidence) Leading(id cluster.PartitionID) *snapshots.ProcessorStatus {
-	at, said := e.Place(id), e.Live.ProcessorsOf(id)
+	at, said := e.Place(id), e.Snapshot.Live.ProcessorsOf(id)
 	for i := range said {
 		if said[i].Node.ID == at.Leader {
 			return &said[i]
@@ -82,7 +82,7 @@ func (e *Evidence) Leading(id cluster.PartitionID) *snapshots.ProcessorStatus {
 
 // keepsOne reports whether all nodes keep only the newest snapshot of a partition. The oldest one is the newest then.
 func (e *Evidence) keepsOne() bool {
-	said := e.Live.SettingsOf(snapshots.SnapshotsRetained)
+	said := e.Snapshot.Live.SettingsOf(snapshots.SnapshotsRetained)
 	return len(said) > 0 && !slices.ContainsFunc(said, func(s *snapshots.Setting) bool { return s.Value != "1" })
 }
 
@@ -90,10 +90,10 @@ func (e *Evidence) keepsOne() bool {
 // and its leader alone knows it. A newer one reaches to what is on the leader's disk at most.
 func (e *Evidence) SnapshotCoversTrimPoint(partition *snapshots.Partition) Tristate {
 	trimmed := e.TrimPoint(partition.Log)
-	if latest := e.Repository.Get(partition.ID); trimmed == 0 || latest != nil {
-		return answer(trimmed == 0 || latest.MinAppliedLSN >= trimmed && e.Flaw(latest) == "")
+	if latest := e.Snapshot.Repository.Get(partition.ID); trimmed == 0 || latest != nil {
+		return answer(trimmed == 0 || latest.MinAppliedLSN >= trimmed && e.Snapshot.Flaw(latest) == "")
 	}
-	if e.Captured(documents.SnapshotRepository) && !e.Repository.Holds(partition.ID) {
+	if e.Snapshot.Captured(documents.SnapshotRepository) && !e.Snapshot.Repository.Holds(partition.ID) {
 		return No
 	}
 	switch leader := e.Leading(partition.ID); {
@@ -101,7 +101,7 @@ func (e *Evidence) SnapshotCoversTrimPoint(partition *snapshots.Partition) Trist
 		return Unknown
 	case leader.ArchivedLSN >= trimmed:
 		return Yes
-	case slices.ContainsFunc(e.Nodes, func(n Node) bool { return n.Runs != Yes }): // it may have made a newer one
+	case slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.Runs != Yes }): // it may have made a newer one
 	case leader.Durable < trimmed || e.keepsOne():
 		return No
 	}
@@ -114,10 +114,10 @@ func (e *Evidence) unarchived(id cluster.PartitionID, log *logFacts) (old []*sna
 		return nil
 	}
 	archived := log.trimmed
-	if latest := e.Repository.Get(id); latest != nil {
+	if latest := e.Snapshot.Repository.Get(id); latest != nil {
 		archived = max(archived, latest.MinAppliedLSN)
 	}
-	for _, processor := range e.Live.ProcessorsOf(id) {
+	for _, processor := range e.Snapshot.Live.ProcessorsOf(id) {
 		archived = max(archived, processor.ArchivedLSN)
 	}
 	for i := range log.Segments[:len(log.Segments)-1] {

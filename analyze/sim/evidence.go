@@ -18,13 +18,18 @@ const NoNode cluster.NodeID = math.MaxUint32
 
 // Evidence is what a capture shows of a cluster. Nothing in it is concluded from whether the cluster works.
 type Evidence struct {
-	*snapshots.Snapshot
-	// Cluster are the nodes that the cluster works with.
-	Cluster *snapshots.NodesConfiguration
-	// Nodes are those that belong to it, in ascending order.
-	Nodes []Node
-	// Partitions are in ascending order.
-	Partitions []snapshots.Partition
+	// Snapshot is the capture. Its Nodes, Logs and Partitions are the stored metadata: the
+	// documents of the metadata store.
+	Snapshot *snapshots.Snapshot
+	// EffectiveNodes is the nodes configuration that the running nodes use, which may be their
+	// cached copy instead of the stored one. It is empty, never nil, if none was captured.
+	EffectiveNodes *snapshots.NodesConfiguration
+	// NodeStates holds the inferred state of each registered node of EffectiveNodes, in ascending
+	// order of node ids.
+	NodeStates []Node
+	// EffectivePartitions lists the partitions of the table that the running nodes use, in
+	// ascending order of ids. It is nil if no partition table was captured.
+	EffectivePartitions []snapshots.Partition
 	// Observed is true if some node said who lives.
 	Observed bool
 
@@ -114,7 +119,7 @@ func (e *Evidence) at(id cluster.NodeID) int {
 // Node returns what is known of a node; nil if it does not belong to the cluster.
 func (e *Evidence) Node(id cluster.NodeID) *Node {
 	if i := e.at(id); i >= 0 {
-		return &e.Nodes[i]
+		return &e.NodeStates[i]
 	}
 	return nil
 }
@@ -185,9 +190,9 @@ func (e *Evidence) quorum(placement *snapshots.Placement) *quorum {
 	}
 	if e.quorums[placement] == nil {
 		e.quorums[placement] = &quorum{
-			cluster.NewChecker(e.Cluster.Members(placement.Nodeset), placement.Replication),
+			cluster.NewChecker(e.EffectiveNodes.Members(placement.Nodeset), placement.Replication),
 			slices.ContainsFunc(placement.Nodeset, func(id cluster.NodeID) bool {
-				node := e.Cluster.Get(id)
+				node := e.EffectiveNodes.Get(id)
 				return node == nil || node.Removed || !node.IsNodesetCandidate()
 			}),
 		}

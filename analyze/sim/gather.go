@@ -11,16 +11,16 @@ import (
 func NewEvidence(s *snapshots.Snapshot) *Evidence {
 	used := s.EffectiveMetadata()
 	e := &Evidence{
-		Snapshot: s, Cluster: used.Nodes, release: s.Release(),
+		Snapshot: s, EffectiveNodes: used.Nodes, release: s.Release(),
 		logs: make(map[cluster.LogID]*logFacts), places: make(map[cluster.PartitionID]*PartitionState), quorums: make(map[*snapshots.Placement]*quorum),
 		index: make(map[cluster.NodeID]int), told: make(map[cluster.NodeID]bool), doubted: make(map[[2]int]bool), waiting: make(map[cluster.LogID]bool),
 	}
-	if e.Cluster == nil {
-		e.Cluster = new(snapshots.NodesConfiguration)
+	if e.EffectiveNodes == nil {
+		e.EffectiveNodes = new(snapshots.NodesConfiguration)
 	}
-	for _, node := range e.Cluster.Registered(func(*snapshots.Node) bool { return true }) {
-		e.index[node.ID] = len(e.Nodes)
-		e.Nodes = append(e.Nodes, Node{Node: node, Runs: Yes})
+	for _, node := range e.EffectiveNodes.Registered(func(*snapshots.Node) bool { return true }) {
+		e.index[node.ID] = len(e.NodeStates)
+		e.NodeStates = append(e.NodeStates, Node{Node: node, Runs: Yes})
 		if node.IsMetadataMember() {
 			e.members = append(e.members, node.ID)
 		}
@@ -45,7 +45,7 @@ func NewEvidence(s *snapshots.Snapshot) *Evidence {
 		return e
 	}
 	for partition := range used.Partitions.All() {
-		e.Partitions = append(e.Partitions, *partition)
+		e.EffectivePartitions = append(e.EffectivePartitions, *partition)
 		log := e.log(partition.Log)
 		log.feeds = partition.ID
 		e.places[partition.ID] = e.place(partition.ID, log)
@@ -54,13 +54,13 @@ func NewEvidence(s *snapshots.Snapshot) *Evidence {
 }
 
 func (e *Evidence) facts(log *snapshots.Log) *logFacts {
-	facts := &logFacts{Log: log, feeds: cluster.PartitionID(log.ID), sealed: e.Live.SealedOn(log)}
+	facts := &logFacts{Log: log, feeds: cluster.PartitionID(log.ID), sealed: e.Snapshot.Live.SealedOn(log)}
 	if log.Head() != nil {
-		facts.trimmed = max(e.Live.TrimPoint(log).LSN, max(log.Head().BaseLSN, cluster.OldestLSN)-1)
+		facts.trimmed = max(e.Snapshot.Live.TrimPoint(log).LSN, max(log.Head().BaseLSN, cluster.OldestLSN)-1)
 	}
 	sequencer := e.Node(facts.tail().Sequencer.ID)
 	alone := sequencer != nil && len(sequencer.Roles) > 0 && !sequencer.Has(cluster.RoleLogServer)
-	waits := e.Live.SequencerInBackoff(log, alone, func(has func(cluster.NodeID) bool) bool {
+	waits := e.Snapshot.Live.SequencerInBackoff(log, alone, func(has func(cluster.NodeID) bool) bool {
 		quorum := e.quorum(log.Tail().Placement)
 		return quorum == nil || quorum.WriteQuorum(func(m cluster.Member) bool { return has(m.Node) || e.untold(m.Node) })
 	})
@@ -73,23 +73,23 @@ func (e *Evidence) facts(log *snapshots.Log) *logFacts {
 // untold reports whether a node runs, and could not be asked for its records. It may have them all the same: the sequencer may reach it.
 func (e *Evidence) untold(id cluster.NodeID) bool {
 	i := e.at(id)
-	return i >= 0 && i < len(e.heardOnly) && e.heardOnly[i] && e.Nodes[i].Runs == Yes && !e.told[id]
+	return i >= 0 && i < len(e.heardOnly) && e.heardOnly[i] && e.NodeStates[i].Runs == Yes && !e.told[id]
 }
 
 // serve finds out which nodes do their part.
 func (e *Evidence) serve() {
-	restarting, said := e.restarting(), e.Observations.Members()
+	restarting, said := e.restarting(), e.Snapshot.Observations.Members()
 	// While the metadata is migrated, all nodes are without their other roles.
-	servers := slices.ContainsFunc(e.Nodes, func(n Node) bool { return n.Has(cluster.RoleLogServer) })
-	for i := range e.Nodes {
-		node := &e.Nodes[i]
+	servers := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.Has(cluster.RoleLogServer) })
+	for i := range e.NodeStates {
+		node := &e.NodeStates[i]
 		node.CrashLooping = restarting[node.ID]
 		member := node.IsMetadataMember() && (len(said) == 0 || slices.Contains(said, node.ID))
-		node.Votes = answer(!node.Starting && member && node.Has(cluster.RoleMetadataServer) && !e.Observations.Standby(node.ID))
-		if e.Observations.NoMetadata(node.ID) || e.Observations.Unread(node.ID) {
+		node.Votes = answer(!node.Starting && member && node.Has(cluster.RoleMetadataServer) && !e.Snapshot.Observations.Standby(node.ID))
+		if e.Snapshot.Observations.NoMetadata(node.ID) || e.Snapshot.Observations.Unread(node.ID) {
 			node.Votes = min(node.Votes, Unknown)
 		}
-		node.NoStore = len(e.members) == 0 && slices.Contains(e.Manifest.WithoutStore(), node.ID)
-		node.Stores = !node.Starting && !e.Live.IsClosed(node.ID) && (!servers || len(node.Roles) == 0 || node.Has(cluster.RoleLogServer))
+		node.NoStore = len(e.members) == 0 && slices.Contains(e.Snapshot.Manifest.WithoutStore(), node.ID)
+		node.Stores = !node.Starting && !e.Snapshot.Live.IsClosed(node.ID) && (!servers || len(node.Roles) == 0 || node.Has(cluster.RoleLogServer))
 	}
 }

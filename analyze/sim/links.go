@@ -27,33 +27,33 @@ type nodeSignals struct {
 
 // inferLiveness finds out who runs, and who reaches whom.
 func (e *Evidence) inferLiveness() {
-	accounts := make([]nodeSignals, len(e.Nodes))
+	accounts := make([]nodeSignals, len(e.NodeStates))
 	for _, id := range e.speakers() {
 		if i := e.at(id); i >= 0 {
 			accounts[i].spoke = true
 		}
 	}
-	if len(e.Nodes) <= mostPaired {
-		e.links = make(links, len(e.Nodes))
+	if len(e.NodeStates) <= mostPaired {
+		e.links = make(links, len(e.NodeStates))
 		for i := range e.links {
-			e.links[i] = slices.Repeat([]link{{Unknown, Unknown}}, len(e.Nodes))
+			e.links[i] = slices.Repeat([]link{{Unknown, Unknown}}, len(e.NodeStates))
 		}
 	}
 	replaced := e.replaced()
-	for _, id := range e.Manifest.Relayed() {
+	for _, id := range e.Snapshot.Manifest.Relayed() {
 		if i := e.at(id); i >= 0 && !replaced[id] {
 			accounts[i].spoke = true
 		}
 	}
 	recent := make(map[[2]int]bool) // ways that failed while the capture was made
-	for i := range e.Observations {
-		sight := &e.Observations[i]
+	for i := range e.Snapshot.Observations {
+		sight := &e.Snapshot.Observations[i]
 		of := e.at(sight.Target.ID)
 		if of < 0 || replaced[sight.Observer] || sight.State.Lives() && replaced[sight.Target.ID] {
 			continue
 		}
 		e.Observed = e.Observed || sight.State.Lives()
-		old := sight.Target.Generation != 0 && sight.Target.Generation < e.Nodes[of].Generation.Generation
+		old := sight.Target.Generation != 0 && sight.Target.Generation < e.NodeStates[of].Generation.Generation
 		e.account(&accounts[of], of, sight, old)
 		by := e.at(sight.Observer)
 		if by >= 0 && by != of && e.links != nil && !old {
@@ -69,9 +69,9 @@ func (e *Evidence) inferLiveness() {
 			}
 		}
 	}
-	local := !slices.ContainsFunc(e.Nodes, func(n Node) bool { return !loopback(string(n.Address)) })
-	for i := range e.Nodes {
-		e.conclude(&e.Nodes[i], &accounts[i], local || replaced[e.Nodes[i].ID])
+	local := !slices.ContainsFunc(e.NodeStates, func(n Node) bool { return !loopback(string(n.Address)) })
+	for i := range e.NodeStates {
+		e.conclude(&e.NodeStates[i], &accounts[i], local || replaced[e.NodeStates[i].ID])
 	}
 	e.markLossyNodes(accounts)
 	e.complete(accounts, recent)
@@ -85,9 +85,9 @@ func (e *Evidence) inferLiveness() {
 func (e *Evidence) replaced() map[cluster.NodeID]bool {
 	var dead []*snapshots.Node
 	living := make(map[text.Untrusted]bool)
-	for i := range e.Nodes {
-		node := e.Nodes[i].Node
-		switch now := e.Live.Node(node.ID); {
+	for i := range e.NodeStates {
+		node := e.NodeStates[i].Node
+		switch now := e.Snapshot.Live.Node(node.ID); {
 		case now == nil || node.Address == "":
 		case now.State.Lives():
 			living[node.Address] = true
@@ -106,17 +106,17 @@ func (e *Evidence) replaced() map[cluster.NodeID]bool {
 
 // speakers are the nodes that wrote rows of tables that nobody else writes.
 func (e *Evidence) speakers() (ids []cluster.NodeID) {
-	if e.Live == nil {
+	if e.Snapshot.Live == nil {
 		return nil
 	}
-	for i := range e.Live.Processors {
-		ids = append(ids, e.Live.Processors[i].Node.ID)
+	for i := range e.Snapshot.Live.Processors {
+		ids = append(ids, e.Snapshot.Live.Processors[i].Node.ID)
 	}
-	for i := range e.Live.Loglets {
-		ids = append(ids, e.Live.Loglets[i].Node.ID)
+	for i := range e.Snapshot.Live.Loglets {
+		ids = append(ids, e.Snapshot.Live.Loglets[i].Node.ID)
 	}
-	for i := range e.Live.Settings {
-		ids = append(ids, e.Live.Settings[i].Node)
+	for i := range e.Snapshot.Live.Settings {
+		ids = append(ids, e.Snapshot.Live.Settings[i].Node)
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)
@@ -124,7 +124,7 @@ func (e *Evidence) speakers() (ids []cluster.NodeID) {
 
 // account adds what one look says of the node that was looked at.
 func (e *Evidence) account(a *nodeSignals, of int, sight *snapshots.Observation, old bool) {
-	node := &e.Nodes[of]
+	node := &e.NodeStates[of]
 	named := e.at(sight.Observer) >= 0
 	self := named && sight.Observer == sight.Target.ID
 	node.Starting = node.Starting || sight.Reason == snapshots.NotReady
@@ -188,7 +188,7 @@ func (e *Evidence) conclude(node *Node, a *nodeSignals, local bool) {
 	}
 	lost := node.Storage == cluster.StorageDataLoss || node.Storage == cluster.StorageGone
 	dead := a.missed || lost
-	live := e.Live.Node(node.ID)
+	live := e.Snapshot.Live.Node(node.ID)
 	if e.Observed && live != nil && live.State != "" && (live.Generation == 0 || live.Generation >= node.Generation.Generation) {
 		dead = live.State == snapshots.Dead // others still hear from it, though nobody can connect to it
 	}
@@ -197,14 +197,14 @@ func (e *Evidence) conclude(node *Node, a *nodeSignals, local bool) {
 	case node.recentlyStarted:
 		node.UnexplainedFailure = node.UnexplainedFailure && node.Starting
 	case a.spoke:
-		node.Flaky, node.UnreachableFromClient = a.vain && a.met || a.outside && e.Manifest.SlowStore(), a.outside
+		node.Flaky, node.UnreachableFromClient = a.vain && a.met || a.outside && e.Snapshot.Manifest.SlowStore(), a.outside
 		e.flaky = e.flaky || a.vain && a.met
 	case dead && (lost || local || ended):
 		node.Runs = No
 	case dead:
 		node.Runs = Unknown
 	case !unreached && (a.outside || a.vain):
-		node.Flaky, node.UnreachableFromClient = a.vain || e.Manifest.SlowStore(), a.outside
+		node.Flaky, node.UnreachableFromClient = a.vain || e.Snapshot.Manifest.SlowStore(), a.outside
 	}
 }
 
@@ -212,13 +212,13 @@ func (e *Evidence) conclude(node *Node, a *nodeSignals, local bool) {
 // loses large packets, and it is no reserve.
 func (e *Evidence) markLossyNodes(accounts []nodeSignals) {
 	most := 1
-	for i := range e.Nodes {
-		if e.Nodes[i].Runs == Yes && !e.Nodes[i].recentlyStarted {
+	for i := range e.NodeStates {
+		if e.NodeStates[i].Runs == Yes && !e.NodeStates[i].recentlyStarted {
 			most = max(most, len(accounts[i].dropped))
 		}
 	}
-	for i := range e.Nodes {
-		node := &e.Nodes[i]
+	for i := range e.NodeStates {
+		node := &e.NodeStates[i]
 		node.Flaky = node.Flaky || node.Runs == Yes && !node.recentlyStarted && len(accounts[i].dropped) == most
 	}
 }
@@ -231,13 +231,13 @@ func (e *Evidence) complete(accounts []nodeSignals, recent map[[2]int]bool) {
 			switch {
 			case i == j:
 				*way = link{Yes, Yes}
-			case (e.Nodes[i].recentlyStarted || e.Nodes[j].recentlyStarted) && !recent[[2]int{i, j}] && !recent[[2]int{j, i}]:
+			case (e.NodeStates[i].recentlyStarted || e.NodeStates[j].recentlyStarted) && !recent[[2]int{i, j}] && !recent[[2]int{j, i}]:
 				*way = link{Yes, Yes} // what was seen was before the start
 			case e.doubted[[2]int{i, j}]:
 				way.connects = min(way.connects, Unknown)
 			case accounts[i].asked && way.connects != No: // it was asked for those that it does not reach
 				way.connects = Yes
-			case way.connects == Unknown && accounts[j].vain && !accounts[j].met && e.Nodes[j].Runs == Yes && accounts[i].met && !e.Nodes[i].Flaky && way.seen != Yes:
+			case way.connects == Unknown && accounts[j].vain && !accounts[j].met && e.NodeStates[j].Runs == Yes && accounts[i].met && !e.NodeStates[i].Flaky && way.seen != Yes:
 				way.connects = No // whoever printed the status is among those that it reached
 			}
 		}
@@ -282,15 +282,15 @@ const (
 // tells how far.
 func (e *Evidence) compareClocks() {
 	for i := range e.links {
-		e.Nodes[i].ClockSkewed = e.misjudged(i)
+		e.NodeStates[i].ClockSkewed = e.misjudged(i)
 	}
 	for i := range e.links {
-		if !e.Nodes[i].ClockSkewed {
+		if !e.NodeStates[i].ClockSkewed {
 			continue
 		}
-		ahead, known := e.ahead(e.Nodes[i].ID)
+		ahead, known := e.ahead(e.NodeStates[i].ID)
 		if known && ahead >= time.Second {
-			e.Nodes[i].Ahead = ahead
+			e.NodeStates[i].Ahead = ahead
 		}
 		if ahead > mostAhead {
 			continue
@@ -316,11 +316,11 @@ func (e *Evidence) compareClocks() {
 func (e *Evidence) discountIsolatedViews() {
 	for i := range e.links {
 		var connected []int
-		alone := !e.Nodes[i].ClockSkewed
+		alone := !e.NodeStates[i].ClockSkewed
 		for j := range e.links {
 			way, back := e.links[i][j], e.links[j][i]
-			alone = alone && (i == j || e.Nodes[j].Runs != Yes || way.seen == No || back.seen == No)
-			if i != j && way.connects == Yes && back.connects == Yes && !e.Nodes[j].ClockSkewed {
+			alone = alone && (i == j || e.NodeStates[j].Runs != Yes || way.seen == No || back.seen == No)
+			if i != j && way.connects == Yes && back.connects == Yes && !e.NodeStates[j].ClockSkewed {
 				connected = append(connected, j)
 			}
 		}
@@ -338,7 +338,7 @@ func (e *Evidence) discountIsolatedViews() {
 // misjudged reports whether others reach a node, and all of them take it for dead, while it takes some of them for alive, or reaches them as well.
 // A node without the role admin says neither.
 func (e *Evidence) misjudged(i int) bool {
-	dead, mute := false, len(e.Nodes[i].Roles) > 0 && !e.Nodes[i].Has(cluster.RoleAdmin)
+	dead, mute := false, len(e.NodeStates[i].Roles) > 0 && !e.NodeStates[i].Has(cluster.RoleAdmin)
 	for j := range e.links {
 		way, back := e.links[j][i], e.links[i][j]
 		if j != i && way == (link{Yes, Yes}) {
@@ -351,7 +351,7 @@ func (e *Evidence) misjudged(i int) bool {
 
 // ahead is how far the clock of a node is ahead of the others: by the times at which they told of their partitions, or else by its last request.
 func (e *Evidence) ahead(id cluster.NodeID) (by time.Duration, known bool) {
-	if e.Live == nil {
+	if e.Snapshot.Live == nil {
 		return 0, false
 	}
 	var own, others time.Time
@@ -364,12 +364,12 @@ func (e *Evidence) ahead(id cluster.NodeID) (by time.Duration, known bool) {
 			*latest = at
 		}
 	}
-	for i := range e.Live.Processors {
-		see(e.Live.Processors[i].Node.ID, e.Live.Processors[i].Reported)
+	for i := range e.Snapshot.Live.Processors {
+		see(e.Snapshot.Live.Processors[i].Node.ID, e.Snapshot.Live.Processors[i].Reported)
 	}
 	if own.IsZero() || others.IsZero() {
-		for i := range e.Live.Loglets {
-			see(e.Live.Loglets[i].Node.ID, e.Live.Loglets[i].LastRequest)
+		for i := range e.Snapshot.Live.Loglets {
+			see(e.Snapshot.Live.Loglets[i].Node.ID, e.Snapshot.Live.Loglets[i].LastRequest)
 		}
 	}
 	if own.IsZero() || others.IsZero() {
@@ -396,7 +396,7 @@ func (e *Evidence) connect() {
 		e.connectivity[from] = make([]Tristate, len(e.links))
 		for to := range e.links {
 			e.connectivity[from][to] = e.connects(from, to)
-			if !cut && from != to && e.Nodes[to].UnexplainedFailure { // nothing explains why a request to it failed
+			if !cut && from != to && e.NodeStates[to].UnexplainedFailure { // nothing explains why a request to it failed
 				e.connectivity[from][to] = min(e.connectivity[from][to], Unknown)
 			}
 		}
@@ -413,9 +413,9 @@ func (e *Evidence) connects(from, to int) Tristate {
 		return Unknown
 	case way.connects == No, way.connects == Unknown && (back.connects == No || way.seen == No), way == link{Unknown, Unknown} && back == link{Unknown, No}:
 		return No
-	case (e.Nodes[from].Runs == Unknown) != (e.Nodes[to].Runs == Unknown): // if a silent node runs, it is behind a cut: others would have reached it
+	case (e.NodeStates[from].Runs == Unknown) != (e.NodeStates[to].Runs == Unknown): // if a silent node runs, it is behind a cut: others would have reached it
 		return No
-	case e.Nodes[from].Flaky, e.Nodes[to].Flaky, way.connects == Unknown && (e.heardOnly[to] || e.doubted[[2]int{from, to}]):
+	case e.NodeStates[from].Flaky, e.NodeStates[to].Flaky, way.connects == Unknown && (e.heardOnly[to] || e.doubted[[2]int{from, to}]):
 		return Unknown
 	}
 	return Yes

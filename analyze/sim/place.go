@@ -21,7 +21,7 @@ const moving = 3 * time.Second
 func (e *Evidence) place(id cluster.PartitionID, log *logFacts) *PartitionState {
 	p, claims := &PartitionState{Leader: NoNode}, NoNode
 	restarted := false // the node that led it last
-	if epoch := e.Epoch(id); epoch != nil {
+	if epoch := e.Snapshot.Epoch(id); epoch != nil {
 		p.Frozen, p.PlacementFrozen = epoch.LeadershipFreeze != nil, epoch.PlacementFreeze != nil
 		if epoch.Current != nil {
 			p.Replicas, p.Known = epoch.Current.ReplicaSet, true
@@ -31,14 +31,14 @@ func (e *Evidence) place(id cluster.PartitionID, log *logFacts) *PartitionState 
 			restarted = e.Node(claims) != nil && e.Node(claims).Generation.Generation > epoch.Leader.Node.Generation
 		}
 	}
-	said := e.Live.ProcessorsOf(id)
+	said := e.Snapshot.Live.ProcessorsOf(id)
 	for i := range said {
 		p.told = append(p.told, said[i].Node.ID)
 		p.moves = p.moves || said[i].ReplayStatus == cluster.ReplayActive && said[i].Idle > 0 && said[i].Idle < moving
 	}
 	if len(said) > 0 {
 		p.hear(e, id, said)
-		stalled, _ := e.Live.Stalled(id, log.Log)
+		stalled, _ := e.Snapshot.Live.Stalled(id, log.Log)
 		p.Stalled = p.Stalled || stalled != nil
 	}
 	if p.Frozen && restarted && p.Leader == NoNode && e.Observed { // nobody may choose a leader, not even the same one
@@ -64,7 +64,7 @@ func (p *PartitionState) hear(e *Evidence, id cluster.PartitionID, said []snapsh
 		electing = electing || !p.Frozen && processor.Idle > 0 && processor.Idle < election
 		if processor.Broken != "" || processor.ReplayStatus == cluster.ReplayStarting {
 			p.Starting = append(p.Starting, node)
-			if late, known := IsLate(e.Snapshot, id, node); late && known && !e.Live.IsClosed(node) {
+			if late, known := IsLate(e.Snapshot, id, node); late && known && !e.Snapshot.Live.IsClosed(node) {
 				p.Late = append(p.Late, node)
 			}
 			continue
@@ -85,7 +85,7 @@ func (p *PartitionState) hear(e *Evidence, id cluster.PartitionID, said []snapsh
 			continue
 		}
 		told = false
-		if live := e.Live.Node(replica); live != nil && live.State == snapshots.Alive {
+		if live := e.Snapshot.Live.Node(replica); live != nil && live.State == snapshots.Alive {
 			p.Asked = false // it may lead
 		}
 	}

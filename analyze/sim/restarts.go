@@ -17,8 +17,8 @@ const (
 func (e *Evidence) restarting() map[cluster.NodeID]bool {
 	restarting, uptime := make(map[cluster.NodeID]bool), make(map[cluster.NodeID]time.Duration)
 	first, last := make(map[cluster.NodeID]uint32), make(map[cluster.NodeID]uint32)
-	for i := range e.Observations {
-		sight := &e.Observations[i]
+	for i := range e.Snapshot.Observations {
+		sight := &e.Snapshot.Observations[i]
 		uptime[sight.Target.ID] = max(uptime[sight.Target.ID], sight.Uptime)
 		seen := first
 		if sight.Last {
@@ -26,29 +26,29 @@ func (e *Evidence) restarting() map[cluster.NodeID]bool {
 		}
 		seen[sight.Target.ID] = max(seen[sight.Target.ID], sight.Target.Generation)
 	}
-	for i := range e.Observations {
-		id := e.Observations[i].Target.ID
-		generation := e.Observations[i].Target.Generation
-		life := e.Observations[i].Uptime
+	for i := range e.Snapshot.Observations {
+		id := e.Snapshot.Observations[i].Target.ID
+		generation := e.Snapshot.Observations[i].Target.Generation
+		life := e.Snapshot.Observations[i].Uptime
 		if generation > 0 && generation < last[id] && (last[id] > first[id]+1 || life > 0 && life < shortLife) {
 			restarting[id] = true
 		}
 	}
-	if len(e.Nodes) > mostPaired {
+	if len(e.NodeStates) > mostPaired {
 		return restarting
 	}
 	young := false
-	for i := range e.Nodes {
-		young = young || uptime[e.Nodes[i].ID] > 0 && e.Nodes[i].Generation.Generation == 1
+	for i := range e.NodeStates {
+		young = young || uptime[e.NodeStates[i].ID] > 0 && e.NodeStates[i].Generation.Generation == 1
 	}
-	for i := range e.Nodes {
-		node := &e.Nodes[i]
+	for i := range e.NodeStates {
+		node := &e.NodeStates[i]
 		if uptime[node.ID] == 0 && !young {
 			continue
 		}
 		starts, since := uint32(0), time.Duration(0) // of the others that run
-		for j := range e.Nodes {
-			if other := &e.Nodes[j]; j != i && uptime[other.ID] > 0 {
+		for j := range e.NodeStates {
+			if other := &e.NodeStates[j]; j != i && uptime[other.ID] > 0 {
 				starts, since = max(starts, other.Generation.Generation), max(since, uptime[other.ID])
 			}
 		}

@@ -9,19 +9,19 @@ import (
 
 // stores reports whether a side's log server takes and gives records, for a node that has to connect to it. Nobody in particular does from -1.
 func (w *Scenario) stores(s *component, from int, member cluster.Member) bool {
-	i := w.at(member.Node)
-	return s.has(i) && w.Nodes[i].Stores && (from < 0 || w.reaches(from, i))
+	i := w.evidence.at(member.Node)
+	return s.has(i) && w.evidence.NodeStates[i].Stores && (from < 0 || w.reaches(from, i))
 }
 
 func (w *Scenario) writable(s *component, from int, quorum *quorum) bool {
-	return quorum.WriteQuorum(func(m cluster.Member) bool { return m.State.AcceptsWrites(w.release) && w.stores(s, from, m) })
+	return quorum.WriteQuorum(func(m cluster.Member) bool { return m.State.AcceptsWrites(w.evidence.release) && w.stores(s, from, m) })
 }
 
 // sealable also counts a log server that others take for dead because of its clock. Measured with Restate 1.8.1: ten minutes ahead, it sealed its segments.
 func (w *Scenario) sealable(s *component, from int, quorum *quorum) bool {
 	return quorum.FMajority(func(m cluster.Member) bool {
-		i := w.at(m.Node)
-		misjudged := i >= 0 && w.runs[i] && w.Nodes[i].ClockSkewed && w.Nodes[i].Stores && (from < 0 || w.reaches(from, i))
+		i := w.evidence.at(m.Node)
+		misjudged := i >= 0 && w.runs[i] && w.evidence.NodeStates[i].ClockSkewed && w.evidence.NodeStates[i].Stores && (from < 0 || w.reaches(from, i))
 		return m.State.MayAnswer() && (misjudged || w.stores(s, from, m))
 	}).Passed()
 }
@@ -42,12 +42,12 @@ func (w *Scenario) takes(s *component, log *logFacts) Tristate {
 		}
 		return Yes
 	}
-	quorum := w.quorum(tail.Placement)
-	sealing := slices.ContainsFunc(log.sealed, func(id cluster.NodeID) bool { return s.has(w.at(id)) }) // its sequencer gives up then
+	quorum := w.evidence.quorum(tail.Placement)
+	sealing := slices.ContainsFunc(log.sealed, func(id cluster.NodeID) bool { return s.has(w.evidence.at(id)) }) // its sequencer gives up then
 	switch {
-	case quorum == nil, w.waiting[log.ID] && w.flaky: // or its log servers answered at different times
+	case quorum == nil, w.evidence.waiting[log.ID] && w.evidence.flaky: // or its log servers answered at different times
 		return Unknown
-	case w.waiting[log.ID]:
+	case w.evidence.waiting[log.ID]:
 		return No
 	case !sealing && w.writable(s, w.writer(s, tail), quorum):
 		return Yes
@@ -59,7 +59,7 @@ func (w *Scenario) takes(s *component, log *logFacts) Tristate {
 
 // writer is the sequencer of a segment; -1 if another node of the side will write.
 func (w *Scenario) writer(s *component, tail *snapshots.Segment) int {
-	if i := w.at(tail.Sequencer.ID); s.has(i) {
+	if i := w.evidence.at(tail.Sequencer.ID); s.has(i) {
 		return i
 	}
 	return -1
@@ -67,7 +67,7 @@ func (w *Scenario) writer(s *component, tail *snapshots.Segment) int {
 
 // seals says whether a side can seal the open segment of a log, if it is of a kind that has to be.
 func (w *Scenario) seals(s *component, tail *snapshots.Segment) bool {
-	quorum := w.quorum(tail.Placement)
+	quorum := w.evidence.quorum(tail.Placement)
 	return quorum == nil || w.sealable(s, w.writer(s, tail), quorum)
 }
 
@@ -75,11 +75,11 @@ func (w *Scenario) seals(s *component, tail *snapshots.Segment) bool {
 // controller replaces dead replicas. The new one leads, which seals the log: one that can be written and not sealed then stops. Without one nothing moves, and a
 // partition goes on while its leader lives and is the sequencer of its log.
 func (w *Scenario) partition(s *component, partition *snapshots.Partition) Tristate {
-	log, at := w.log(partition.Log), w.Place(partition.ID)
+	log, at := w.evidence.log(partition.Log), w.evidence.Place(partition.ID)
 	tail := log.tail()
-	leader, writer := w.at(at.Leader), w.at(tail.Sequencer.ID)
+	leader, writer := w.evidence.at(at.Leader), w.evidence.at(tail.Sequencer.ID)
 	if w.toldBy(s, at) {
-		if at.CannotStart || at.Stalled || w.waiting[log.ID] && !w.flaky {
+		if at.CannotStart || at.Stalled || w.evidence.waiting[log.ID] && !w.evidence.flaky {
 			return No
 		}
 		if w.unmodified && at.dualLeaders {
@@ -93,12 +93,12 @@ func (w *Scenario) partition(s *component, partition *snapshots.Partition) Trist
 	if takes == No || !s.serves {
 		return No
 	}
-	leads := answer(s.has(leader) && !w.Nodes[leader].Starting)
+	leads := answer(s.has(leader) && !w.evidence.NodeStates[leader].Starting)
 	if at.Leader == NoNode && !at.Asked {
 		leads = Unknown
 	}
 	stays := min(takes, leads)
-	if leads == Yes && tail.Placement != nil && writer != leader && len(w.members) > 0 {
+	if leads == Yes && tail.Placement != nil && writer != leader && len(w.evidence.members) > 0 {
 		stays = No
 	}
 	if w.contested(at) {
@@ -118,7 +118,7 @@ func (w *Scenario) partition(s *component, partition *snapshots.Partition) Trist
 // Restate 1.8.1: they changed every second, so the capture does not tell who leads when a node stops.
 func (w *Scenario) contested(at *PartitionState) bool {
 	elects := func(id cluster.NodeID) bool {
-		node := w.Node(id)
+		node := w.evidence.Node(id)
 		return node != nil && node.ClockSkewed && node.Has(cluster.RoleAdmin)
 	}
 	return slices.ContainsFunc(at.Replicas, elects) || slices.ContainsFunc(at.told, elects)
@@ -126,24 +126,24 @@ func (w *Scenario) contested(at *PartitionState) bool {
 
 // toldBy reports whether nodes of a side said how a partition is.
 func (w *Scenario) toldBy(s *component, at *PartitionState) bool {
-	return len(at.told) == 0 || slices.ContainsFunc(at.told, func(id cluster.NodeID) bool { return s.has(w.at(id)) })
+	return len(at.told) == 0 || slices.ContainsFunc(at.told, func(id cluster.NodeID) bool { return s.has(w.evidence.at(id)) })
 }
 
 // availableAfterFailover says whether a partition answers on one side once the cluster controller has done what it can.
 func (w *Scenario) availableAfterFailover(s *component, partition *snapshots.Partition, at *PartitionState, takes, leads Tristate, seals bool) Tristate {
-	log := w.log(partition.Log)
-	leader, writer := w.at(at.Leader), w.at(log.tail().Sequencer.ID)
+	log := w.evidence.log(partition.Log)
+	leader, writer := w.evidence.at(at.Leader), w.evidence.at(log.tail().Sequencer.ID)
 	ready := 0
 	starting := 0
 	dead := 0
 	barred := 0 // replicas
 	for _, id := range at.Replicas {
 		switch {
-		case !s.has(w.at(id)):
+		case !s.has(w.evidence.at(id)):
 			dead++
-		case slices.Contains(at.Starting, id), w.Node(id).Starting:
+		case slices.Contains(at.Starting, id), w.evidence.Node(id).Starting:
 			starting++
-		case w.Node(id).NoStore:
+		case w.evidence.Node(id).NoStore:
 			barred++
 		default:
 			ready++
@@ -173,10 +173,10 @@ func (w *Scenario) availableAfterFailover(s *component, partition *snapshots.Par
 		return No
 	case !at.Known || !seals:
 		return Unknown
-	case len(at.Late) > 0 && w.TrimPoint(partition.Log) > 0, starting == 0 && (at.PlacementFrozen || !s.replaces):
+	case len(at.Late) > 0 && w.evidence.TrimPoint(partition.Log) > 0, starting == 0 && (at.PlacementFrozen || !s.replaces):
 		return No
 	}
-	return min(takes, w.startable(partition), w.readable(s, partition))
+	return min(takes, w.evidence.startable(partition), w.readable(s, partition))
 }
 
 // mayKeepLeader reports whether a new replica may never take over, so that a log that cannot be sealed goes on. That was seen with Restate 1.8.1 behind a cut
@@ -188,8 +188,8 @@ func (w *Scenario) mayKeepLeader(s *component, log *logFacts) bool {
 // readable says whether a new replica gets all records that no snapshot has. Dead nodes may have the only copies of some. On a running
 // cluster with some hundred records that stopped a partition in one of two trials. The more records there are, the surer it is.
 func (w *Scenario) readable(s *component, partition *snapshots.Partition) Tristate {
-	for _, placement := range w.unarchived(partition.ID, w.log(partition.Log)) {
-		if quorum := w.quorum(placement); quorum != nil && !w.sealable(s, -1, quorum) {
+	for _, placement := range w.evidence.unarchived(partition.ID, w.evidence.log(partition.Log)) {
+		if quorum := w.evidence.quorum(placement); quorum != nil && !w.sealable(s, -1, quorum) {
 			return No
 		}
 	}
@@ -200,8 +200,8 @@ func (w *Scenario) readable(s *component, partition *snapshots.Partition) Trista
 func (w *Scenario) Storing(placement *snapshots.Placement) (nodes []cluster.NodeID) {
 	for i := range w.sides {
 		var here []cluster.NodeID
-		for _, member := range w.Cluster.Members(placement.Nodeset) {
-			if member.Class == cluster.Active && member.State.AcceptsWrites(w.release) && w.stores(&w.sides[i], -1, member) {
+		for _, member := range w.evidence.EffectiveNodes.Members(placement.Nodeset) {
+			if member.Class == cluster.Active && member.State.AcceptsWrites(w.evidence.release) && w.stores(&w.sides[i], -1, member) {
 				here = append(here, member.Node)
 			}
 		}

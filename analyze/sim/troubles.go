@@ -9,7 +9,7 @@ import (
 
 // parted reports whether two nodes run, and one of them cannot connect to the other. unknown adds the ways that nobody tried, if others failed there.
 func (e *Evidence) parted(i, j int, unknown bool) bool {
-	if i == j || e.Nodes[i].Runs != Yes || e.Nodes[j].Runs != Yes || e.Nodes[i].Flaky || e.Nodes[j].Flaky {
+	if i == j || e.NodeStates[i].Runs != Yes || e.NodeStates[j].Runs != Yes || e.NodeStates[i].Flaky || e.NodeStates[j].Flaky {
 		return false
 	}
 	way := min(e.connectivity[i][j], e.connectivity[j][i])
@@ -20,13 +20,13 @@ func (e *Evidence) parted(i, j int, unknown bool) bool {
 func (e *Evidence) Groups() (groups [][]cluster.NodeID) {
 	runs := make([]bool, len(e.links))
 	for i := range runs {
-		runs[i] = e.Nodes[i].Runs == Yes
+		runs[i] = e.NodeStates[i].Runs == Yes
 	}
 	for _, in := range components(runs, func(i, j int) bool { return e.connectivity[i][j] != No || e.connectivity[j][i] != No }) {
 		var group []cluster.NodeID
 		for i := range in {
 			if in[i] {
-				group = append(group, e.Nodes[i].ID)
+				group = append(group, e.NodeStates[i].ID)
 			}
 		}
 		groups = append(groups, group)
@@ -53,7 +53,7 @@ func (e *Evidence) Misses(id cluster.NodeID) (missed []cluster.NodeID) {
 	own := count(i)
 	for j := range e.links {
 		if e.parted(i, j, false) && own >= count(j) {
-			missed = append(missed, e.Nodes[j].ID)
+			missed = append(missed, e.NodeStates[j].ID)
 		}
 	}
 	return missed

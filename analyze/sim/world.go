@@ -9,7 +9,7 @@ import (
 
 // A Scenario is one cluster that agrees with the evidence. In it, everything is known about who runs and who reaches whom.
 type Scenario struct {
-	*Evidence
+	evidence    *Evidence
 	runs, votes []bool
 	// reachable says whether one node can connect to another; nil where all can.
 	reachable [][]bool
@@ -44,8 +44,8 @@ func (w *Scenario) hear() (found bool) {
 	for i := range w.reachable {
 		w.gossipOnly[i] = make([]bool, len(w.reachable))
 		for j := range w.reachable {
-			firm := w.runs[i] && w.runs[j] && !w.Nodes[i].Flaky && !w.Nodes[j].Flaky
-			alive := w.links[i][j].seen == Yes && w.links[j][i].seen != No || w.links[j][i].seen == Yes && w.links[i][j].seen != No
+			firm := w.runs[i] && w.runs[j] && !w.evidence.NodeStates[i].Flaky && !w.evidence.NodeStates[j].Flaky
+			alive := w.evidence.links[i][j].seen == Yes && w.evidence.links[j][i].seen != No || w.evidence.links[j][i].seen == Yes && w.evidence.links[i][j].seen != No
 			if firm && alive && !slices.ContainsFunc(w.sides, func(s component) bool { return s.in[i] && s.in[j] }) {
 				w.gossipOnly[i][j], found = true, true
 			}
@@ -58,9 +58,9 @@ func (w *Scenario) hear() (found bool) {
 func (w *Scenario) Without(ids ...cluster.NodeID) *Scenario {
 	next := *w
 	next.runs = slices.Clone(w.runs)
-	running := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return w.at(id) < 0 || !w.runs[w.at(id)] })
+	running := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return w.evidence.at(id) < 0 || !w.runs[w.evidence.at(id)] })
 	for _, id := range ids {
-		if i := w.at(id); i >= 0 {
+		if i := w.evidence.at(id); i >= 0 {
 			next.runs[i], next.unmodified = false, false
 			if w.votes[i] { // it may be one of these
 				next.inferredVoters = max(next.inferredVoters-1, 0)
@@ -87,7 +87,7 @@ func (w *Scenario) reaches(from, to int) bool { return w.reachable == nil || w.r
 // mutuallyAlive reports whether two nodes take each other for alive by themselves.
 func (w *Scenario) mutuallyAlive(a, b int) bool {
 	return w.reachable == nil ||
-		w.links[a][b].seen != No && w.links[b][a].seen != No && (w.reachable[a][b] || w.reachable[b][a] || w.gossipOnly != nil && w.gossipOnly[a][b])
+		w.evidence.links[a][b].seen != No && w.evidence.links[b][a].seen != No && (w.reachable[a][b] || w.reachable[b][a] || w.gossipOnly != nil && w.gossipOnly[a][b])
 }
 
 // split finds the sides.
@@ -108,12 +108,12 @@ func (w *Scenario) judge(in []bool) component {
 	s.majority = w.majority(&s)
 	s.elects = w.some(in, cluster.RoleAdmin)
 	all := slices.Repeat([]bool{true}, len(in))
-	s.serves = w.some(in, cluster.RoleHTTPIngress) || !w.some(all, cluster.RoleHTTPIngress) || !w.release.AtLeast(1, 5, 0)
+	s.serves = w.some(in, cluster.RoleHTTPIngress) || !w.some(all, cluster.RoleHTTPIngress) || !w.evidence.release.AtLeast(1, 5, 0)
 	s.places = w.placeable(in)
-	workers := w.candidates(in, w.Cluster.TakesPartitions(), -1)
+	workers := w.candidates(in, w.evidence.EffectiveNodes.TakesPartitions(), -1)
 	s.replaces = w.repair.PartitionReplication || len(workers) > 0
-	if !w.repair.PartitionReplication && w.Snapshot.Partitions != nil && w.Snapshot.Partitions.Replication.Copies() > 0 {
-		s.replaces = cluster.SelectReplicas(workers, w.Snapshot.Partitions.Replication).Possible()
+	if !w.repair.PartitionReplication && w.evidence.Snapshot.Partitions != nil && w.evidence.Snapshot.Partitions.Replication.Copies() > 0 {
+		s.replaces = cluster.SelectReplicas(workers, w.evidence.Snapshot.Partitions.Replication).Possible()
 	}
 	return s
 }
@@ -147,7 +147,7 @@ func (w *Scenario) withoutEnds(s *component) []component {
 
 func (w *Scenario) some(in []bool, role cluster.Role) bool {
 	for i := range in {
-		if in[i] && w.Nodes[i].Has(role) {
+		if in[i] && w.evidence.NodeStates[i].Has(role) {
 			return true
 		}
 	}
@@ -157,8 +157,8 @@ func (w *Scenario) some(in []bool, role cluster.Role) bool {
 // candidates are the wanted nodes of a side that a node can connect to. Nobody in particular connects from -1.
 func (w *Scenario) candidates(in []bool, want func(*snapshots.Node) bool, from int) (members []cluster.Member) {
 	for i := range in {
-		if in[i] && want(w.Nodes[i].Node) && (from < 0 || w.reaches(from, i)) {
-			members = append(members, w.Cluster.Member(w.Nodes[i].ID))
+		if in[i] && want(w.evidence.NodeStates[i].Node) && (from < 0 || w.reaches(from, i)) {
+			members = append(members, w.evidence.EffectiveNodes.Member(w.evidence.NodeStates[i].ID))
 		}
 	}
 	return members
@@ -169,10 +169,10 @@ func (w *Scenario) placeable(in []bool) Tristate {
 	if w.repair.LogReplication {
 		return Yes
 	}
-	if w.Logs == nil || w.Logs.DefaultProvider == nil { // only the store has it
+	if w.evidence.Snapshot.Logs == nil || w.evidence.Snapshot.Logs.DefaultProvider == nil { // only the store has it
 		return Unknown
 	}
-	provider := w.Logs.DefaultProvider
+	provider := w.evidence.Snapshot.Logs.DefaultProvider
 	if provider.Kind != snapshots.Replicated {
 		return Yes
 	}
@@ -230,23 +230,27 @@ func (w *Scenario) count(in []bool) (most int) {
 
 // majority says whether a side can change metadata. Nodes whose entry cannot be read may be members as well.
 func (w *Scenario) majority(s *component) Tristate {
-	entries, listed := w.Cluster.Unreadable()
+	entries, listed := w.evidence.EffectiveNodes.Unreadable()
 	living := 0
 	for _, id := range entries {
-		if s.has(w.at(id)) {
+		if s.has(w.evidence.at(id)) {
 			living++
 		}
 	}
-	surely := s.votes > (len(w.members)+len(entries))/2
+	surely := s.votes > (len(w.evidence.members)+len(entries))/2
 	switch {
 	case w.repair.Majority:
 		return Yes
 	case w.metadataUnresponsive:
 		return No
-	case !listed || surely != (s.votes+living > (len(w.members)+living)/2):
+	case !listed || surely != (s.votes+living > (len(w.evidence.members)+living)/2):
 		return Unknown
-	case len(w.members) == 0: // the metadata may be elsewhere, such as in etcd
-		return answer(!slices.ContainsFunc(w.Nodes, func(n Node) bool { return n.Has(cluster.RoleMetadataServer) }))
+	case len(w.evidence.members) == 0: // the metadata may be elsewhere, such as in etcd
+		return answer(!slices.ContainsFunc(w.evidence.NodeStates, func(n Node) bool { return n.Has(cluster.RoleMetadataServer) }))
 	}
 	return answer(surely)
 }
+
+// Evidence returns the evidence that the scenario is based on. After a repair or the removal of
+// nodes, it is a modified copy of the captured evidence.
+func (w *Scenario) Evidence() *Evidence { return w.evidence }

@@ -14,7 +14,7 @@ type Scenarios []*Scenario
 // Scenarios returns the two extremes: silent nodes are dead and doubtful links cut, or all of these work. What holds in both holds in all between them: that was
 // tried with every world of 99 measured clusters. If nothing is in doubt, there is one world.
 func (e *Evidence) Scenarios() Scenarios {
-	doubt := slices.ContainsFunc(e.Nodes, func(n Node) bool { return n.Runs == Unknown || n.Votes == Unknown }) ||
+	doubt := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.Runs == Unknown || n.Votes == Unknown }) ||
 		slices.ContainsFunc(e.connectivity, func(ways []Tristate) bool { return slices.Contains(ways, Unknown) })
 	worst := e.world(Yes)
 	if !doubt {
@@ -25,9 +25,9 @@ func (e *Evidence) Scenarios() Scenarios {
 
 // world is the one in which nodes run, and ways lead somewhere, if that is at least this sure.
 func (e *Evidence) world(sure Tristate) *Scenario {
-	w := &Scenario{Evidence: e, runs: make([]bool, len(e.Nodes)), votes: make([]bool, len(e.Nodes)), unmodified: true}
-	for i := range e.Nodes {
-		node := &e.Nodes[i]
+	w := &Scenario{evidence: e, runs: make([]bool, len(e.NodeStates)), votes: make([]bool, len(e.NodeStates)), unmodified: true}
+	for i := range e.NodeStates {
+		node := &e.NodeStates[i]
 		w.runs[i], w.votes[i] = node.Runs >= sure && !node.CrashLooping, node.Votes >= sure
 	}
 	whole := true
@@ -54,16 +54,16 @@ func (e *Evidence) world(sure Tristate) *Scenario {
 // nodes see. If it did not although enough of them live, something else is wrong with it; but behind a cut, others may have been asked than those.
 func (w *Scenario) ask() {
 	for i := range w.sides {
-		if w.Manifest.MetadataStoreUnresponsive() && w.reachable == nil && w.sides[i].majority == Yes {
+		if w.evidence.Snapshot.Manifest.MetadataStoreUnresponsive() && w.reachable == nil && w.sides[i].majority == Yes {
 			w.metadataUnresponsive = true
 		}
 	}
-	if w.Manifest.StoreAnswered() && w.HasMetadataQuorum() != Yes {
+	if w.evidence.Snapshot.Manifest.StoreAnswered() && w.HasMetadataQuorum() != Yes {
 		votes := 0
 		for i := range w.sides {
 			votes = max(votes, w.sides[i].votes)
 		}
-		w.inferredVoters = max(cluster.Majority(len(w.members))-votes, 0)
+		w.inferredVoters = max(cluster.Majority(len(w.evidence.members))-votes, 0)
 	}
 	if w.metadataUnresponsive || w.inferredVoters > 0 {
 		w.split()
@@ -106,9 +106,9 @@ func (ws Scenarios) Without(ids ...cluster.NodeID) Scenarios {
 func (ws Scenarios) Removing(ids ...cluster.NodeID) Scenarios {
 	next := make(Scenarios, len(ws))
 	for i, w := range ws {
-		facts, rest := *w.Evidence, *w
-		facts.members = slices.DeleteFunc(slices.Clone(w.members), func(id cluster.NodeID) bool { return slices.Contains(ids, id) })
-		rest.Evidence = &facts
+		facts, rest := *w.evidence, *w
+		facts.members = slices.DeleteFunc(slices.Clone(w.evidence.members), func(id cluster.NodeID) bool { return slices.Contains(ids, id) })
+		rest.evidence = &facts
 		next[i] = rest.Without(ids...)
 	}
 	return next
@@ -148,19 +148,19 @@ func (w *Scenario) HasIngress() Tristate {
 
 // LogWritable says whether a log takes records.
 func (w *Scenario) LogWritable(id cluster.LogID) Tristate {
-	log := w.log(id)
+	log := w.evidence.log(id)
 	return w.anywhere(func(s *component) Tristate { return w.takes(s, log) })
 }
 
 // PartitionAvailable says whether a partition answers requests. It is unknown for one that the partition table does not have.
 func (w *Scenario) PartitionAvailable(id cluster.PartitionID) Tristate {
-	i, known := slices.BinarySearchFunc(w.Partitions, id, func(p snapshots.Partition, id cluster.PartitionID) int { return cmp.Compare(p.ID, id) })
+	i, known := slices.BinarySearchFunc(w.evidence.EffectivePartitions, id, func(p snapshots.Partition, id cluster.PartitionID) int { return cmp.Compare(p.ID, id) })
 	if !known {
 		return Unknown
 	}
 	return w.anywhere(func(s *component) Tristate {
-		found := w.partition(s, &w.Partitions[i])
-		if w.unmodified || w.reachable == nil || w.placementIndependent(s, &w.Partitions[i], found) {
+		found := w.partition(s, &w.evidence.EffectivePartitions[i])
+		if w.unmodified || w.reachable == nil || w.placementIndependent(s, &w.evidence.EffectivePartitions[i], found) {
 			return found
 		}
 		return Unknown
@@ -191,7 +191,7 @@ func (w *Scenario) CanSeal(placement *snapshots.Placement) Tristate {
 }
 
 func (w *Scenario) enough(placement *snapshots.Placement, are func(s *component, from int, quorum *quorum) bool) Tristate {
-	quorum := w.quorum(placement)
+	quorum := w.evidence.quorum(placement)
 	if quorum == nil {
 		return Unknown
 	}
@@ -208,5 +208,5 @@ func (w *Scenario) Votes() (alive, members int) {
 	for i := range w.sides {
 		alive = max(alive, w.sides[i].votes)
 	}
-	return alive, len(w.members)
+	return alive, len(w.evidence.members)
 }
