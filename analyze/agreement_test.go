@@ -7,17 +7,15 @@ import (
 	"strings"
 	"testing"
 
-	"golang.org/x/tools/txtar"
-
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
-	"restate-lint/snapshots/load"
 )
 
 // Every command asks the same function what a cluster can do. None of them may say something else than the condition.
@@ -28,7 +26,7 @@ func TestCommandsAgreeWithTheCondition(t *testing.T) {
 	}
 	for _, path := range paths {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".txtar"), func(t *testing.T) {
-			s := readArchive(t, path)
+			s := testcapture.ReadFile(t, path)
 			now := health.Assess(s)
 			nodesAgree(t, s, now)
 			logsAgree(t, s, now)
@@ -36,27 +34,6 @@ func TestCommandsAgreeWithTheCondition(t *testing.T) {
 			stepsAgree(t, s, now)
 		})
 	}
-}
-
-func readArchive(t *testing.T, path string) *snapshots.Snapshot {
-	t.Helper()
-	archive, err := txtar.ParseFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	fsys, err := txtar.FS(archive)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var names []string
-	for _, file := range archive.Files {
-		names = append(names, file.Name)
-	}
-	s, err := load.Read("capture", fsys, names...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return s
 }
 
 // nodesAgree fails if a node may be removed, and something stops without it.
@@ -72,31 +49,6 @@ func nodesAgree(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
 		if node.Verdict == whatif.Safe && stops {
 			t.Errorf("%s may be removed, and without it: %s", node.Node, without.Headline)
 		}
-	}
-}
-
-// N4 does not answer. Whoever takes two others out of the metadata store leaves it without a majority.
-func TestSeveralRemovalsKeepTheMajority(t *testing.T) {
-	answer, err := whatif.NewRemovable("", readArchive(t, "health/testdata/network/restarted-behind-cut.txtar"), []string{"N1", "N2"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	leave := 0
-	for _, step := range slices.Concat(answer.Nodes[0].Steps, answer.Nodes[1].Steps) {
-		if step.Need == health.LeaveMetadata {
-			leave++
-		}
-	}
-	if leave > 1 || len(answer.Together.Blockers) == 0 {
-		t.Errorf("%d nodes leave the store, and in the way of both is %v", leave, answer.Together.Blockers)
-	}
-}
-
-// Packets get lost everywhere: nobody knows whether two of the three metadata servers would go on.
-func TestNoMemberLeavesAStoreThatMayStop(t *testing.T) {
-	steps := removalOf(t, readArchive(t, "health/testdata/network/loss-everywhere.txtar"), 3).Steps
-	if steps[0].Need != health.Steady || slices.ContainsFunc(steps, func(step health.Step) bool { return step.Need == health.LeaveMetadata }) {
-		t.Errorf("the steps are %+v", steps)
 	}
 }
 
@@ -186,7 +138,7 @@ func mapAgrees(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
 
 // N1 cannot open connections to N3. Nobody can tell what goes on without N1, and check says that it must keep running.
 func TestWhatIfPromisesNoMoreThanCheck(t *testing.T) {
-	w, err := whatif.NewWhatIf("", readArchive(t, "health/testdata/network/one-way-1-asked-n1.txtar"), rules.All(), []string{"N1"})
+	w, err := whatif.NewWhatIf("", testcapture.ReadFile(t, "health/testdata/network/one-way-1-asked-n1.txtar"), rules.All(), []string{"N1"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -197,7 +149,7 @@ func TestWhatIfPromisesNoMoreThanCheck(t *testing.T) {
 
 // Only N1 and N2 do not reach each other. N3 answered for all partitions, and N1 did not.
 func TestOneCutLinkIsToldAsOne(t *testing.T) {
-	r := analyze.Check(readArchive(t, "health/testdata/network/one-link-cut-only-admin.txtar"), rules.All(), analyze.Options{})
+	r := analyze.Check(testcapture.ReadFile(t, "health/testdata/network/one-link-cut-only-admin.txtar"), rules.All(), analyze.Options{})
 	cause := r.Problems()[0].Causes[0]
 	said := strings.Join(append(health.Lines(slices.Concat(r.Condition.Steps, cause.Steps), ""), cause.Title), "\n")
 	if strings.Contains(said, "other nodes") || strings.Count(said, "between N1 and N2") != 2 || !strings.Contains(said, "send requests to N3") {
@@ -207,19 +159,11 @@ func TestOneCutLinkIsToldAsOne(t *testing.T) {
 
 // Nobody can tell what goes on without N1. A survey must not read as if one node could be lost.
 func TestASurveyPromisesNoMoreThanCheck(t *testing.T) {
-	v, err := whatif.NewSurvey("", readArchive(t, "health/testdata/network/one-way-1-asked-n1.txtar"), rules.All(), nil)
+	v, err := whatif.NewSurvey("", testcapture.ReadFile(t, "health/testdata/network/one-way-1-asked-n1.txtar"), rules.All(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if gist := format.Survey(v).Gist(); !strings.HasPrefix(gist, "Losing 1 node") {
 		t.Error(gist)
-	}
-}
-
-// The steps that take N3 out restart N1 and N2. Without its vote, that stops partitions.
-func TestALostVoteIsMendedBeforeItsNodeLeaves(t *testing.T) {
-	steps := removalOf(t, readArchive(t, "health/testdata/gray/standby-metadata-server.txtar"), 3).Steps
-	if steps[0].Need != health.Rejoin {
-		t.Errorf("the first step is %s", steps[0].Do)
 	}
 }

@@ -62,7 +62,7 @@ func TestForecastsAreWhatTheConditionSays(t *testing.T) {
 // Eight times as many partitions take about eight times as long, and not 64 times. No cluster takes minutes.
 func TestTheTimeForForecastsIsBounded(t *testing.T) {
 	took := func(c testcluster.Cluster, want bool) time.Duration {
-		s, err := load.Read("made up", c.FS(), filesOf(c)...)
+		s, err := load.Read("made up", c.FS(), c.MetadataFiles()...)
 		if err != nil {
 			t.Fatal(err)
 		}

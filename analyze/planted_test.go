@@ -20,7 +20,7 @@ func TestPlantedReferencesAreFoundAndNothingElse(t *testing.T) {
 		{Seed: 3, Nodes: 9, Removed: 2, Logs: 50, Segments: 20, Members: 4, SealedEvery: 3, Unknown: 40},
 	} {
 		t.Run(fmt.Sprintf("seed %d", c.Seed), func(t *testing.T) {
-			snapshot, err := load.Read("made up", c.FS(), filesOf(c)...)
+			snapshot, err := load.Read("made up", c.FS(), c.MetadataFiles()...)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -12,9 +12,9 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
-	"restate-lint/snapshots/load"
 )
 
 // captured reads a capture from an archive, after some edits.
@@ -33,19 +33,7 @@ func captured(t *testing.T, path string, edits ...edit) *snapshots.Snapshot {
 		text = changed
 	}
 	archive = txtar.Parse(regexp.MustCompile(`,\s*\]`).ReplaceAll(text, []byte("]"))) // a last row may be gone
-	fsys, err := txtar.FS(archive)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var files []string
-	for _, file := range archive.Files {
-		files = append(files, file.Name)
-	}
-	snapshot, err := load.Read(filepath.Base(path), fsys, files...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return snapshot
+	return testcapture.ReadArchive(t, filepath.Base(path), archive)
 }
 
 // worth are the rules that found the causes of all problems but notes.
@@ -272,31 +260,8 @@ var onCaptures = map[string]string{
 	"zone-aware-1.7.12/1-reconfigured":                           "replication-drift",
 }
 
-// everyCapture is every captured cluster, by its name.
-func everyCapture(t *testing.T) map[string]*snapshots.Snapshot {
-	t.Helper()
-	all := make(map[string]*snapshots.Snapshot)
-	archives, _ := filepath.Glob("health/testdata/captures/*.txtar")
-	for _, path := range archives {
-		all[strings.TrimSuffix(filepath.Base(path), ".txtar")] = captured(t, path)
-	}
-	folders, err := load.Find("../snapshots/testdata/captures/...")
-	if err != nil || len(archives) == 0 {
-		t.Fatal("no captures", err)
-	}
-	for _, capture := range folders {
-		if all[strings.ReplaceAll(capture.Name, "/", "-")] != nil {
-			continue // the archive has more of it
-		}
-		if all[capture.Name], err = capture.Read(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return all
-}
-
 func TestOneFaultIsOneProblem(t *testing.T) {
-	all := everyCapture(t)
+	all := testcapture.ReadAll(t, "..")
 	for name, s := range all {
 		t.Run(name, func(t *testing.T) {
 			result := analyze.Check(s, rules.All(), analyze.Options{})

@@ -195,3 +195,13 @@ func (c Cluster) nodeset(random *rand.Rand) []int {
 }
 
 func (c Cluster) random(stream uint64) *rand.Rand { return rand.New(rand.NewPCG(c.Seed, stream)) }
+
+// MetadataFiles returns the paths in FS of the nodes configuration, the logs, the partition table
+// and the epoch metadata of every partition, in this order.
+func (c Cluster) MetadataFiles() []string {
+	names := []string{"metadata/nodes_config.json", "metadata/bifrost_config.json", "metadata/partition_table.json"}
+	for partition := range c.Logs {
+		names = append(names, fmt.Sprintf("metadata/pp_epoch_%d.json", partition))
+	}
+	return names
+}

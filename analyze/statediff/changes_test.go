@@ -1,4 +1,4 @@
-package analyze_test
+package statediff_test
 
 import (
 	"bytes"
@@ -49,7 +49,7 @@ func serieses(t *testing.T) map[string][]moment {
 		all[series] = append(all[series], moment{path.Base(capture.Name), strings.TrimSpace(string(how)), analyze.Check(snapshot, rules.All(), analyze.Options{})})
 	}
 	for _, series := range []string{"removed-node-1.7.12", "zone-aware-1.7.12", "upgrade-3node-1.5.3-to-1.7.12"} {
-		found, err := load.Find("../snapshots/testdata/captures/" + series + "/...")
+		found, err := load.Find("../../snapshots/testdata/captures/" + series + "/...")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -58,7 +58,7 @@ func serieses(t *testing.T) map[string][]moment {
 		}
 	}
 	for _, series := range []string{"faults-1.8.1", "snapshots-trim-1.7.12", "unknown-node-1.7.12", "upgrade-1.7.12-to-1.8.1"} {
-		archive, err := txtar.ParseFile("../snapshots/testdata/series/" + series + ".txtar")
+		archive, err := txtar.ParseFile("../../snapshots/testdata/series/" + series + ".txtar")
 		if err != nil {
 			t.Fatal(err)
 		}

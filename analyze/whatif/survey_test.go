@@ -1,10 +1,9 @@
-package analyze_test
+package whatif_test
 
 import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -105,7 +104,7 @@ func TestAnswersNeverContradictTheCondition(t *testing.T) {
 // No cluster is so large, but a capture may say so: what would take too long is left out, and the answer says that.
 func TestAnswersAboutAHugeClusterSayWhatTheyLeaveOut(t *testing.T) {
 	made := testcluster.Cluster{Nodes: 1200, Zones: 5, Logs: 6, Segments: 1, Members: 1200}
-	s, err := load.Read("made up", made.FS(), filesOf(made)...)
+	s, err := load.Read("made up", made.FS(), made.MetadataFiles()...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,21 +124,13 @@ func TestAnswersAboutAHugeClusterSayWhatTheyLeaveOut(t *testing.T) {
 // The nodesets count as well: each member of one is a question for every loss.
 func TestASurveyOfManyLargeNodesetsIsBounded(t *testing.T) {
 	made := testcluster.Cluster{Nodes: 30, Logs: 4000, Segments: 1, Members: 30}
-	s, err := load.Read("made up", made.FS(), filesOf(made)[:2]...)
+	s, err := load.Read("made up", made.FS(), made.MetadataFiles()[:2]...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if survey, err := whatif.NewSurvey("", s, rules.All(), nil); err != nil || len(survey.Losses) > 12 {
 		t.Errorf("%v, tried %d losses of 4,000 nodesets with 30 members", err, len(survey.Losses))
 	}
-}
-
-func filesOf(made testcluster.Cluster) (names []string) {
-	names = []string{"metadata/nodes_config.json", "metadata/bifrost_config.json", "metadata/partition_table.json"}
-	for partition := range made.Logs {
-		names = append(names, fmt.Sprintf("metadata/pp_epoch_%d.json", partition))
-	}
-	return names
 }
 
 // sameReport tells whether two values make the same JSON.

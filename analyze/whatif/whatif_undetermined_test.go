@@ -1,4 +1,4 @@
-package analyze_test
+package whatif_test
 
 import (
 	"errors"

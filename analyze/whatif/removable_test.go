@@ -1,4 +1,4 @@
-package analyze_test
+package whatif_test
 
 import (
 	"fmt"
@@ -19,6 +19,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/whatif"
+	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -111,7 +112,7 @@ func TestStepsOfARemovedNode(t *testing.T) {
 
 func openCapture(t *testing.T, name string) *snapshots.Snapshot {
 	t.Helper()
-	s, err := load.Open("../snapshots/testdata/captures/" + name)
+	s, err := load.Open("../../snapshots/testdata/captures/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -623,7 +624,7 @@ func TestOneWorkerIsEnoughForOneCopy(t *testing.T) {
 
 // Where all nodes are listed, each has a few examples, and a very large cluster no answer that takes minutes.
 func TestAListOfAllNodesIsBounded(t *testing.T) {
-	answer, err := whatif.NewRemovable("", everyCapture(t)["many-partitions-128-1.7.12"], nil)
+	answer, err := whatif.NewRemovable("", testcapture.ReadAll(t, "../..")["many-partitions-128-1.7.12"], nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -634,7 +635,7 @@ func TestAListOfAllNodesIsBounded(t *testing.T) {
 	}
 	for nodes, known := range map[int]bool{5: true, 1001: false} {
 		made := testcluster.Cluster{Nodes: nodes, Logs: 1, Segments: 1}
-		s, err := load.Read("made up", made.FS(), filesOf(made)...)
+		s, err := load.Read("made up", made.FS(), made.MetadataFiles()...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -652,7 +653,7 @@ func TestAListOfAllNodesIsBounded(t *testing.T) {
 
 // While a node is dead, others may be indispensable. They restart once it has left, and more so if another one is dead as well.
 func TestNodesRestartWhenTheyAreSpare(t *testing.T) {
-	const path = "health/testdata/network/replaced-node-1-asked-removable.txtar"
+	const path = "../health/testdata/network/replaced-node-1-asked-removable.txtar"
 	archive, err := txtar.ParseFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -666,7 +667,7 @@ func TestNodesRestartWhenTheyAreSpare(t *testing.T) {
 		t.Fatal(err)
 	}
 	for path, dead := range map[string]int{path: 1, two: 2} {
-		answer, err := whatif.NewRemovable("", readArchive(t, path), []string{"N3"})
+		answer, err := whatif.NewRemovable("", testcapture.ReadFile(t, path), []string{"N3"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -683,7 +684,7 @@ func TestNodesRestartWhenTheyAreSpare(t *testing.T) {
 // What is in the way of each node of each captured cluster, what restatectl would do, and how the node can leave. Steps that differ from earlier ones
 // in numbers alone are not repeated. -update writes it anew.
 func TestLeavingRealClusters(t *testing.T) {
-	all := everyCapture(t)
+	all := testcapture.ReadAll(t, "../..")
 	var text strings.Builder
 	places, numbers := make(map[string]string), regexp.MustCompile(`( --log-id|[\d, -])+`)
 	messages := make(map[string]bool)
@@ -732,7 +733,7 @@ func TestLeavingRealClusters(t *testing.T) {
 
 // The only usable copies of a partition must not move or stop before a snapshot has its records.
 func TestMissingSnapshotsComeFirst(t *testing.T) {
-	removal := removalOf(t, readArchive(t, "health/testdata/gray/gap-and-restart-1-before.txtar"), 1)
+	removal := removalOf(t, testcapture.ReadFile(t, "../health/testdata/gray/gap-and-restart-1-before.txtar"), 1)
 	if got := typed(removal); got[0] != "restatectl snapshots create 1 3" || !slices.Contains(blockers(removal), "snapshot-missing 1 3") {
 		t.Errorf("blocked by %q, got:\n%s", blockers(removal), strings.Join(got, "\n"))
 	}
@@ -740,10 +741,43 @@ func TestMissingSnapshotsComeFirst(t *testing.T) {
 
 // Two of three log servers are gone. Without one of them no trim can be confirmed, and restatectl does not say so.
 func TestATrimThatCannotEndIsNoAdvice(t *testing.T) {
-	s := readArchive(t, "health/testdata/gray/two-nodes-replaced-2-trim-never-ends.txtar")
+	s := testcapture.ReadFile(t, "../health/testdata/gray/two-nodes-replaced-2-trim-never-ends.txtar")
 	for _, node := range []cluster.NodeID{3, 4} {
 		if got := typed(removalOf(t, s, node)); got[0] != "restatectl nodes set-storage-state --nodes N3 --storage-state provisioning --force" || got[1] != "restatectl snapshots create 2 --trim-log" {
 			t.Errorf("%v: got:\n%s", node, strings.Join(got, "\n"))
 		}
+	}
+}
+
+// N4 does not answer. Whoever takes two others out of the metadata store leaves it without a majority.
+func TestSeveralRemovalsKeepTheMajority(t *testing.T) {
+	answer, err := whatif.NewRemovable("", testcapture.ReadFile(t, "../health/testdata/network/restarted-behind-cut.txtar"), []string{"N1", "N2"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	leave := 0
+	for _, step := range slices.Concat(answer.Nodes[0].Steps, answer.Nodes[1].Steps) {
+		if step.Need == health.LeaveMetadata {
+			leave++
+		}
+	}
+	if leave > 1 || len(answer.Together.Blockers) == 0 {
+		t.Errorf("%d nodes leave the store, and in the way of both is %v", leave, answer.Together.Blockers)
+	}
+}
+
+// Packets get lost everywhere: nobody knows whether two of the three metadata servers would go on.
+func TestNoMemberLeavesAStoreThatMayStop(t *testing.T) {
+	steps := removalOf(t, testcapture.ReadFile(t, "../health/testdata/network/loss-everywhere.txtar"), 3).Steps
+	if steps[0].Need != health.Steady || slices.ContainsFunc(steps, func(step health.Step) bool { return step.Need == health.LeaveMetadata }) {
+		t.Errorf("the steps are %+v", steps)
+	}
+}
+
+// The steps that take N3 out restart N1 and N2. Without its vote, that stops partitions.
+func TestALostVoteIsMendedBeforeItsNodeLeaves(t *testing.T) {
+	steps := removalOf(t, testcapture.ReadFile(t, "../health/testdata/gray/standby-metadata-server.txtar"), 3).Steps
+	if steps[0].Need != health.Rejoin {
+		t.Errorf("the first step is %s", steps[0].Do)
 	}
 }

@@ -1,0 +1,67 @@
+// Package testcapture loads the captures of real clusters that are checked in as test data, for
+// the tests of packages that share them. Every function fails the test if a capture is unreadable.
+package testcapture
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"golang.org/x/tools/txtar"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/load"
+)
+
+// ReadFile loads the capture in the txtar archive at path, and names it after the file.
+func ReadFile(t testing.TB, path string) *snapshots.Snapshot {
+	t.Helper()
+	archive, err := txtar.ParseFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return ReadArchive(t, filepath.Base(path), archive)
+}
+
+// ReadArchive loads all files of archive as one capture with the given name.
+func ReadArchive(t testing.TB, name string, archive *txtar.Archive) *snapshots.Snapshot {
+	t.Helper()
+	fsys, err := txtar.FS(archive)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var files []string
+	for _, file := range archive.Files {
+		files = append(files, file.Name)
+	}
+	snapshot, err := load.Read(name, fsys, files...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return snapshot
+}
+
+// ReadAll loads the archives in analyze/health/testdata/captures and the directories in
+// snapshots/testdata/captures, and returns them by name. root is the path of the repository. A
+// capture that exists in both forms is loaded from the archive, which has more files.
+func ReadAll(t testing.TB, root string) map[string]*snapshots.Snapshot {
+	t.Helper()
+	all := make(map[string]*snapshots.Snapshot)
+	archives, _ := filepath.Glob(root + "/analyze/health/testdata/captures/*.txtar")
+	for _, path := range archives {
+		all[strings.TrimSuffix(filepath.Base(path), ".txtar")] = ReadFile(t, path)
+	}
+	directories, err := load.Find(root + "/snapshots/testdata/captures/...")
+	if err != nil || len(archives) == 0 {
+		t.Fatal("no captures", err)
+	}
+	for _, capture := range directories {
+		if all[strings.ReplaceAll(capture.Name, "/", "-")] != nil {
+			continue
+		}
+		if all[capture.Name], err = capture.Read(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return all
+}
