@@ -1,4 +1,5 @@
-// Package browsertest opens pages of restate-lint in a real Chromium. It is a module of its own, so that the program does not depend on a driver.
+// Package browsertest opens HTML reports in a real Chromium. It is a separate module, so that the
+// program does not depend on a browser driver.
 package browsertest
 
 import (
@@ -57,7 +58,8 @@ func run(m *testing.M) int {
 		fmt.Printf("%s%v\n", out, err)
 		return 1
 	}
-	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(chromium), chromedp.UserDataDir(filepath.Join(directory, "profile")),
+	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(chromium),
+		chromedp.UserDataDir(filepath.Join(directory, "profile")),
 		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true), chromedp.StartTimeout(2*time.Minute))
 	if os.Geteuid() == 0 {
 		options = append(options, chromedp.NoSandbox) // Chromium does not start as root without it
@@ -73,7 +75,7 @@ func run(m *testing.M) int {
 	return m.Run()
 }
 
-// capture unpacks a capture, in which texts are replaced.
+// capture unpacks a test capture into a directory. replace holds pairs of old and new strings.
 func capture(t *testing.T, name string, replace ...string) string {
 	t.Helper()
 	archive, err := txtar.ParseFile("../../analyze/health/testdata/captures/" + name + ".txtar")
@@ -94,7 +96,8 @@ func capture(t *testing.T, name string, replace ...string) string {
 	return directory
 }
 
-// output is what the program prints. It may exit with 1: something is wrong with most clusters here.
+// output runs the program and returns its standard output. Exit code 1 is accepted, because most
+// test clusters have findings.
 func output(t *testing.T, arguments ...string) []byte {
 	t.Helper()
 	command := exec.Command(program, arguments...)
@@ -107,7 +110,7 @@ func output(t *testing.T, arguments ...string) []byte {
 	return out
 }
 
-// pageOf writes the page of a capture.
+// pageOf writes the HTML report of a capture and returns its path.
 func pageOf(t *testing.T, directory string) (file string) {
 	t.Helper()
 	file = filepath.Join(t.TempDir(), "report.html")
@@ -115,7 +118,8 @@ func pageOf(t *testing.T, directory string) (file string) {
 	return file
 }
 
-// open shows a page from the disk. The test fails if the page asks for anything, or if the browser complains.
+// open loads a report from disk. The test fails on any network request, exception or console
+// message.
 func open(t *testing.T, file string) context.Context {
 	t.Helper()
 	tab := newTab(t)
@@ -168,7 +172,7 @@ func call[P, R any](t *testing.T, tab context.Context, command cdp.Command[P, R]
 	}
 }
 
-// large is a capture of the memory of a large cluster.
+// large generates the SQL tables of a large cluster, and returns their directory.
 func large(t *testing.T, nodes, partitions int) string {
 	t.Helper()
 	type row map[string]any
@@ -177,9 +181,12 @@ func large(t *testing.T, nodes, partitions int) string {
 	name := func(i int) string { return fmt.Sprintf("N%d", i%nodes+1) }
 	for i := range nodes {
 		add("nodes", row{
-			"plain_node_id": name(i), "gen_node_id": name(i) + ":1", "state": "alive", "name": fmt.Sprintf("restate-%d", i), "address": fmt.Sprintf("http://10.0.0.%d:5122/", i),
-			"location": fmt.Sprintf("eu.%c", 'a'+i%3), "has_admin_role": true, "has_worker_role": true, "has_metadata_server_role": i < 5, "has_log_server_role": true, "has_ingress_role": true,
-			"storage_state": "read-write", "worker_state": "active", "metadata_server_state": map[bool]string{true: "member", false: "standby"}[i < 5], "binary_version": "1.8.1",
+			"plain_node_id": name(i), "gen_node_id": name(i) + ":1", "state": "alive",
+			"name": fmt.Sprintf("restate-%d", i), "address": fmt.Sprintf("http://10.0.0.%d:5122/", i),
+			"location": fmt.Sprintf("eu.%c", 'a'+i%3), "has_admin_role": true, "has_worker_role": true,
+			"has_metadata_server_role": i < 5, "has_log_server_role": true, "has_ingress_role": true,
+			"storage_state": "read-write", "worker_state": "active",
+			"metadata_server_state": map[bool]string{true: "member", false: "standby"}[i < 5], "binary_version": "1.8.1",
 		})
 	}
 	for i := range partitions {
@@ -190,15 +197,17 @@ func large(t *testing.T, nodes, partitions int) string {
 		}
 		leader, other := name(i), name(i+1)
 		nodeset := []string{leader, other}
-		if i%10 > 0 { // the other logs stop with one node
+		if i%10 > 0 { // every tenth log has no redundancy
 			nodeset = append(nodeset, name(i+3))
 		}
 		add("partitions", row{
-			"partition_id": i, "start_key": width * uint64(i), "end_key": end, "log_id": i, "leader_plain_node_id": leader, "leader_gen_node_id": leader + ":1",
+			"partition_id": i, "start_key": width * uint64(i), "end_key": end, "log_id": i,
+			"leader_plain_node_id": leader, "leader_gen_node_id": leader + ":1",
 			"leader_epoch": "e1", "v_current": 1, "current_replica_set": leader + "," + other, "partition_table_version": 1,
 		})
 		add("logs", row{
-			"log_id": i, "segment_index": 0, "base_lsn": 1, "kind": "replicated", "loglet_id": fmt.Sprintf("%d_0", i), "sequencer": leader + ":1",
+			"log_id": i, "segment_index": 0, "base_lsn": 1, "kind": "replicated", "loglet_id": fmt.Sprintf("%d_0", i),
+			"sequencer":   leader + ":1",
 			"replication": "{node: 2}", "nodeset": "[" + strings.Join(nodeset, ", ") + "]", "logs_metadata_version": 1,
 		})
 	}
@@ -215,10 +224,11 @@ func large(t *testing.T, nodes, partitions int) string {
 	return directory
 }
 
-// A click on a node, on two, or on a zone shows what whatif says.
+// Clicking a node, two nodes or a zone must show the same result as whatif.
 func TestWhatIfANodeFails(t *testing.T) {
 	captures := map[string]string{"large": large(t, 7, 60)}
-	for _, name := range []string{"faults-1.8.1-0-healthy", "faults-1.8.1-1-n2-killed", "zone-aware-1.7.12-0-healthy", "impossible-replication-1.7.12-1-after-config-set"} {
+	for _, name := range []string{"faults-1.8.1-0-healthy", "faults-1.8.1-1-n2-killed", "zone-aware-1.7.12-0-healthy",
+		"impossible-replication-1.7.12-1-after-config-set"} {
 		captures[name] = capture(t, name)
 	}
 	for name, directory := range captures {
@@ -257,13 +267,13 @@ func TestWhatIfANodeFails(t *testing.T) {
 	}
 }
 
-// The largest page is small enough for a chat, and soon on the screen.
+// The largest report must be small enough to attach to a chat, and render quickly.
 func TestALargePageIsShownAtOnce(t *testing.T) {
 	file, small := pageOf(t, large(t, 100, 512)), pageOf(t, large(t, 3, 4))
 	if info, err := os.Stat(file); err != nil || info.Size() > 500_000 {
 		t.Errorf("%v, %v", info, err)
 	}
-	took := func(file string) float64 { // until something is on the screen
+	took := func(file string) float64 { // milliseconds to first paint
 		return do(t, open(t, file), chromedp.Evaluate[float64](`new Promise(done => new PerformanceObserver(list => done(list.getEntries()[0].startTime)).observe({type: "paint", buffered: true}))`,
 			chromedp.EvalAwaitPromise))
 	}
@@ -361,7 +371,7 @@ func TestCommandsAreCopied(t *testing.T) {
 	}
 }
 
-// Everything that can be used or seen has a name that a screen reader can say.
+// Every control and image needs an accessible name.
 func TestScreenReadersHaveNames(t *testing.T) {
 	for want, directory := range map[string]string{
 		"log, leader":   capture(t, "faults-1.8.1-9-n3-n5-dead"),
@@ -378,7 +388,9 @@ func TestScreenReadersHaveNames(t *testing.T) {
 				continue
 			}
 			role, name := string(node.Role.Value), string(node.Name.Value)
-			if all = append(all, name); len(name) < 3 && slices.Contains([]string{`"button"`, `"image"`, `"textbox"`, `"searchbox"`, `"spinbutton"`, `"link"`, `"DisclosureTriangle"`}, role) {
+			if all = append(all, name); len(name) < 3 &&
+				slices.Contains([]string{`"button"`, `"image"`, `"textbox"`, `"searchbox"`, `"spinbutton"`, `"link"`,
+					`"DisclosureTriangle"`}, role) {
 				t.Errorf("%s without a name", role)
 			}
 		}
@@ -418,7 +430,7 @@ func TestAPrintedPageIsNotBlank(t *testing.T) {
 			t.Errorf("%q is not printed", want)
 		}
 	}
-	if len(printed) < 20_000 { // a blank one has 1,000 bytes
+	if len(printed) < 20_000 { // a blank page has about 1,000 bytes
 		t.Errorf("the printed page has only %d bytes", len(printed))
 	}
 }
@@ -429,7 +441,8 @@ func TestHostileNamesStayText(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tab := open(t, pageOf(t, capture(t, "faults-1.8.1-0-healthy", `"n2"`, string(quoted), `cap-faults-1-8-1`, `</title><script>alert(3)</script>`,
+	tab := open(t, pageOf(t, capture(t, "faults-1.8.1-0-healthy", `"n2"`, string(quoted), `cap-faults-1-8-1`,
+		`</title><script>alert(3)</script>`,
 		"http://127.0.0.1:30220/", "http://<svg onload=alert(4)>/")))
 	do(t, tab, chromedp.Click(chromedp.CSS(`tr[data-node="N2"] button`)))
 	if do(t, tab, chromedp.Evaluate[bool](`!!document.querySelector("img,svg") || document.scripts.length !== 3`)) {
@@ -440,7 +453,8 @@ func TestHostileNamesStayText(t *testing.T) {
 	}
 }
 
-// PICTURES=DIR writes pictures of pages into a directory, for people to look at. CAPTURES are other ones than usual.
+// TestPictures writes screenshots into the directory that PICTURES names, for manual review.
+// CAPTURES overrides the default captures.
 func TestPictures(t *testing.T) {
 	to := os.Getenv("PICTURES")
 	if to == "" {
@@ -457,7 +471,8 @@ func TestPictures(t *testing.T) {
 		for _, width := range []int64{1400, 400} {
 			for _, scheme := range []string{"light", "dark"} {
 				do(t, tab, chromedp.EmulateViewport(width, 900))
-				call(t, tab, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})
+				call(t, tab, emulation.SetEmulatedMedia,
+					emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})
 				picture := do(t, tab, chromedp.FullScreenshot(100))
 				if err := os.WriteFile(filepath.Join(to, fmt.Sprintf("%d-%d-%s.png", i, width, scheme)), picture, 0o644); err != nil {
 					t.Fatal(err)

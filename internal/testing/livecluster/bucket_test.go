@@ -21,30 +21,30 @@ import (
 	"golang.org/x/tools/txtar"
 )
 
-// A bucket keeps partition snapshots, and speaks as much of S3 as Restate needs.
+// A bucket is an in-memory object store that implements the part of the S3 API that Restate uses.
 type bucket struct {
 	*httptest.Server
-	lock    sync.Mutex
-	objects map[string][]byte
-	codecs  map[string]string // how metadata is encoded, by the name of the object
-	down    bool
+	lock      sync.Mutex
+	objects   map[string][]byte
+	encodings map[string]string // Content-Encoding by object name
+	down      bool
 }
 
 func newBucket(t *testing.T, host string) *bucket {
-	b := &bucket{objects: make(map[string][]byte), codecs: make(map[string]string)}
+	b := &bucket{objects: make(map[string][]byte), encodings: make(map[string]string)}
 	b.Server = listen(t, host, b)
 	return b
 }
 
-// settings make a node use the bucket.
+// settings returns the TOML that makes a node store partition snapshots in the bucket.
 func (b *bucket) settings() string {
 	return `worker.trim-delay-interval = "1s"
 worker.snapshots.destination = "s3://bucket/snapshots"
-` + b.access()
+` + b.credentials()
 }
 
-// access is how a node reaches the bucket for its snapshots.
-func (b *bucket) access() string {
+// credentials returns the TOML with the bucket's endpoint and credentials.
+func (b *bucket) credentials() string {
 	return fmt.Sprintf(`worker.snapshots.aws-region = "us-east-1"
 worker.snapshots.aws-access-key-id = "x"
 worker.snapshots.aws-secret-access-key = "y"
@@ -53,7 +53,7 @@ worker.snapshots.aws-allow-http = true
 `, b.URL)
 }
 
-// save writes what is under a prefix into a folder.
+// save copies the objects under prefix into dir.
 func (b *bucket) save(prefix, dir string) {
 	b.lock.Lock()
 	defer b.lock.Unlock()
@@ -66,14 +66,15 @@ func (b *bucket) save(prefix, dir string) {
 	}
 }
 
-// clear removes all snapshots but those of partition 0: an empty bucket would leave nothing to capture.
+// clear removes all snapshots except those of partition 0. An empty bucket would leave nothing to
+// capture.
 func (b *bucket) clear() {
 	b.lock.Lock()
 	defer b.lock.Unlock()
 	maps.DeleteFunc(b.objects, func(name string, _ []byte) bool { return !strings.HasPrefix(name, "/bucket/snapshots/0/") })
 }
 
-// documents are what says which snapshots there are; none while the bucket does not answer.
+// documents returns the latest.json of every partition, or nothing while the bucket is down.
 func (b *bucket) documents() (files []txtar.File) {
 	b.lock.Lock()
 	defer b.lock.Unlock()
@@ -105,7 +106,7 @@ func (b *bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			w.WriteHeader(http.StatusPreconditionFailed)
 			return
 		}
-		b.objects[r.URL.Path], b.codecs[r.URL.Path] = body, r.Header.Get("Content-Encoding")
+		b.objects[r.URL.Path], b.encodings[r.URL.Path] = body, r.Header.Get("Content-Encoding")
 		w.Header().Set("ETag", tag(body))
 	case query.Get("list-type") == "2":
 		b.list(w, query.Get("prefix"))
@@ -116,7 +117,7 @@ func (b *bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusNotFound)
 	default:
 		w.Header().Set("ETag", tag(object))
-		if codec := b.codecs[r.URL.Path]; codec != "" {
+		if codec := b.encodings[r.URL.Path]; codec != "" {
 			w.Header().Set("Content-Encoding", codec)
 		}
 		w.Header().Set("Last-Modified", "Thu, 01 Jan 2026 00:00:00 GMT")
@@ -162,7 +163,12 @@ func (b *bucket) list(w http.ResponseWriter, prefix string) {
 	}{}
 	for _, name := range slices.Sorted(maps.Keys(b.objects)) {
 		if key := strings.TrimPrefix(name, "/bucket/"); strings.HasPrefix(key, prefix) {
-			result.Contents = append(result.Contents, object{Key: key, LastModified: "2026-01-01T00:00:00.000Z", ETag: `"e"`, Size: len(b.objects[name])})
+			result.Contents = append(result.Contents, object{
+				Key:          key,
+				LastModified: "2026-01-01T00:00:00.000Z",
+				ETag:         `"e"`,
+				Size:         len(b.objects[name]),
+			})
 		}
 	}
 	_ = xml.NewEncoder(w).Encode(result)

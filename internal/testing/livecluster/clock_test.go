@@ -17,21 +17,23 @@ import (
 	"time"
 )
 
-// clockGettime answers clock_gettime on amd64: it asks the kernel, and adds the seconds behind it to the time of day.
+// clockGettime is amd64 machine code for clock_gettime. It makes the system call, and adds to the
+// wall-clock time the number of seconds stored in the eight bytes that follow the code.
 var clockGettime = []byte{
-	0xb8, 228, 0, 0, 0, 0x0f, 0x05, // ask the kernel
-	0x85, 0xff, 0x74, 5, 0x83, 0xff, 5, 0x75, 10, // is it CLOCK_REALTIME, or its coarse twin?
-	0x48, 0x8b, 0x0d, 4, 0, 0, 0, 0x48, 0x01, 0x0e, 0xc3, // add, and return
+	0xb8, 228, 0, 0, 0, 0x0f, 0x05, // system call
+	0x85, 0xff, 0x74, 5, 0x83, 0xff, 5, 0x75, 10, // CLOCK_REALTIME or CLOCK_REALTIME_COARSE?
+	0x48, 0x8b, 0x0d, 4, 0, 0, 0, 0x48, 0x01, 0x0e, 0xc3, // add the offset, and return
 }
 
-// SetAhead sets the clock of a node ahead, or behind, while it runs. Its server is linked statically, so that no library can come between. But it reads
-// the clock with a function that the kernel puts into each process. That one is replaced.
-func (c *Cluster) SetAhead(id int, ahead time.Duration) error {
+// SetClockSkew shifts the wall clock of a running node by skew, in whole seconds. The server is
+// linked statically, so a preloaded library such as libfaketime has no effect. This method patches
+// clock_gettime in the vDSO of the child process instead.
+func (c *Cluster) SetClockSkew(id int, skew time.Duration) error {
 	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
 		return errors.New("clocks are shifted on Linux, on amd64")
 	}
 	pid := c.node(id).server.Process.Pid
-	for { // until the shell before the server is gone
+	for { // wait until the wrapper shell has executed the server
 		program, err := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid))
 		if err != nil {
 			return err
@@ -72,23 +74,23 @@ func (c *Cluster) SetAhead(id int, ahead time.Duration) error {
 	if at < 0 {
 		return errors.New("the kernel has no __vdso_clock_gettime")
 	}
-	const jump = 5 // bytes
+	const jump = 5 // length of a near jump, in bytes
 	entry, free := int64(symbols[at].Value), end-start-64
 	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
 		return err
 	}
 	defer func() { _ = syscall.Kill(pid, syscall.SIGCONT) }()
-	_, err = memory.WriteAt(binary.LittleEndian.AppendUint64(slices.Clone(clockGettime), uint64(ahead/time.Second)), start+free)
+	_, err = memory.WriteAt(binary.LittleEndian.AppendUint64(slices.Clone(clockGettime), uint64(skew/time.Second)), start+free)
 	if err == nil {
 		_, err = memory.WriteAt(binary.LittleEndian.AppendUint32([]byte{0xe9}, uint32(free-entry-jump)), start+entry)
 	}
 	return err
 }
 
-func TestNodesHaveClocksOfTheirOwn(t *testing.T) {
+func TestSetClockSkew_ShiftsWallClock(t *testing.T) {
 	c := Start(t, "1.8.1", 1, "")
 	for _, ahead := range []time.Duration{time.Hour, -time.Hour, 0} {
-		if err := c.SetAhead(1, ahead); err != nil {
+		if err := c.SetClockSkew(1, ahead); err != nil {
 			t.Skip(err)
 		}
 		printed, err := c.try("sql", "--json", "SELECT CAST(now() AS BIGINT) / 1000000000 AS now")

@@ -16,36 +16,37 @@ import (
 	"restate-lint/internal/commands"
 )
 
-var duration = regexp.MustCompile(` · (below )?[0-9.]+ (µs|ms|s)\b`)
+var elapsedPattern = regexp.MustCompile(` · (below )?[0-9.]+ (µs|ms|s)\b`)
 
-// lint returns what restate-lint prints, but for how long it took.
+// lintJSON runs restate-lint and returns its output without the elapsed time.
 func runLint(input []byte, arguments ...string) string {
 	var output bytes.Buffer
 	commands.Run(arguments, commands.Environment{Stdin: bytes.NewReader(input), Stdout: &output, Stderr: &output, Getenv: os.Getenv})
-	return duration.ReplaceAllString(output.String(), "")
+	return elapsedPattern.ReplaceAllString(output.String(), "")
 }
 
-// answers fails the test if the service does not answer for some keys.
-func answers(t *testing.T, c *Cluster, when string) {
+// assertAvailable fails the test unless the service responds for 100 keys.
+func assertAvailable(t *testing.T, c *Cluster, when string) {
 	t.Helper()
-	if silent := c.Load(100); len(silent) > 0 {
-		t.Errorf("%s, there is no answer for %v", when, silent)
+	if failed := c.Load(100); len(failed) > 0 {
+		t.Errorf("%s, no response for %v", when, failed)
 	}
 }
 
-// reports captures the cluster and fails the test if a rule finds nothing, or something if it must not.
-func reports(t *testing.T, c *Cluster, when, rule string, found bool) {
+// assertFinding captures the cluster and fails the test unless rule has a finding exactly if found
+// is true.
+func assertFinding(t *testing.T, c *Cluster, when, rule string, found bool) {
 	t.Helper()
 	if report := runLint(c.Capture("sh"), "check", "--all", "-"); strings.Contains(report, "["+rule+"]") != found {
 		t.Errorf("%s, the report is\n%s\nbut %s there: %v", when, report, rule, found)
 	}
 }
 
-// The shortest story: one node, which works.
+// This is the smoke test that .ci/run uses.
 func TestOneNode(t *testing.T) {
 	cluster := Start(t, "1.8.1", 1, "")
 	cluster.Serve()
-	answers(t, cluster, "with one node")
+	assertAvailable(t, cluster, "with one node")
 	if report := runLint(cluster.Capture("sh"), "check", "-"); !strings.Contains(report, "\nWORKING") {
 		t.Errorf("a healthy node is judged as\n%s", report)
 	}
@@ -54,29 +55,29 @@ func TestOneNode(t *testing.T) {
 func TestNodeDiesAndReturns(t *testing.T) {
 	cluster := Start(t, "1.8.1", 3, "")
 	cluster.Serve()
-	answers(t, cluster, "with three nodes")
-	reports(t, cluster, "with three nodes", "node-dead", false)
+	assertAvailable(t, cluster, "with three nodes")
+	assertFinding(t, cluster, "with three nodes", "node-dead", false)
 
 	load := make(chan []string)
 	go func() { load <- cluster.Load(300) }()
 	cluster.Kill(2)
-	if silent := len(<-load); silent == 300 {
+	if failed := len(<-load); failed == 300 {
 		t.Error("no key was answered while N2 died")
 	}
 	cluster.WaitHealthy()
-	answers(t, cluster, "without N2")
-	reports(t, cluster, "without N2", "node-dead", true)
+	assertAvailable(t, cluster, "without N2")
+	assertFinding(t, cluster, "without N2", "node-dead", true)
 
 	cluster.Restart(2)
 	cluster.WaitHealthy()
-	answers(t, cluster, "with N2 back")
-	reports(t, cluster, "with N2 back", "node-dead", false)
+	assertAvailable(t, cluster, "with N2 back")
+	assertFinding(t, cluster, "with N2 back", "node-dead", false)
 }
 
 func TestNodeLosesItsDisk(t *testing.T) {
 	cluster := Start(t, "1.8.1", 3, "")
 	cluster.Serve()
-	answers(t, cluster, "with three nodes")
+	assertAvailable(t, cluster, "with three nodes")
 
 	cluster.Kill(3)
 	disk := t.TempDir()
@@ -92,10 +93,10 @@ func TestNodeLosesItsDisk(t *testing.T) {
 		return nil
 	})
 	cluster.WaitHealthy()
-	answers(t, cluster, "without the disk of N3")
-	reports(t, cluster, "without the disk of N3", "log-server-data-loss", true)
+	assertAvailable(t, cluster, "without the disk of N3")
+	assertFinding(t, cluster, "without the disk of N3", "log-server-data-loss", true)
 
-	// What the report tells to do first: find the old disk, and let the node use it.
+	// Follow the report's first step: restore the old disk, and let the node use it.
 	if err := errors.Join(os.RemoveAll(cluster.Dir(3)), os.CopyFS(cluster.Dir(3), os.DirFS(disk))); err != nil {
 		t.Fatal(err)
 	}
@@ -104,15 +105,15 @@ func TestNodeLosesItsDisk(t *testing.T) {
 	}
 	cluster.Restart(3)
 	cluster.WaitHealthy()
-	answers(t, cluster, "with the old disk of N3")
-	reports(t, cluster, "with the old disk of N3", "log-server-data-loss", false)
+	assertAvailable(t, cluster, "with the old disk of N3")
+	assertFinding(t, cluster, "with the old disk of N3", "log-server-data-loss", false)
 }
 
-// Two captures of a cluster that only does its work differ in nothing but their logs.
-func TestNothingHappensUnderLoad(t *testing.T) {
+// Two captures of a healthy cluster under load differ only in their server logs.
+func TestDiff_IsEmptyUnderLoad(t *testing.T) {
 	cluster := Start(t, "1.8.1", 3, "")
 	cluster.Serve()
-	answers(t, cluster, "with three nodes")
+	assertAvailable(t, cluster, "with three nodes")
 	dir := t.TempDir()
 	t.Chdir(dir)
 	capture := func(name string) {
@@ -129,7 +130,7 @@ func TestNothingHappensUnderLoad(t *testing.T) {
 		}
 		return metadata
 	}
-	for range 5 { // on a busy machine logs may go on elsewhere: only then there is something to tell, and another try
+	for range 5 { // retry if a busy machine reconfigured a log, which diff rightly reports
 		before := logs()
 		capture("2026-12-20")
 		capture("2026-12-21")
@@ -137,8 +138,8 @@ func TestNothingHappensUnderLoad(t *testing.T) {
 			break
 		}
 	}
-	if silent := <-load; len(silent) > 0 {
-		t.Errorf("there is no answer for %v", silent)
+	if failed := <-load; len(failed) > 0 {
+		t.Errorf("no response for %v", failed)
 	}
 	if difference := runLint(nil, "diff", "2026-12-20.tar", "2026-12-21.tar"); !strings.Contains(difference, "\nNo difference") {
 		t.Errorf("between two captures under load happened\n%s", difference)
@@ -156,19 +157,19 @@ func TestTwoClustersAtOnce(t *testing.T) {
 	}
 	for version, cluster := range clusters {
 		cluster.Serve()
-		answers(t, cluster, "with Restate "+version)
+		assertAvailable(t, cluster, "with Restate "+version)
 		if status, err := cluster.try("nodes", "list"); err != nil || strings.Count(status, "http://") != 1 {
 			t.Errorf("the nodes of two clusters know each other: %v\n%s", err, status)
 		}
 	}
 }
 
-// Every shell captures every release, with and without a majority of the metadata servers.
-func TestEveryShellCaptures(t *testing.T) {
+// The capture script works in every shell and on every release, with and without metadata quorum.
+func TestCapture_WorksInEveryShell(t *testing.T) {
 	for _, version := range []string{"1.7.12", "1.8.1"} {
 		t.Run(version, func(t *testing.T) {
 			cluster := Start(t, version, 3, "")
-			everyShellCaptures(t, cluster, "healthy", "3 nodes, 4 logs", "WORKING")
+			assertShellsCapture(t, cluster, "healthy", "3 nodes, 4 logs", "WORKING")
 			cluster.Kill(2)
 			cluster.Kill(3)
 			cluster.Eventually("see that N1 misses the others", func() error {
@@ -178,12 +179,12 @@ func TestEveryShellCaptures(t *testing.T) {
 				}
 				return err
 			})
-			everyShellCaptures(t, cluster, "without majority", "3 nodes, 4 logs", "OUTAGE", "nothing can be changed")
+			assertShellsCapture(t, cluster, "without majority", "3 nodes, 4 logs", "OUTAGE", "nothing can be changed")
 		})
 	}
 }
 
-func everyShellCaptures(t *testing.T, cluster *Cluster, when string, want ...string) {
+func assertShellsCapture(t *testing.T, cluster *Cluster, when string, want ...string) {
 	for _, shell := range []string{"dash", "bash", "busybox sh"} {
 		t.Run(when+"/"+shell, func(t *testing.T) {
 			if _, err := exec.LookPath(strings.Fields(shell)[0]); err != nil {

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// A test that is killed can end no server itself. They end all the same.
-func TestNoServerIsLeftOfATestThatWasKilled(t *testing.T) {
+// A killed test process cannot clean up, but its servers must still exit.
+func TestGuard_KillsServerWithTestProcess(t *testing.T) {
 	if os.Getenv("WAIT_TO_BE_KILLED") != "" {
 		server := guard("sleep", "60")
 		if _, err := server.StdinPipe(); err != nil {

@@ -1,6 +1,8 @@
 //go:build unix
 
-// Package livecluster runs clusters of real Restate servers for tests. They listen on the loopback interface only.
+// Package livecluster tests restate-lint against clusters of real Restate servers, installed from
+// npm. The servers listen on the loopback interface, or in network namespaces that the tests
+// create. The tests are skipped unless LIVE_CLUSTERS is set.
 package livecluster
 
 import (
@@ -26,67 +28,79 @@ import (
 	"restate-lint/internal/commands"
 )
 
-// Restatectl is the version of restatectl that is used with every server.
-const Restatectl = "1.7.12"
+// restatectlVersion is the release of restatectl that is used with every server release.
+const restatectlVersion = "1.7.12"
 
-// partitions is how many partitions a cluster has.
+// partitions is the number of partitions that Start provisions.
 const partitions = 4
 
-// A Cluster has nodes with the ids 1, 2, 3 and so on. They are called n1, n2, n3.
+// A Cluster is a set of server processes with the node ids 1, 2, 3 and the names n1, n2, n3, and so
+// on.
 type Cluster struct {
-	t          testing.TB
-	dir        string
-	server     string
-	restatectl string
-	nodes      []*node
-	metadata   int      // how many of the first nodes are metadata servers
-	network    *network // nil where all nodes are on the loopback interface
-	padding    int      // makes requests larger, in bytes
-	witness    int      // the node on whose host captures are made, of what it reaches; 0 for the host of the test, which reaches all
+	t               testing.TB
+	dir             string
+	server          string
+	restatectl      string
+	nodes           []*node
+	metadataServers int      // the first so many nodes are metadata servers
+	network         *network // nil if all nodes use the loopback interface
+	padding         int      // extra bytes in each request
+	// node on whose host captures are made; 0 is the test's host, which reaches every node
+	captureNode int
 }
 
 type node struct {
-	host                 string // the IP address that it listens on
+	host                 string // IP address to listen on
 	port, admin, ingress int
-	settings             string // more of its configuration
-	advertised           string // the address that it announces; its own if empty
-	renamed              string // the name that it was given later
+	settings             string // additional TOML
+	advertised           string // advertised address; empty means the bind address
+	renamed              string // node-name that replaces the original one, if any
 	frozen               bool
-	ahead                time.Duration // its clock
+	clockSkew            time.Duration // offset of the node's wall clock
 	server               *exec.Cmd
-	ended                chan struct{} // closed once the server has ended
+	exited               chan struct{} // closed when the server process has exited
 }
 
-// Start starts a cluster of which everything has two copies, and waits until it works. It skips the test unless LIVE_CLUSTERS is set.
+// Start starts a cluster with a replication of 2 (1 for a single node) and waits until it is
+// healthy. It skips the test unless LIVE_CLUSTERS is set.
 func Start(t testing.TB, version string, nodes int, settings string) *Cluster {
 	t.Helper()
 	copies := fmt.Sprint(min(nodes, 2))
-	c := launch(t, version, nodes, slices.Repeat([]string{settings}, nodes), "--num-partitions", fmt.Sprint(partitions), "--log-replication", copies, "--partition-replication", copies)
+	c := launch(t, version, nodes, slices.Repeat([]string{settings}, nodes), "--num-partitions",
+		fmt.Sprint(partitions), "--log-replication", copies, "--partition-replication", copies)
 	c.WaitHealthy()
 	return c
 }
 
-// launch starts one node with each of the settings and provisions the cluster. Its first nodes are the metadata servers.
+// launch starts one node for each element of settings and provisions the cluster. The first
+// metadata nodes are the metadata servers.
 func launch(t testing.TB, version string, metadata int, settings []string, provision ...string) *Cluster {
 	t.Helper()
 	return launchOn(nil, t, version, metadata, settings, provision...)
 }
 
-// launchOn is the same for nodes that each have a network address of their own.
+// launchOn is like launch, but gives each node its own address in network.
 func launchOn(network *network, t testing.TB, version string, metadata int, settings []string, provision ...string) *Cluster {
 	t.Helper()
-	skipUnlessWanted(t)
-	c := &Cluster{t: t, dir: t.TempDir(), network: network, metadata: metadata, server: program(t, "restate-server", version), restatectl: program(t, "restatectl", Restatectl)}
+	skipUnlessEnabled(t)
+	c := &Cluster{
+		t:               t,
+		dir:             t.TempDir(),
+		network:         network,
+		metadataServers: metadata,
+		server:          installBinary(t, "restate-server", version),
+		restatectl:      installBinary(t, "restatectl", restatectlVersion),
+	}
 	c.Add(settings...)
 	c.provision(provision...)
 	return c
 }
 
-// provision makes a cluster of the nodes that run.
+// provision runs restatectl provision with extra arguments until the cluster exists.
 func (c *Cluster) provision(more ...string) {
 	c.t.Helper()
 	c.Eventually("provision the cluster", func() error {
-		// It exits with 0 even if no node was ready. Once it has worked, it does nothing more.
+		// The command exits with 0 even if no node was ready, and is idempotent.
 		if _, err := c.try(append([]string{"provision", "--log-provider", "replicated"}, more...)...); err != nil {
 			return err
 		}
@@ -95,12 +109,18 @@ func (c *Cluster) provision(more ...string) {
 	})
 }
 
-// Add starts one more node with each of the settings.
+// Add starts one more node for each element of settings.
 func (c *Cluster) Add(settings ...string) {
 	c.t.Helper()
 	first := len(c.nodes) + 1
 	for _, more := range settings {
-		c.nodes = append(c.nodes, &node{host: c.network.host(len(c.nodes) + 1), port: freePort(c.t), admin: freePort(c.t), ingress: freePort(c.t), settings: more})
+		c.nodes = append(c.nodes, &node{
+			host:     c.network.host(len(c.nodes) + 1),
+			port:     freePort(c.t),
+			admin:    freePort(c.t),
+			ingress:  freePort(c.t),
+			settings: more,
+		})
 	}
 	for id := first; id <= len(c.nodes); id++ {
 		c.configure(id)
@@ -120,16 +140,16 @@ func addresses(nodes []*node) string {
 
 func (c *Cluster) node(id int) *node { return c.nodes[id-1] }
 
-// given are the ports that some node has, also while it is down.
-var given sync.Map
+// reservedPorts holds the ports assigned to any node, including nodes that are down.
+var reservedPorts sync.Map
 
-// freePort returns an unused port of the loopback interface. It is below those that outgoing connections get, so that a node
-// finds it free again when it restarts.
+// freePort returns an unused port of the loopback interface. The port is below the ephemeral range,
+// so it is still free when its node restarts.
 func freePort(t testing.TB) int {
 	t.Helper()
 	for range 100 {
 		port := 10_000 + rand.IntN(20_000)
-		if _, known := given.LoadOrStore(port, true); known {
+		if _, known := reservedPorts.LoadOrStore(port, true); known {
 			continue
 		}
 		if listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port)); err == nil {
@@ -141,8 +161,8 @@ func freePort(t testing.TB) int {
 	return 0
 }
 
-// copies is how many there are of every record and every partition.
-func (c *Cluster) copies() int { return min(len(c.nodes), 2) }
+// replication returns the replication factor of logs and partitions.
+func (c *Cluster) replication() int { return min(len(c.nodes), 2) }
 
 func (c *Cluster) configure(id int) {
 	n := c.node(id)
@@ -172,31 +192,33 @@ bind-address = "%[9]s:%[6]d"
 [metadata-client]
 type = "replicated"
 addresses = ["%[7]s"]
-`, identity, c.Dir(id), n.port, cmp.Or(n.advertised, n.address()), n.admin, n.ingress, strings.ReplaceAll(addresses(c.nodes[:c.metadata]), ",", `", "`), n.settings, n.host)
+`, identity, c.Dir(id), n.port, cmp.Or(n.advertised, n.address()), n.admin, n.ingress,
+		strings.ReplaceAll(addresses(c.nodes[:c.metadataServers]), ",", `", "`), n.settings, n.host)
 	if err := os.WriteFile(c.Config(id), []byte(settings), 0o600); err != nil {
 		c.t.Fatal(err)
 	}
 }
 
-// Config is the configuration file of a node.
+// Config returns the path of a node's configuration file.
 func (c *Cluster) Config(id int) string { return fmt.Sprintf("%s/n%d.toml", c.dir, id) }
 
-// Dir is the data directory of a node.
+// Dir returns the path of a node's data directory.
 func (c *Cluster) Dir(id int) string { return fmt.Sprintf("%s/n%d", c.dir, id) }
 
-// Log is what a node wrote since the cluster exists.
+// Log returns the path of a node's server log, which spans restarts.
 func (c *Cluster) Log(id int) string { return fmt.Sprintf("%s/n%d.log", c.dir, id) }
 
-// guarded runs a program that is killed when its standard input closes, and so cannot outlive the test, however that ends.
-const guarded = `exec 3<&0 </dev/null
+// guardScript runs a program and kills it when standard input closes, so that the program cannot
+// outlive the test process.
+const guardScript = `exec 3<&0 </dev/null
 { read -r _ <&3; kill -9 $$; } &
 exec "$@" 3<&-`
 
 func guard(program string, arguments ...string) *exec.Cmd {
-	return exec.Command("/bin/sh", append([]string{"-c", guarded, "sh", program}, arguments...)...)
+	return exec.Command("/bin/sh", append([]string{"-c", guardScript, "sh", program}, arguments...)...)
 }
 
-// Restart starts a node that is down, perhaps with more flags.
+// Restart starts a node that is down, with optional command-line flags.
 func (c *Cluster) Restart(id int, flags ...string) {
 	c.t.Helper()
 	log, err := os.OpenFile(c.Log(id), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
@@ -204,7 +226,7 @@ func (c *Cluster) Restart(id int, flags ...string) {
 		c.t.Fatal(err)
 	}
 	defer log.Close()
-	command := append(c.network.enter(id), c.server, "--no-logo", "--config-file", c.Config(id))
+	command := append(c.network.execPrefix(id), c.server, "--no-logo", "--config-file", c.Config(id))
 	command = append(command, flags...)
 	server := guard(command[0], command[1:]...)
 	server.Dir, server.Stdout, server.Stderr = c.dir, log, log
@@ -215,7 +237,7 @@ func (c *Cluster) Restart(id int, flags ...string) {
 		c.t.Fatal(err)
 	}
 	n, ended := c.node(id), make(chan struct{})
-	n.server, n.ended, n.frozen = server, ended, false
+	n.server, n.exited, n.frozen = server, ended, false
 	go func() {
 		_ = server.Wait()
 		close(ended)
@@ -223,27 +245,28 @@ func (c *Cluster) Restart(id int, flags ...string) {
 	c.t.Cleanup(func() { c.Kill(id) })
 }
 
-// Kill ends a node at once, as a power failure would.
+// Kill sends SIGKILL to a node and waits until it has exited.
 func (c *Cluster) Kill(id int) {
 	c.t.Helper()
 	n := c.node(id)
 	_ = n.server.Process.Kill()
-	<-n.ended
+	<-n.exited
 }
 
-// Stop ends a node in order, which writes all its data to disk.
+// Stop shuts a node down gracefully, which flushes its data to disk.
 func (c *Cluster) Stop(id int) {
 	c.t.Helper()
 	n := c.node(id)
 	_ = n.server.Process.Signal(syscall.SIGTERM)
 	select {
-	case <-n.ended:
+	case <-n.exited:
 	case <-time.After(time.Minute):
-		c.t.Fatalf("N%d does not end", id)
+		c.t.Fatalf("N%d does not exit", id)
 	}
 }
 
-// Freeze stops the process of a node, as a machine does that swaps or waits for its disk. It keeps its connections and answers nothing.
+// Freeze suspends a node's process, like a machine that swaps or waits for its disk. The node keeps
+// its connections open but does not respond.
 func (c *Cluster) Freeze(id int) {
 	c.t.Helper()
 	n := c.node(id)
@@ -253,7 +276,7 @@ func (c *Cluster) Freeze(id int) {
 	n.frozen = true
 }
 
-// Thaw lets a frozen node go on.
+// Thaw resumes a frozen node.
 func (c *Cluster) Thaw(id int) {
 	c.t.Helper()
 	n := c.node(id)
@@ -263,14 +286,14 @@ func (c *Cluster) Thaw(id int) {
 	n.frozen = false
 }
 
-// again restarts a node with its new configuration.
-func (c *Cluster) again(id int) {
+// reconfigure rewrites a node's configuration file and restarts the node.
+func (c *Cluster) reconfigure(id int) {
 	c.Kill(id)
 	c.configure(id)
 	c.Restart(id)
 }
 
-// Wipe removes the data of a node that is down.
+// Wipe removes the data directory of a node that is down.
 func (c *Cluster) Wipe(id int) {
 	c.t.Helper()
 	if err := os.RemoveAll(c.Dir(id)); err != nil {
@@ -278,7 +301,8 @@ func (c *Cluster) Wipe(id int) {
 	}
 }
 
-// MoveToSmallDisk restarts a node with its data on a disk of its own. It reports whether that was possible: it takes root, on Linux.
+// MoveToSmallDisk restarts a node with its data on a 400 MB tmpfs. It returns false if the mount
+// fails: that needs root on Linux.
 func (c *Cluster) MoveToSmallDisk(id int) bool {
 	c.t.Helper()
 	c.Kill(id)
@@ -300,7 +324,7 @@ func (c *Cluster) MoveToSmallDisk(id int) bool {
 	return true
 }
 
-// FillDisk leaves no space on the disk of a node. Its log server notices when it writes.
+// FillDisk fills a node's disk, then sends requests so that its log server fails to write.
 func (c *Cluster) FillDisk(id int) {
 	c.t.Helper()
 	filler, err := os.OpenFile(c.filler(id), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
@@ -318,7 +342,7 @@ type zeros struct{}
 
 func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
 
-// try runs restatectl against all nodes that run and returns what it printed.
+// try runs restatectl against all running nodes and returns its standard output.
 func (c *Cluster) try(arguments ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)
 	defer cancel()
@@ -326,7 +350,8 @@ func (c *Cluster) try(arguments ...string) (string, error) {
 	var failure bytes.Buffer
 	command.Stderr = &failure
 	output, err := command.Output()
-	if strings.Contains(failure.String(), "expected version") { // the cluster changed its metadata at the same moment
+	// lost a race with a concurrent metadata update
+	if strings.Contains(failure.String(), "expected version") {
 		return c.try(arguments...)
 	}
 	if err != nil {
@@ -335,23 +360,24 @@ func (c *Cluster) try(arguments ...string) (string, error) {
 	return string(output), nil
 }
 
-// running are the nodes that run, without frozen ones.
+// running returns the nodes whose process is running and not frozen.
 func (c *Cluster) running() (nodes []*node) {
 	for i, n := range c.nodes {
-		if c.runs(i+1) && !n.frozen {
+		if c.hasProcess(i+1) && !n.frozen {
 			nodes = append(nodes, n)
 		}
 	}
 	return nodes
 }
 
-// Capture runs the script that `restate-lint capture` prints, in a shell such as "dash" or "busybox sh", and returns the archive.
+// Capture runs the script that `restate-lint capture` prints, in a shell such as "dash" or "busybox
+// sh", and returns the archive.
 func (c *Cluster) Capture(shell string) []byte {
 	c.t.Helper()
 	var script, failure bytes.Buffer
 	asked := c.nodes
-	if c.witness > 0 {
-		asked = c.nodes[c.witness-1 : c.witness]
+	if c.captureNode > 0 {
+		asked = c.nodes[c.captureNode-1 : c.captureNode]
 	}
 	arguments := []string{"capture", "--address", addresses(asked)}
 	for id := range c.nodes {
@@ -360,7 +386,7 @@ func (c *Cluster) Capture(shell string) []byte {
 	if code := commands.Run(arguments, commands.Environment{Stdout: &script, Stderr: &failure, Getenv: os.Getenv}); code != 0 {
 		c.t.Fatalf("restate-lint capture: %s", &failure)
 	}
-	words := append(c.network.enter(c.witness), strings.Fields(shell)...)
+	words := append(c.network.execPrefix(c.captureNode), strings.Fields(shell)...)
 	run := exec.CommandContext(c.t.Context(), words[0], words[1:]...)
 	run.Env = append(os.Environ(), "PATH="+filepath.Dir(c.restatectl)+string(os.PathListSeparator)+os.Getenv("PATH"), "TMPDIR="+c.dir)
 	run.Stdin, run.Stderr = &script, &failure
@@ -371,35 +397,36 @@ func (c *Cluster) Capture(shell string) []byte {
 	return archive
 }
 
-// runs reports whether the process of a node is there, frozen or not.
-func (c *Cluster) runs(id int) bool {
+// hasProcess reports whether a node's process exists, frozen or not.
+func (c *Cluster) hasProcess(id int) bool {
 	select {
-	case <-c.node(id).ended:
+	case <-c.node(id).exited:
 		return false
 	default:
 		return true
 	}
 }
 
-// WaitEnded waits until a node has ended by itself.
-func (c *Cluster) WaitEnded(id int) {
+// WaitExited waits until a node's process has exited by itself.
+func (c *Cluster) WaitExited(id int) {
 	c.t.Helper()
-	c.Eventually(fmt.Sprintf("see N%d end", id), func() error {
-		if c.runs(id) {
+	c.Eventually(fmt.Sprintf("see N%d exit", id), func() error {
+		if c.hasProcess(id) {
 			return errors.New("it runs")
 		}
 		return nil
 	})
 }
 
-// survive fails a test that panics. Without that, it would end all others.
-func survive(t *testing.T) {
+// failOnPanic turns a panic into a test failure, so that parallel tests go on. Defer it.
+func failOnPanic(t *testing.T) {
 	if problem := recover(); problem != nil {
 		t.Errorf("panic: %v\n%s", problem, debug.Stack())
 	}
 }
 
-// Eventually tries something until it works. Only what never works takes four minutes, also on a machine that is busy.
+// Eventually retries try until it succeeds. It fails the test after four minutes, which is enough
+// on a busy machine.
 func (c *Cluster) Eventually(what string, try func() error) {
 	c.t.Helper()
 	for end := time.Now().Add(4 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
@@ -413,18 +440,19 @@ func (c *Cluster) Eventually(what string, try func() error) {
 	}
 }
 
-// state sums up what the nodes know: how many are alive, partitions with a leader, and replicas that are up to date.
-const state = `SELECT
+// healthQuery counts live metadata members, partitions with a leader, and active replicas.
+const healthQuery = `SELECT
 	(SELECT count(*) FROM nodes WHERE state = 'alive' AND metadata_server_state = 'member') AS nodes,
 	(SELECT count(DISTINCT partition_id) FROM partition_state WHERE lower(effective_mode) = 'leader') AS leaders,
 	(SELECT count(*) FROM partition_state WHERE replay_status = 'active') AS replicas`
 
-// WaitHealthy waits until all nodes that run know each other, and every partition works with all its replicas.
+// WaitHealthy waits until all running nodes are alive and every partition has a leader and all its
+// replicas.
 func (c *Cluster) WaitHealthy() {
 	c.t.Helper()
-	want := fmt.Sprintf(`[{"nodes":%d,"leaders":%d,"replicas":%d}]`, len(c.running()), partitions, partitions*c.copies())
+	want := fmt.Sprintf(`[{"nodes":%d,"leaders":%d,"replicas":%d}]`, len(c.running()), partitions, partitions*c.replication())
 	c.Eventually("see a healthy cluster", func() error {
-		got, err := c.try("sql", "--json", state)
+		got, err := c.try("sql", "--json", healthQuery)
 		if err == nil && strings.TrimSpace(got) != want {
 			err = fmt.Errorf("it is %s, not %s", got, want)
 		}

@@ -20,13 +20,14 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// TestIncidents breaks clusters in random ways while clients ask every partition all the time, and compares what the clients saw with what
-// `restate-lint timeline` makes of the logs. See eachTrial for its settings. There are two more:
+// TestIncidents injects random faults while clients continuously probe every partition, and
+// compares the outages that the clients saw with those that `restate-lint timeline` reconstructs
+// from the server logs. Besides the variables of forEachSeed, it reads:
 //
-//	SERVER     the release of the servers; one at random if it is not set
-//	INCIDENTS  a directory for the logs
+//	SERVER     the release of the servers; random if not set
+//	INCIDENTS  a directory in which to keep the logs
 func TestIncidents(t *testing.T) {
-	eachTrial(t, func(t *testing.T, seed uint64) {
+	forEachSeed(t, func(t *testing.T, seed uint64) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		server := []string{"1.6.2", "1.7.2", "1.7.12", "1.8.1"}[random.IntN(4)]
 		if chosen := os.Getenv("SERVER"); chosen != "" {
@@ -36,22 +37,27 @@ func TestIncidents(t *testing.T) {
 		for _, format := range []string{"pretty", "json", "compact"} {
 			settings = append(settings, fmt.Sprintf("log-format = %q\n", format))
 		}
-		c := launchOn(newNetwork(t, seed), t, server, 3, settings, "--num-partitions", fmt.Sprint(partitions), "--log-replication", "2", "--partition-replication", "2")
+		c := launchOn(newNetwork(t, seed), t, server, 3, settings, "--num-partitions", fmt.Sprint(partitions),
+			"--log-replication", "2", "--partition-replication", "2")
 		c.WaitHealthy()
-		i := &incident{server: server, trial: &trial{T: t, Rand: random, Cluster: c, partitions: partitions, keys: make(map[uint64][]string)}, answers: make(map[uint64][]time.Time)}
+		i := &incident{
+			server:    server,
+			trial:     &trial{T: t, Rand: random, Cluster: c, partitions: partitions, keys: make(map[uint64][]string)},
+			responses: make(map[uint64][]time.Time),
+		}
 		i.Serve()
 		i.findKeys()
-		i.say("Restate %s", server)
+		i.record("Restate %s", server)
 		i.run()
 	})
 }
 
-// An incident is a trial with clients that never stop asking.
+// An incident is a trial with clients that probe continuously.
 type incident struct {
 	*trial
-	server  string // its release
-	lock    sync.Mutex
-	answers map[uint64][]time.Time // when each partition answered
+	server    string // Restate release
+	lock      sync.Mutex
+	responses map[uint64][]time.Time // times of the responses, by partition
 }
 
 func (i *incident) run() {
@@ -61,8 +67,8 @@ func (i *incident) run() {
 	}
 	time.Sleep(15 * time.Second)
 	for range 4 {
-		i.harm()
-		i.waitForAnswers()
+		i.injectFault()
+		i.waitAvailable()
 		time.Sleep(time.Duration(15+i.IntN(15)) * time.Second)
 	}
 	close(done)
@@ -70,14 +76,15 @@ func (i *incident) run() {
 	i.compare()
 }
 
-// waitForAnswers waits until all partitions answer. After the loss of all nodes that takes old releases more than a minute, and a busy machine longer.
-func (i *incident) waitForAnswers() {
+// waitAvailable waits until all partitions respond. After the loss of all nodes, old releases need
+// more than a minute for that.
+func (i *incident) waitAvailable() {
 	repaired := time.Now()
 	for time.Since(repaired) < 5*time.Minute {
 		time.Sleep(time.Second)
 		i.lock.Lock()
 		answered := 0
-		for _, answers := range i.answers {
+		for _, answers := range i.responses {
 			if len(answers) > 0 && answers[len(answers)-1].After(repaired) && time.Since(answers[len(answers)-1]) < 2*time.Second {
 				answered++
 			}
@@ -90,8 +97,9 @@ func (i *incident) waitForAnswers() {
 	i.Error("not all partitions answer, although all was repaired five minutes ago")
 }
 
-// watch asks a partition five times a second, through each node in turn. It takes many keys: requests with the same key wait for each other, also for those
-// of an outage that nobody waits for any more.
+// watch probes a partition five times a second, through each node in turn, until done is closed. It
+// rotates keys, because requests with one key queue behind each other, even behind those that timed
+// out during an outage.
 func (i *incident) watch(partition uint64, done chan struct{}) {
 	client := http.Client{Timeout: 2 * time.Second}
 	var waiting sync.WaitGroup
@@ -104,7 +112,7 @@ func (i *incident) watch(partition uint64, done chan struct{}) {
 		}
 		key := i.keys[partition][turn%len(i.keys[partition])]
 		waiting.Go(func() {
-			for k := range i.nodes { // a refused connection is tried at the next node at once
+			for k := range i.nodes { // fail over to the next node if the connection is refused
 				asked, node := time.Now(), i.nodes[(turn+k)%len(i.nodes)]
 				response, err := client.Post(fmt.Sprintf("http://%s:%d/Greeter/%s/greet", node.host, node.ingress, key), "application/json", strings.NewReader(`"hello"`))
 				if err == nil {
@@ -112,7 +120,7 @@ func (i *incident) watch(partition uint64, done chan struct{}) {
 				}
 				if err == nil && response.StatusCode == http.StatusOK {
 					i.lock.Lock()
-					i.answers[partition] = append(i.answers[partition], time.Now())
+					i.responses[partition] = append(i.responses[partition], time.Now())
 					i.lock.Unlock()
 				}
 				if err == nil || time.Since(asked) > time.Second {
@@ -123,13 +131,13 @@ func (i *incident) watch(partition uint64, done chan struct{}) {
 	}
 }
 
-// harm does something to nodes, and repairs it.
-func (i *incident) harm() {
+// injectFault injects one random fault and repairs it after 3 to 27 s.
+func (i *incident) injectFault() {
 	id := 1 + i.IntN(3)
 	other := 1 + id%3
 	away := time.Duration(3+i.IntN(25)) * time.Second
 	pause := func(what string) {
-		i.say("%s: %s for %v", time.Now().UTC().Format("15:04:05.000"), what, away)
+		i.record("%s: %s for %v", time.Now().UTC().Format("15:04:05.000"), what, away)
 		time.Sleep(away)
 	}
 	signal := func(id int, signal syscall.Signal) {
@@ -158,7 +166,7 @@ func (i *incident) harm() {
 		pause(fmt.Sprintf("n%d frozen", id))
 		signal(id, syscall.SIGCONT)
 	case 4:
-		i.say("%s: all nodes restarted one after the other", time.Now().UTC().Format("15:04:05.000"))
+		i.record("%s: all nodes restarted one after the other", time.Now().UTC().Format("15:04:05.000"))
 		for id := range i.nodes {
 			i.Stop(id + 1)
 			i.Restart(id + 1)
@@ -174,20 +182,20 @@ func (i *incident) harm() {
 		}
 	case 6:
 		for peer := range i.nodes {
-			if peer+1 != id && !i.network.cut(id, peer+1) {
-				return // only root can do it, on Linux
+			if peer+1 != id && !i.network.disconnect(id, peer+1) {
+				return // needs root on Linux
 			}
 		}
-		pause(fmt.Sprintf("n%d cut off", id))
+		pause(fmt.Sprintf("n%d isolated", id))
 		for peer := range i.nodes {
 			if peer+1 != id {
-				i.network.mend(id, peer+1)
+				i.network.reconnect(id, peer+1)
 			}
 		}
 	}
 }
 
-// compare reads the logs. INCIDENTS keeps them, with what the clients saw.
+// compare checks the timeline of the server logs against the outages that the clients saw.
 func (i *incident) compare() {
 	dir := i.TempDir()
 	if keep := os.Getenv("INCIDENTS"); keep != "" {
@@ -197,13 +205,14 @@ func (i *incident) compare() {
 		}
 	}
 	truth := make(testincident.Truth)
-	for partition, answers := range i.answers {
-		if silent := time.Since(answers[len(answers)-1]); silent > 5*time.Second {
-			i.Errorf("partition %d has not answered for %v, although all was repaired", partition, silent)
+	for partition, answers := range i.responses {
+		if failed := time.Since(answers[len(answers)-1]); failed > 5*time.Second {
+			i.Errorf("partition %d has not answered for %v, although all was repaired", partition, failed)
 		}
 		for k := 1; k < len(answers); k++ {
 			if answers[k].Sub(answers[k-1]) > testincident.Shortest {
-				truth[cluster.PartitionID(partition)] = append(truth[cluster.PartitionID(partition)], testincident.Silence{From: answers[k-1].UTC(), To: answers[k].UTC()})
+				truth[cluster.PartitionID(partition)] = append(truth[cluster.PartitionID(partition)],
+					testincident.Silence{From: answers[k-1].UTC(), To: answers[k].UTC()})
 			}
 		}
 	}

@@ -10,10 +10,10 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A ledger has requests that a cluster answered. They are numbered in each partition, from 0 on.
+// A ledger tracks acknowledged requests. Their idempotency keys count from 0 in each partition.
 type ledger struct {
 	*trial
-	sent int // to each partition
+	sent int // requests per partition
 }
 
 func newLedger(t *testing.T, c *Cluster) *ledger {
@@ -22,13 +22,13 @@ func newLedger(t *testing.T, c *Cluster) *ledger {
 	return l
 }
 
-// send sends more requests to each partition. Its cluster remembers their answers.
+// send sends more idempotent requests to each partition. The cluster retains their results.
 func (l *ledger) send(more int) {
 	for range more {
 		for _, keys := range l.keys {
 			key := keys[0]
 			l.Eventually("get an answer for "+key, func() error {
-				_, err := l.ask(l.running()[0], key, "idempotency-key", fmt.Sprint(l.sent))
+				_, err := l.invoke(l.running()[0], key, "idempotency-key", fmt.Sprint(l.sent))
 				return err
 			})
 		}
@@ -36,12 +36,14 @@ func (l *ledger) send(more int) {
 	}
 }
 
-// lost counts the requests at the end that a partition does not know any more. One before them that it does not know is an error.
+// lost counts the trailing requests whose results partition id no longer has. A missing result
+// before a retained one fails the test.
 func (l *ledger) lost(id cluster.PartitionID) (lost int) {
 	for i := range l.sent {
 		n, status := l.running()[0], 0
 		l.Eventually("ask for an earlier answer", func() error {
-			response, err := http.Get(fmt.Sprintf("http://%s:%d/restate/invocation/Greeter/%s/greet/%d/output", n.host, n.ingress, l.keys[uint64(id)][0], i))
+			response, err := http.Get(fmt.Sprintf("http://%s:%d/restate/invocation/Greeter/%s/greet/%d/output", n.host,
+				n.ingress, l.keys[uint64(id)][0], i))
 			if err != nil {
 				return err
 			}

@@ -9,19 +9,21 @@ import (
 	"testing"
 )
 
-// gateway is the number of the test itself among the hosts of a network.
+// gateway is the host number of the test process in a network.
 const gateway = 254
 
-// A network has an address and a network namespace for each node, so that links can be cut. A nil network is the loopback interface.
+// A network gives each node an address and a network namespace, so that links can be broken. A nil
+// network is the loopback interface.
 type network struct {
-	number uint64
-	lost   map[[2]int]string // what is lost from one node to another
+	number  uint64
+	filters map[[2]int]string // packet filter by source and destination node
 }
 
-// newNetwork returns nil where nobody may make one: it takes root, on Linux.
+// newNetwork creates a bridge with eight namespaces. It returns nil if that fails: it needs root on
+// Linux.
 func newNetwork(t testing.TB, seed uint64) *network {
 	t.Helper()
-	skipUnlessWanted(t)
+	skipUnlessEnabled(t)
 	n := &network{seed % 250, make(map[[2]int]string)}
 	bridge := n.name(gateway)
 	t.Cleanup(func() {
@@ -29,7 +31,8 @@ func newNetwork(t testing.TB, seed uint64) *network {
 		for id := 1; ip("netns", "delete", n.name(id)) == nil; id++ {
 		}
 	})
-	if ip("link", "add", bridge, "type", "bridge") != nil || ip("address", "add", n.host(gateway)+"/24", "dev", bridge) != nil || ip("link", "set", bridge, "up") != nil {
+	if ip("link", "add", bridge, "type", "bridge") != nil ||
+		ip("address", "add", n.host(gateway)+"/24", "dev", bridge) != nil || ip("link", "set", bridge, "up") != nil {
 		return nil
 	}
 	for id := 1; id <= 8; id++ {
@@ -51,7 +54,7 @@ func ip(arguments ...string) error { return exec.Command("ip", arguments...).Run
 
 func (n *network) name(id int) string { return fmt.Sprintf("rl%d-%d", n.number, id) }
 
-// host is the IP address of a node.
+// host returns the IP address of a node.
 func (n *network) host(id int) string {
 	if n == nil {
 		return "127.0.0.1"
@@ -59,42 +62,45 @@ func (n *network) host(id int) string {
 	return fmt.Sprintf("10.123.%d.%d", n.number, id)
 }
 
-// enter is what runs a command on the host of a node; 0 is the host of the test.
-func (n *network) enter(id int) []string {
+// execPrefix returns the command prefix that runs a program on a node's host; 0 is the test's host.
+func (n *network) execPrefix(id int) []string {
 	if n == nil || id == 0 {
 		return nil
 	}
 	return []string{"ip", "netns", "exec", n.name(id)}
 }
 
-// cut lets two nodes send nothing to each other any more. It reports whether that was possible.
-func (n *network) cut(a, b int) bool { return n.lose(everything, a, b) && n.lose(everything, b, a) }
+// disconnect drops all packets between two nodes, and reports whether that was possible.
+func (n *network) disconnect(a, b int) bool {
+	return n.drop(allPackets, a, b) && n.drop(allPackets, b, a)
+}
 
-// mend undoes a cut, and all other losses between two nodes.
-func (n *network) mend(a, b int) bool { return n.lose(nothing, a, b) && n.lose(nothing, b, a) }
+// reconnect removes the packet filters between two nodes.
+func (n *network) reconnect(a, b int) bool { return n.drop(noPackets, a, b) && n.drop(noPackets, b, a) }
 
-// What gets lost between two nodes, as conditions of nftables.
+// Packet filters, as nftables match expressions.
 const (
-	nothing        = "ip length 0"
-	everything     = "ip length > 0"
-	newConnections = "tcp flags & (syn | ack) == syn" // those that are open go on
+	noPackets      = "ip length 0"
+	allPackets     = "ip length > 0"
+	newConnections = "tcp flags & (syn | ack) == syn" // established connections keep working
 	largePackets   = "ip length > 1000"
 	somePackets    = "numgen random mod 100 < 15"
 )
 
-// lose lets packets disappear on their way from one node to another.
-func (n *network) lose(packets string, from, to int) bool {
+// drop discards the packets from one node to another that match the filter packets. It reports
+// whether the filter was installed.
+func (n *network) drop(packets string, from, to int) bool {
 	if n == nil {
 		return false
 	}
-	n.lost[[2]int{from, to}] = packets
+	n.filters[[2]int{from, to}] = packets
 	rules := "table ip lost\ndelete table ip lost\ntable ip lost { chain arriving { type filter hook input priority 0;\n"
-	for way, packets := range n.lost {
+	for way, packets := range n.filters {
 		if way[1] == to {
 			rules += fmt.Sprintf("ip saddr %s %s drop\n", n.host(way[0]), packets)
 		}
 	}
-	enter := n.enter(to)
+	enter := n.execPrefix(to)
 	filter := exec.Command(enter[0], append(enter[1:], "nft", "-f", "-")...)
 	filter.Stdin = strings.NewReader(rules + "}\n}\n")
 	return filter.Run() == nil

@@ -12,8 +12,9 @@ import (
 	"testing"
 )
 
-// program returns the path of a program of Restate, from its npm package in the user's cache directory.
-func program(t testing.TB, name, version string) string {
+// installBinary returns the path of a Restate binary, after installing its npm package in the
+// user's cache directory. It skips the test if that fails.
+func installBinary(t testing.TB, name, version string) string {
 	t.Helper()
 	cache, err := os.UserCacheDir()
 	if err != nil {
@@ -36,7 +37,7 @@ func program(t testing.TB, name, version string) string {
 	return file
 }
 
-func skipUnlessWanted(t testing.TB) {
+func skipUnlessEnabled(t testing.TB) {
 	t.Helper()
 	switch {
 	case testing.Short():

@@ -24,179 +24,218 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A worstDay is how a cluster loses its disks. By default it has three nodes, and is killed.
-type worstDay struct {
-	name     string
-	nodes    int
-	left     []int
-	settings []string // pairs: what the usual ones say, and what these say instead
-	apart    bool     // the first three nodes keep the metadata, and nothing else
-	idle     bool     // only partitions 0 and 1 have snapshots
-	bare     bool     // no partition has one
-	etcd     bool     // the first plan puts the metadata there
-	stopped  bool     // in order
-	backup   bool     // N1 is copied while it runs, and lost later
-	kept     bool     // the metadata store lives, and the last plan keeps it
-	// before is what happens before the disks are lost, after what happens before somebody asks, and then what has to hold in the end.
-	before, after, then func(*rescuer)
+// A disaster describes how a cluster loses disks. By default it has three nodes, which are killed.
+type disaster struct {
+	name              string
+	nodes             int
+	survivors         []int
+	settings          []string // old and new strings, replaced in the default settings
+	dedicatedMetadata bool     // the first three nodes are dedicated metadata servers
+	partialSnapshots  bool     // only partitions 0 and 1 have snapshots
+	noSnapshots       bool     // no partition has a snapshot
+	etcd              bool     // the first recovery moves the metadata to etcd
+	graceful          bool     // the survivors shut down gracefully
+	backup            bool     // N1 is backed up while running, then lost
+	storeSurvives     bool     // the metadata store survives, and the plan keeps it
+	// beforeLoss runs before the disks are lost, afterLoss before the plan is made, and verify
+	// after the plan was executed. Each may be nil.
+	beforeLoss, afterLoss, verify func(*recoveryOperator)
 }
 
-var worstDays = []worstDay{
-	{name: "one was stopped, and misses records", left: []int{1}, stopped: true, before: func(r *rescuer) { r.miss(1) }},
-	{name: "one was killed, and misses records", left: []int{1}, before: func(r *rescuer) { r.miss(1) }},
-	{name: "one misses records that snapshots have, and nothing was trimmed", left: []int{1}, settings: []string{`"1s"`, `"1h"`}, before: func(r *rescuer) {
-		r.miss(1)
-		r.save()
-		answers(r.t, r.Cluster, "behind the snapshots")
-	}},
-	{name: "one was away, and its partitions are on disk as they were before", left: []int{1}, settings: []string{`"1s"`, `"1h"`},
-		before: func(r *rescuer) { r.away(r.save) }},
-	{name: "a backup has what the disk missed", left: []int{1}, settings: []string{`"1s"`, `"1h"`},
-		before: func(r *rescuer) { r.away(func() { r.copy(2) }) }, then: func(r *rescuer) { r.uses(2, recovery.InUse) }},
-	{name: "a backup is older than the disk and its snapshots", left: []int{1}, before: func(r *rescuer) {
-		r.copy(2)
+var disasters = []disaster{
+	{
+		name:       "one was stopped, and misses records",
+		survivors:  []int{1},
+		graceful:   true,
+		beforeLoss: func(r *recoveryOperator) { r.missRecords(1) },
+	},
+	{name: "one was killed, and misses records", survivors: []int{1}, beforeLoss: func(r *recoveryOperator) { r.missRecords(1) }},
+	{name: "one misses records that snapshots have, and nothing was trimmed", survivors: []int{1},
+		settings: []string{`"1s"`, `"1h"`}, beforeLoss: func(r *recoveryOperator) {
+			r.missRecords(1)
+			r.createSnapshots()
+			assertAvailable(r.t, r.Cluster, "behind the snapshots")
+		}},
+	{name: "one was away, and its partitions are on disk as they were before", survivors: []int{1}, settings: []string{`"1s"`, `"1h"`},
+		beforeLoss: func(r *recoveryOperator) { r.rollBackPartitions(r.createSnapshots) }},
+	{name: "a backup has what the disk missed", survivors: []int{1}, settings: []string{`"1s"`, `"1h"`},
+		beforeLoss: func(r *recoveryOperator) { r.rollBackPartitions(func() { r.copyDataDir(2) }) },
+		verify:     func(r *recoveryOperator) { r.assertCopyUse(2, recovery.InUse) }},
+	{name: "a backup is older than the disk and its snapshots", survivors: []int{1}, beforeLoss: func(r *recoveryOperator) {
+		r.copyDataDir(2)
 		r.must("logs", "reconfigure", "--log-id", "0-3")
 		r.send(3)
-		r.save()
+		r.createSnapshots()
 		r.send(3)
-	}, then: func(r *rescuer) { r.uses(2, recovery.OldCopy) }},
-	{name: "one had ended before a service was registered", left: []int{1}, before: func(r *rescuer) {
+	}, verify: func(r *recoveryOperator) { r.assertCopyUse(2, recovery.OldCopy) }},
+	{name: "one had ended before a service was registered", survivors: []int{1}, beforeLoss: func(r *recoveryOperator) {
 		r.Kill(1)
-		answers(r.t, r.Cluster, "without N1")
-		r.serveLater()
-		r.Eventually("see that all partitions know the service", func() error { return r.none("applied_schema_version < 2") })
-		r.save()
-	}, then: (*rescuer).callLater},
-	{name: "two of five, and one has old metadata", nodes: 5, left: []int{1, 2}, before: func(r *rescuer) {
-		r.miss(1)
+		assertAvailable(r.t, r.Cluster, "without N1")
+		r.registerSecondService()
+		r.Eventually("see that all partitions know the service", func() error { return r.noReplicaMatches("applied_schema_version < 2") })
+		r.createSnapshots()
+	}, verify: (*recoveryOperator).callSecondService},
+	{name: "two of five, and one has old metadata", nodes: 5, survivors: []int{1, 2}, beforeLoss: func(r *recoveryOperator) {
+		r.missRecords(1)
 		r.Kill(2)
 		r.must("logs", "reconfigure", "--log-id", "0-3")
 	}},
-	{name: "two of five, and their stores are newer than the snapshots", nodes: 5, left: []int{1, 2}, settings: []string{`"1s"`, `"1h"`}, before: func(r *rescuer) {
-		r.bucket.lock.Lock()
-		old := maps.Clone(r.bucket.objects)
-		r.bucket.lock.Unlock()
-		r.save() // the leaders write their stores to disk
-		r.send(3)
-		r.bucket.lock.Lock()
-		r.bucket.objects = old
-		r.bucket.lock.Unlock()
+	{name: "two of five, and their stores are newer than the snapshots", nodes: 5, survivors: []int{1, 2},
+		settings: []string{`"1s"`, `"1h"`}, beforeLoss: func(r *recoveryOperator) {
+			r.bucket.lock.Lock()
+			old := maps.Clone(r.bucket.objects)
+			r.bucket.lock.Unlock()
+			r.createSnapshots() // the leaders flush their partition stores
+			r.send(3)
+			r.bucket.lock.Lock()
+			r.bucket.objects = old
+			r.bucket.lock.Unlock()
+		}},
+	{name: "one was stopped, and there are rules", survivors: []int{1}, graceful: true, beforeLoss: func(r *recoveryOperator) {
+		r.setConcurrencyLimit(3)
+		r.setConcurrencyLimit(4)
+		r.setConcurrencyLimit(5)
+	}, verify: func(r *recoveryOperator) {
+		r.Eventually("see that the rules count", func() error { return r.noReplicaMatches("applied_rule_book_version = 3") })
 	}},
-	{name: "one was stopped, and there are rules", left: []int{1}, stopped: true, before: func(r *rescuer) { r.limit(3); r.limit(4); r.limit(5) }, then: func(r *rescuer) {
-		r.Eventually("see that the rules count", func() error { return r.none("applied_rule_book_version = 3") })
-	}},
-	{name: "one, and no leader renews its log", left: []int{1}, after: func(r *rescuer) {
+	{name: "one, and no leader renews its log", survivors: []int{1}, afterLoss: func(r *recoveryOperator) {
 		for _, n := range r.nodes {
 			n.settings += "bifrost.disable-auto-improvement = true\n"
 		}
 	}},
-	{name: "three of five, and they are a majority", nodes: 5, left: []int{1, 2, 3}, kept: true, before: func(r *rescuer) {
-		r.must("config", "set", "--log-default-nodeset-size", "5")
-		r.place(5)
-		r.send(3)
-	}, then: func(r *rescuer) { r.shell("restatectl logs list | grep 'Nodeset size: 5'") }},
-	{name: "three of five, and only a backup has the logs", nodes: 5, left: []int{1, 2, 3}, kept: true, before: func(r *rescuer) {
-		r.must("nodes", "set-storage-state", "--nodes", "N1,N2,N3", "--storage-state", "read-only")
-		r.place(2)
-		r.send(3)
-		r.copy(4)
-	}, then: func(r *rescuer) {
-		r.uses(4, recovery.InUse)
-		for id := range cluster.PartitionID(partitions) {
-			if lost := r.requests.lost(id); lost > 0 {
-				r.t.Errorf("partition %d lost %d requests that the backup has", id, lost)
+	{name: "three of five, and they are a majority", nodes: 5, survivors: []int{1, 2, 3}, storeSurvives: true,
+		beforeLoss: func(r *recoveryOperator) {
+			r.must("config", "set", "--log-default-nodeset-size", "5")
+			r.reconfigureLogs(5)
+			r.send(3)
+		}, verify: func(r *recoveryOperator) { r.shell("restatectl logs list | grep 'Nodeset size: 5'") }},
+	{name: "three of five, and only a backup has the logs", nodes: 5, survivors: []int{1, 2, 3}, storeSurvives: true,
+		beforeLoss: func(r *recoveryOperator) {
+			r.must("nodes", "set-storage-state", "--nodes", "N1,N2,N3", "--storage-state", "read-only")
+			r.reconfigureLogs(2)
+			r.send(3)
+			r.copyDataDir(4)
+		}, verify: func(r *recoveryOperator) {
+			r.assertCopyUse(4, recovery.InUse)
+			for id := range cluster.PartitionID(partitions) {
+				if lost := r.requests.lost(id); lost > 0 {
+					r.t.Errorf("partition %d lost %d requests that the backup has", id, lost)
+				}
 			}
-		}
-	}},
-	{name: "all data nodes, and the metadata servers are others", nodes: 5, left: []int{1, 2, 3}, apart: true, kept: true, before: (*rescuer).save},
-	{name: "one of three, and the metadata is in a bucket", left: []int{1}, kept: true, before: (*rescuer).recoverOnce,
-		after: func(r *rescuer) { r.shell("cp -r %s/N1 %s/moved-away", r.aside, r.copies) }},
-	{name: "one of three, and the bucket with the metadata is gone", left: []int{1}, before: (*rescuer).recoverOnce, after: func(r *rescuer) { r.newStore = true }},
-	{name: "all, and the metadata is in a bucket", left: []int{1}, kept: true, before: func(r *rescuer) {
+		}},
+	{
+		name:              "all data nodes, and the metadata servers are others",
+		nodes:             5,
+		survivors:         []int{1, 2, 3},
+		dedicatedMetadata: true,
+		storeSurvives:     true,
+		beforeLoss:        (*recoveryOperator).createSnapshots,
+	},
+	{name: "one of three, and the metadata is in a bucket", survivors: []int{1}, storeSurvives: true,
+		beforeLoss: (*recoveryOperator).recoverOnce,
+		afterLoss:  func(r *recoveryOperator) { r.shell("cp -r %s/N1 %s/moved-away", r.aside, r.copies) }},
+	{
+		name:       "one of three, and the bucket with the metadata is gone",
+		survivors:  []int{1},
+		beforeLoss: (*recoveryOperator).recoverOnce,
+		afterLoss:  func(r *recoveryOperator) { r.newStore = true },
+	},
+	{name: "all, and the metadata is in a bucket", survivors: []int{1}, storeSurvives: true, beforeLoss: func(r *recoveryOperator) {
 		r.recoverOnce()
-		r.save()
-		r.day.left = nil
+		r.createSnapshots()
+		r.disaster.survivors = nil
 	}},
-	{name: "all, and nothing is left but the metadata in a bucket", left: []int{1}, kept: true, bare: true, before: func(r *rescuer) {
-		r.recoverOnce()
-		r.day.left = nil
-	}, after: func(r *rescuer) {
-		r.bucket.lock.Lock()
-		defer r.bucket.lock.Unlock()
-		maps.DeleteFunc(r.bucket.objects, func(name string, _ []byte) bool { return strings.HasPrefix(name, "/bucket/snapshots/") })
-		r.shell("rm -r %s/snapshots/*/*", r.copies) // the empty folders say that they are lost
-	}},
-	{name: "one of three, and the metadata is in etcd", left: []int{1}, etcd: true, kept: true, before: (*rescuer).recoverOnce},
-	{name: "one, and the others are a new cluster", left: []int{1}, before: (*rescuer).save, after: func(r *rescuer) {
-		r.Restart(2)
-		r.Restart(3)
-		r.provision("--num-partitions", "4")
-		for id := 2; id <= 3; id++ {
-			r.Kill(id)
-			r.copy(id)
-		}
-	}},
-	{name: "one, and another came back empty yesterday", left: []int{1}, before: func(r *rescuer) {
+	{name: "all, and nothing is left but the metadata in a bucket", survivors: []int{1}, storeSurvives: true,
+		noSnapshots: true, beforeLoss: func(r *recoveryOperator) {
+			r.recoverOnce()
+			r.disaster.survivors = nil
+		}, afterLoss: func(r *recoveryOperator) {
+			r.bucket.lock.Lock()
+			defer r.bucket.lock.Unlock()
+			maps.DeleteFunc(r.bucket.objects, func(name string, _ []byte) bool { return strings.HasPrefix(name, "/bucket/snapshots/") })
+			// empty directories show that the snapshots are lost
+			r.shell("rm -r %s/snapshots/*/*", r.copies)
+		}},
+	{
+		name:          "one of three, and the metadata is in etcd",
+		survivors:     []int{1},
+		etcd:          true,
+		storeSurvives: true,
+		beforeLoss:    (*recoveryOperator).recoverOnce,
+	},
+	{name: "one, and the others are a new cluster", survivors: []int{1},
+		beforeLoss: (*recoveryOperator).createSnapshots, afterLoss: func(r *recoveryOperator) {
+			r.Restart(2)
+			r.Restart(3)
+			r.provision("--num-partitions", "4")
+			for id := 2; id <= 3; id++ {
+				r.Kill(id)
+				r.copyDataDir(id)
+			}
+		}},
+	{name: "one, and another came back empty yesterday", survivors: []int{1}, beforeLoss: func(r *recoveryOperator) {
 		r.Kill(2)
 		r.Wipe(2)
 		r.Restart(2)
-		r.WaitEnded(2) // its log server notices
-		r.copy(2)
-	}, after: func(r *rescuer) { r.gone = []string{"N3"} }},
-	{name: "one, and its partitions are damaged", left: []int{1}, stopped: true, before: (*rescuer).save, after: func(r *rescuer) {
-		r.shell("rm %s/n1/db/*.sst %s/n1/db/*.sst", r.Dir(1), r.copies)
-		r.gone = append(r.gone, "N1") // so that there is no better copy
-		r.Wipe(1)
-	}},
-	{name: "one, and each partition has a database", left: []int{1}, stopped: true, settings: []string{"worker.trim", "worker.use-multi-db-layout = true\nworker.trim"},
-		after: func(r *rescuer) { r.shell("test -d %s/n1/db-0", r.copies) }},
-	{name: "all, and one was copied while it ran", backup: true, before: (*rescuer).save},
-	{name: "only snapshots", before: func(r *rescuer) { // made under load
+		r.WaitExited(2) // its log server detects the data loss
+		r.copyDataDir(2)
+	}, afterLoss: func(r *recoveryOperator) { r.lostNodes = []string{"N3"} }},
+	{name: "one, and its partitions are damaged", survivors: []int{1}, graceful: true,
+		beforeLoss: (*recoveryOperator).createSnapshots, afterLoss: func(r *recoveryOperator) {
+			r.shell("rm %s/n1/db/*.sst %s/n1/db/*.sst", r.Dir(1), r.copies)
+			r.lostNodes = append(r.lostNodes, "N1") // leave no better copy
+			r.Wipe(1)
+		}},
+	{name: "one, and each partition has a database", survivors: []int{1}, graceful: true,
+		settings:  []string{"worker.trim", "worker.use-multi-db-layout = true\nworker.trim"},
+		afterLoss: func(r *recoveryOperator) { r.shell("test -d %s/n1/db-0", r.copies) }},
+	{name: "all, and one was copied while it ran", backup: true, beforeLoss: (*recoveryOperator).createSnapshots},
+	{name: "only snapshots", beforeLoss: func(r *recoveryOperator) { // taken under load
 		loaded := make(chan bool)
 		go func() {
 			r.Load(200)
 			close(loaded)
 		}()
-		r.save()
+		r.createSnapshots()
 		<-loaded
 	}},
-	{name: "only snapshots of some partitions", idle: true},
+	{name: "only snapshots of some partitions", partialSnapshots: true},
 }
 
-// Most disks are gone for good. The cluster works again by nothing but the printed plan.
+// After the permanent loss of most disks, the printed plan alone must bring the cluster back.
 func TestRecovery(t *testing.T) {
-	for _, day := range worstDays {
-		t.Run(day.name, func(t *testing.T) {
+	for _, scenario := range disasters {
+		t.Run(scenario.name, func(t *testing.T) {
 			t.Parallel()
-			defer survive(t)
-			r := newRescuer(t, day)
+			defer failOnPanic(t)
+			r := newRecoveryOperator(t, scenario)
 			r.send(5)
-			r.save()
+			r.createSnapshots()
 			r.send(5)
-			r.maybe(day.before)
-			if day.backup {
-				r.copy(1)
+			r.runHook(scenario.beforeLoss)
+			if scenario.backup {
+				r.copyDataDir(1)
 			}
-			late := 0 // requests that nothing has
-			if day.idle {
+			late := 0 // requests that no disk or snapshot holds
+			if scenario.partialSnapshots {
 				late = 5
-			} else if len(r.day.left) == 0 {
+			} else if len(r.disaster.survivors) == 0 {
 				late = 3
 				r.requests.send(late)
 			}
-			r.lose()
-			r.maybe(day.after)
-			plan := r.follow()
-			if _, made := os.Stat(filepath.Join(r.plan, "restate.toml")); day.kept == (made == nil) {
-				t.Errorf("it is %v that the metadata store is kept", !day.kept)
+			r.loseDisks()
+			r.runHook(scenario.afterLoss)
+			plan := r.executePlan()
+			if _, made := os.Stat(filepath.Join(r.plan, "restate.toml")); scenario.storeSurvives == (made == nil) {
+				t.Errorf("it is %v that the metadata store is kept", !scenario.storeSurvives)
 			}
-			r.maybe(day.then)
+			r.runHook(scenario.verify)
 			r.repair(r.check())
-			answers(t, r.Cluster, "after the last step")
+			assertAvailable(t, r.Cluster, "after the last step")
 			for _, p := range plan.Partitions {
 				lost := r.requests.lost(p.Partition)
 				t.Logf("partition %d lost %d of %d requests, and was said to lose %d records", p.Partition, lost, r.requests.sent, p.Gone)
-				if empty := day.bare || day.idle && p.Partition > 1; empty != p.Empty() {
+				if empty := scenario.noSnapshots || scenario.partialSnapshots && p.Partition > 1; empty != p.Empty() {
 					t.Errorf("it is %v that it has no snapshot: %+v", empty, p)
 				} else if !empty && (lost > late && (!p.Cut || p.Gone > 0 && lost > int(p.Gone)) || late > 0 && lost != late) {
 					t.Errorf("that is more than the plan says: %+v", p)
@@ -206,35 +245,42 @@ func TestRecovery(t *testing.T) {
 	}
 }
 
-// A rescuer is somebody who follows the plan.
-type rescuer struct {
-	*hands
-	t        *testing.T
-	day      worstDay
-	bucket   *bucket
-	requests *ledger
-	etcd     string   // its address, while it has the metadata
-	gone     []string // what is said with --lost
-	copies   string
-	aside    string
-	plan     string // the folder with its files
-	found    []recovery.DataDir
-	stores   int  // how many metadata stores the plans made
-	newStore bool // what is said with --new-store
+// A recoveryOperator executes the plan that `restate-lint recover` prints.
+type recoveryOperator struct {
+	*operator
+	t         *testing.T
+	disaster  disaster
+	bucket    *bucket
+	requests  *ledger
+	etcd      string   // address of etcd, if it is used
+	lostNodes []string // the argument of --lost
+	copies    string
+	aside     string
+	plan      string // directory with the plan's files
+	found     []recovery.DataDir
+	stores    int  // number of metadata stores that plans have created
+	newStore  bool // pass --new-store
 }
 
-func newRescuer(t *testing.T, day worstDay) *rescuer {
-	skipUnlessWanted(t)
-	r := &rescuer{hands: &hands{lost: make(map[int]bool)}, t: t, day: day, bucket: newBucket(t, "127.0.0.1"), copies: t.TempDir()}
-	if day.etcd {
+func newRecoveryOperator(t *testing.T, scenario disaster) *recoveryOperator {
+	skipUnlessEnabled(t)
+	r := &recoveryOperator{
+		operator: &operator{lost: make(map[int]bool)},
+		t:        t,
+		disaster: scenario,
+		bucket:   newBucket(t, "127.0.0.1"),
+		copies:   t.TempDir(),
+	}
+	if scenario.etcd {
 		r.etcd = startEtcd(t)
 	}
-	settings := strings.NewReplacer(day.settings...).Replace(r.bucket.settings())
-	if day.apart {
+	settings := strings.NewReplacer(scenario.settings...).Replace(r.bucket.settings())
+	if scenario.dedicatedMetadata {
 		metadata, data := "roles = [\"admin\", \"http-ingress\", \"metadata-server\"]\n"+settings, "roles = [\"worker\", \"log-server\", \"http-ingress\"]\n"+settings
-		r.Cluster = launch(t, "1.8.1", 3, []string{metadata, metadata, metadata, data, data}, "--num-partitions", fmt.Sprint(partitions), "--log-replication", "2", "--partition-replication", "2")
+		r.Cluster = launch(t, "1.8.1", 3, []string{metadata, metadata, metadata, data, data}, "--num-partitions",
+			fmt.Sprint(partitions), "--log-replication", "2", "--partition-replication", "2")
 	} else {
-		r.Cluster = Start(t, "1.8.1", max(day.nodes, 3), settings)
+		r.Cluster = Start(t, "1.8.1", max(scenario.nodes, 3), settings)
 	}
 	t.Cleanup(func() {
 		for id := 1; id <= len(r.nodes) && t.Failed(); id++ {
@@ -242,14 +288,15 @@ func newRescuer(t *testing.T, day worstDay) *rescuer {
 			t.Logf("N%d wrote last:\n%s", id, log[max(len(log)-5000, 0):])
 		}
 	})
-	r.findRestateLint()
+	r.installRestateLint()
 	r.Serve()
-	answers(t, r.Cluster, "before")
+	assertAvailable(t, r.Cluster, "before")
 	r.requests = newLedger(t, r.Cluster)
 	return r
 }
 
-// startEtcd returns the address of a new etcd. It skips the test where there is none.
+// startEtcd starts an etcd server and returns its address. It skips the test if etcd is not
+// installed.
 func startEtcd(t *testing.T) string {
 	for _, name := range []string{"etcd", "etcdctl"} {
 		if _, err := exec.LookPath(name); err != nil {
@@ -273,21 +320,22 @@ func startEtcd(t *testing.T) string {
 	return clients
 }
 
-func (r *rescuer) maybe(do func(*rescuer)) {
+func (r *recoveryOperator) runHook(do func(*recoveryOperator)) {
 	if do != nil {
 		do(r)
 	}
 }
 
-func (r *rescuer) shell(format string, arguments ...any) {
+func (r *recoveryOperator) shell(format string, arguments ...any) {
 	r.t.Helper()
-	if _, said, err := r.run(fmt.Sprintf(format, arguments...)); err != nil {
-		r.t.Fatalf("%s: %v: %s", format, err, said)
+	if _, stderr, err := r.run(fmt.Sprintf(format, arguments...)); err != nil {
+		r.t.Fatalf("%s: %v: %s", format, err, stderr)
 	}
 }
 
-// none fails while some copy of a partition is as a condition says.
-func (r *rescuer) none(where string) error {
+// noReplicaMatches returns an error while a row of partition_state satisfies the SQL condition
+// where.
+func (r *recoveryOperator) noReplicaMatches(where string) error {
 	found, err := r.try("sql", "--json", "SELECT count(*) AS n FROM partition_state WHERE "+where)
 	if err == nil && !strings.Contains(found, `"n":0`) {
 		err = errors.New(found)
@@ -295,21 +343,24 @@ func (r *rescuer) none(where string) error {
 	return err
 }
 
-// send sends requests that are counted, and waits until all log servers have them: two of them answer a request, and the others get it later.
-func (r *rescuer) send(more int) {
+// send sends requests through the ledger, and waits until every log server has stored them. A write
+// is acknowledged by two servers; the others receive it later.
+func (r *recoveryOperator) send(more int) {
 	r.requests.send(more)
 	r.Eventually("see all log servers end with the same record", func() error {
-		behind, err := r.try("sql", "--json", "SELECT loglet_id FROM loglet_workers WHERE NOT is_sealed GROUP BY loglet_id HAVING min(local_tail) < max(local_tail)")
+		behind, err := r.try("sql", "--json",
+			"SELECT loglet_id FROM loglet_workers WHERE NOT is_sealed GROUP BY loglet_id HAVING min(local_tail) < max(local_tail)")
 		if err == nil && strings.Contains(behind, "loglet_id") {
-			r.Load(10 * partitions) // one may have missed the last one for good
+			r.Load(10 * partitions) // a server may never receive the last record
 			err = errors.New(behind)
 		}
 		return err
 	})
 }
 
-// away lets N1 miss requests. Something happens when it is back, and it is killed before it has written its partitions again.
-func (r *rescuer) away(back func()) {
+// rollBackPartitions lets N1 miss requests, calls back once N1 has returned, then kills N1 and
+// restores its partition stores to their state before the absence.
+func (r *recoveryOperator) rollBackPartitions(back func()) {
 	r.Stop(1)
 	old := filepath.Join(r.t.TempDir(), "db")
 	r.shell("cp -r %s/n1/db %s", r.Dir(1), old)
@@ -323,10 +374,10 @@ func (r *rescuer) away(back func()) {
 	r.shell("rm -r %s/n1/db; cp -r %s %[1]s/n1", r.Dir(1), old)
 }
 
-// place gives all logs new segments on so many nodes.
-func (r *rescuer) place(size int) {
+// reconfigureLogs opens new segments for all logs and waits until their nodesets have size members.
+func (r *recoveryOperator) reconfigureLogs(size int) {
 	r.Eventually("move the logs", func() error {
-		_, err := r.typed("restatectl logs reconfigure --log-id 0-3")
+		_, err := r.runChecked("restatectl logs reconfigure --log-id 0-3")
 		list, _ := r.try("logs", "list")
 		if err == nil && len(regexp.MustCompile(fmt.Sprintf(`\[(N\d, ){%d}N\d\]`, size-1)).FindAllString(list, -1)) < partitions {
 			err = errors.New(list)
@@ -335,15 +386,15 @@ func (r *rescuer) place(size int) {
 	})
 }
 
-// uses checks what the plan made of the copy of a node.
-func (r *rescuer) uses(id cluster.NodeID, use recovery.CopyUse) {
+// assertCopyUse checks how the plan classified the copied data directory of a node.
+func (r *recoveryOperator) assertCopyUse(id cluster.NodeID, use recovery.CopyUse) {
 	if !slices.ContainsFunc(r.found, func(c recovery.DataDir) bool { return c.Node.ID == id && c.Use == use }) {
 		r.t.Errorf("the copy of %v is not %s: %+v", id, use, r.found)
 	}
 }
 
-// serveLater registers a second service.
-func (r *rescuer) serveLater() {
+// registerSecondService registers the service "Later" and waits until it responds.
+func (r *recoveryOperator) registerSecondService() {
 	server := listen(r.t, "127.0.0.1", http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
 		if request.URL.Path != "/discover" {
 			serve(w, request)
@@ -354,48 +405,50 @@ func (r *rescuer) serveLater() {
 	}))
 	body, _ := json.Marshal(map[string]any{"uri": server.URL, "use_http_11": true})
 	r.Eventually("register a second service", func() error { return post(r.running()[0].host, r.running()[0].admin, "/deployments", body) })
-	r.callLater()
+	r.callSecondService()
 }
 
-func (r *rescuer) callLater() {
+func (r *recoveryOperator) callSecondService() {
 	r.Eventually("reach the second service", func() error {
 		return post(r.running()[0].host, r.running()[0].ingress, "/Later/key/greet", []byte(`"hello"`))
 	})
 }
 
-// recoverOnce gives a cluster that has its metadata elsewhere.
-func (r *rescuer) recoverOnce() {
-	r.save()
-	r.lose()
-	r.follow()
+// recoverOnce runs a first recovery, which moves the metadata to a bucket or etcd.
+func (r *recoveryOperator) recoverOnce() {
+	r.createSnapshots()
+	r.loseDisks()
+	r.executePlan()
 	r.send(5)
 	r.copies = r.t.TempDir()
 }
 
-// copy copies the data directory of a node. One that runs is copied at one moment, as a snapshot of its disk would be.
-func (r *rescuer) copy(id int) {
-	if r.runs(id) {
+// copyDataDir copies a node's data directory. A running node is frozen meanwhile, so that the copy
+// is as consistent as a disk snapshot.
+func (r *recoveryOperator) copyDataDir(id int) {
+	if r.hasProcess(id) {
 		r.Freeze(id)
 		defer r.Thaw(id)
 	}
 	r.shell("[ ! -d %s ] || cp -r %[1]s/. %s", r.Dir(id), r.copies)
-	r.shell("mkdir -p %s/n%d/db", r.copies, id) // as the plan asks of a node that never ran a partition
+	// the plan requires it of a node that never ran a partition
+	r.shell("mkdir -p %s/n%d/db", r.copies, id)
 }
 
-// lose ends all nodes, and copies what is left.
-func (r *rescuer) lose() {
-	r.gone = nil
+// loseDisks kills all nodes, wipes those that do not survive, and copies the rest.
+func (r *recoveryOperator) loseDisks() {
+	r.lostNodes = nil
 	for id := 1; id <= len(r.nodes); id++ {
-		if slices.Contains(r.day.left, id) && r.day.stopped {
+		if slices.Contains(r.disaster.survivors, id) && r.disaster.graceful {
 			r.Stop(id)
 		}
 		r.Kill(id)
 	}
 	for id := 1; id <= len(r.nodes); id++ {
-		if slices.Contains(r.day.left, id) {
-			r.copy(id)
+		if slices.Contains(r.disaster.survivors, id) {
+			r.copyDataDir(id)
 		} else {
-			r.gone = append(r.gone, fmt.Sprint("N", id))
+			r.lostNodes = append(r.lostNodes, fmt.Sprint("N", id))
 			r.Wipe(id)
 		}
 	}
@@ -406,24 +459,24 @@ func (r *rescuer) lose() {
 	}
 }
 
-// follow asks for a plan, and does its steps. Nobody answers a question of a command.
-func (r *rescuer) follow() (plan *recovery.Plan) {
+// executePlan requests a recovery plan and executes its steps without standard input.
+func (r *recoveryOperator) executePlan() (plan *recovery.Plan) {
 	r.plan, r.aside = filepath.Join(r.t.TempDir(), "plan"), r.t.TempDir()
 	lost := ""
-	if len(r.day.left) > 0 || r.day.backup || r.stores > 0 {
-		lost = " --lost " + strings.Join(r.gone, ",")
+	if len(r.disaster.survivors) > 0 || r.disaster.backup || r.stores > 0 {
+		lost = " --lost " + strings.Join(r.lostNodes, ",")
 	}
 	if r.newStore {
 		lost += " --new-store"
 	}
-	printed, said, err := r.run("restate-lint recover --format json" + lost + " --output " + r.plan + " " + r.copies)
+	printed, stderr, err := r.run("restate-lint recover --format json" + lost + " --output " + r.plan + " " + r.copies)
 	if err == nil {
 		err = json.Unmarshal(printed, &plan)
 	}
 	if err != nil || len(plan.Actions) == 0 {
-		r.t.Fatalf("there is no plan: %v: %s%s", err, said, printed)
+		r.t.Fatalf("there is no plan: %v: %s%s", err, stderr, printed)
 	}
-	if len(r.day.left) > 0 && !r.day.kept && slices.Index(plan.Left, 1) != 0 {
+	if len(r.disaster.survivors) > 0 && !r.disaster.storeSurvives && slices.Index(plan.Left, 1) != 0 {
 		r.t.Fatalf("N1 lived longest, and not %v", plan.Left)
 	}
 	r.found = plan.Copies
@@ -431,48 +484,51 @@ func (r *rescuer) follow() (plan *recovery.Plan) {
 	for i, a := range plan.Actions {
 		step := plan.Steps[i].Words()
 		r.t.Logf("%d. %s  %s", i+1, step.Do, step.Command)
-		if (a.Kind == recovery.Replicate || a.Kind == recovery.AddMembers) && r.compare(plan) == nil {
+		if (a.Kind == recovery.Replicate || a.Kind == recovery.AddMembers) && r.checkComplete(plan) == nil {
 			r.t.Error("it is called complete before this step")
 		}
-		if !r.do(a, step, plan) {
+		if !r.prepare(a, step, plan) {
 			continue
 		}
 		shows := regexp.MustCompile(`^It prints "(.*?)"`).FindStringSubmatch(step.Proof)
 		if step.Command != "" {
 			r.Eventually("do this: "+step.Do, func() error {
-				answer, err := r.typed("unset CI; " + step.Command)
+				answer, err := r.runChecked("unset CI; " + step.Command)
 				if err == nil && shows != nil && !strings.Contains(answer, shows[1]) {
 					err = fmt.Errorf("it does not print %q:\n%s", shows[1], answer)
 				}
-				if err == nil && a.Kind == recovery.SkipGaps { // it says to repeat it
-					err = r.proven(step.Proof, nil)
+				if err == nil && a.Kind == recovery.SkipGaps { // the step says to repeat it
+					err = r.verify(step.Proof, nil)
 				}
 				return err
 			})
 		}
 		if a.Kind == recovery.FillStore {
-			r.repeat(fmt.Sprintf("RESTATECTL_ADDRESS=%s %s | grep 'filled before'", r.node(1).address(), step.Command)) // N1 may be the last to join
-			r.repeat(fmt.Sprintf("[ ! -e %s/nodes.sh ] || sh -e %[1]s/nodes.sh", r.plan))                               // as put.sh does after a failure
+			// N1 may be the last to join
+			r.repeat(fmt.Sprintf("RESTATECTL_ADDRESS=%s %s | grep 'filled before'", r.node(1).address(), step.Command))
+			// as put.sh does after a failure
+			r.repeat(fmt.Sprintf("[ ! -e %s/nodes.sh ] || sh -e %[1]s/nodes.sh", r.plan))
 		} else if a.Kind == recovery.AddMembers || a.Kind == recovery.Replicate {
 			r.repeat(step.Command)
 		}
 		if shows == nil {
-			r.Eventually("see this: "+step.Proof, func() error { return r.proven(step.Proof, nil) })
+			r.Eventually("see this: "+step.Proof, func() error { return r.verify(step.Proof, nil) })
 		}
 	}
 	return plan
 }
 
-// repeat types a command that has worked. It may fail until the server has seen its first change.
-func (r *rescuer) repeat(command string) {
+// repeat runs a command again to check that it is idempotent. It may fail until the server has seen
+// the first change.
+func (r *recoveryOperator) repeat(command string) {
 	r.Eventually("repeat "+command, func() error {
-		_, err := r.typed(command)
+		_, err := r.runChecked(command)
 		return err
 	})
 }
 
-// compare types the last step of a plan, and fails unless the recovery is complete.
-func (r *rescuer) compare(plan *recovery.Plan) error {
+// checkComplete runs the last step of plan, and returns an error unless the recovery is complete.
+func (r *recoveryOperator) checkComplete(plan *recovery.Plan) error {
 	printed, failure, err := r.run(plan.Steps[len(plan.Steps)-1].Command.String())
 	if err != nil || !strings.Contains(string(printed), "The recovery is complete") {
 		return fmt.Errorf("%s%s%s", printed, failure, r.partitions())
@@ -480,17 +536,17 @@ func (r *rescuer) compare(plan *recovery.Plan) error {
 	return nil
 }
 
-// partitions says where they run, and how they are.
-func (r *rescuer) partitions() string {
+// partitions returns the output of restatectl partitions list.
+func (r *recoveryOperator) partitions() string {
 	list, _ := r.try("partitions", "list")
 	return list
 }
 
-// settle waits until each partition has its two copies, and no more: new leaders take over meanwhile.
-func (r *rescuer) settle() {
+// waitForPlacement waits until each partition has a leader and exactly two replicas.
+func (r *recoveryOperator) waitForPlacement() {
 	want := fmt.Sprintf(`"leaders":%d,"replicas":%d}`, partitions, 2*partitions)
 	r.Eventually("see the partitions in their places", func() error {
-		got, err := r.try("sql", "--json", state)
+		got, err := r.try("sql", "--json", healthQuery)
 		if err == nil && !strings.Contains(got, want) {
 			err = errors.New(r.partitions())
 		}
@@ -498,19 +554,19 @@ func (r *rescuer) settle() {
 	})
 }
 
-// do does what an action needs besides its command, and reports whether that is to be typed.
-func (r *rescuer) do(a recovery.Action, step health.Words, plan *recovery.Plan) bool {
+// prepare does the manual part of an action, and reports whether its command should be run.
+func (r *recoveryOperator) prepare(a recovery.Action, step health.Words, plan *recovery.Plan) bool {
 	first := plan.Actions[slices.IndexFunc(plan.Actions, func(a recovery.Action) bool { return a.Kind == recovery.StartFirst })].Nodes
 	if len(first) == 0 {
 		first = []cluster.NodeID{1}
 	}
 	data := func(id cluster.NodeID) string { return filepath.Join(r.Dir(int(id)), fmt.Sprint("n", int(id))) }
 	switch a.Kind {
-	case recovery.StopSurvivors: // none runs
+	case recovery.StopSurvivors: // no node is running
 		return false
 	case recovery.Compare:
-		r.settle()
-		r.Eventually("hear that the recovery is complete", func() error { return r.compare(plan) })
+		r.waitForPlacement()
+		r.Eventually("hear that the recovery is complete", func() error { return r.checkComplete(plan) })
 		return false
 	case recovery.StopStrangers:
 		for _, c := range plan.Copies {
@@ -529,11 +585,12 @@ func (r *rescuer) do(a recovery.Action, step health.Words, plan *recovery.Plan) 
 		r.shell("mv %s/db* %s", data(a.Nodes[0]), r.aside)
 	case recovery.ChangeSettings:
 		if strings.Contains(step.Do, "a new place") {
-			r.settings()
+			r.applyPlanSettings()
 			break
 		}
-		for i := range r.nodes { // they have no auto-provision but that of the step
-			r.shell("{ echo '%s'; grep -v ^auto-provision %s; } > changed; mv changed %[2]s", regexp.MustCompile(`auto-provision = \w+`).FindString(step.Do), r.Config(i+1))
+		for i := range r.nodes { // only the step sets auto-provision
+			r.shell("{ echo '%s'; grep -v ^auto-provision %s; } > changed; mv changed %[2]s",
+				regexp.MustCompile(`auto-provision = \w+`).FindString(step.Do), r.Config(i+1))
 		}
 	case recovery.StartFirst:
 		if strings.Contains(step.Do, "replicated-metadata-server") {
@@ -562,20 +619,21 @@ func (r *rescuer) do(a recovery.Action, step health.Words, plan *recovery.Plan) 
 	case recovery.StartEmpty:
 		for id := 1; id <= len(r.nodes); id++ {
 			all := a.Kind == recovery.StartEmpty && len(a.Nodes) == 0
-			if !r.runs(id) && (all || slices.Contains(a.Nodes, cluster.NodeID(id))) {
+			if !r.hasProcess(id) && (all || slices.Contains(a.Nodes, cluster.NodeID(id))) {
 				r.Restart(id)
 			}
 		}
-	case recovery.LookForDisks, recovery.KeepCopies, recovery.FillStore, recovery.SkipGaps, recovery.SavePartitions, recovery.TrimLogs, recovery.MakeRules,
+	case recovery.LookForDisks, recovery.KeepCopies, recovery.FillStore, recovery.SkipGaps, recovery.SavePartitions,
+		recovery.TrimLogs, recovery.MakeRules,
 		recovery.AddMembers, recovery.Replicate:
 	default:
-		r.t.Fatalf("nobody knows how to do this: %s", a.Kind)
+		r.t.Fatalf("the test cannot execute this step: %s", a.Kind)
 	}
 	return true
 }
 
-// waitForPort waits until a node listens. With auto-provision, it is making a cluster by then.
-func (r *rescuer) waitForPort(id int) {
+// waitForPort waits until a node listens. With auto-provision, it has begun provisioning by then.
+func (r *recoveryOperator) waitForPort(id int) {
 	r.Eventually("reach the server", func() error {
 		connection, err := net.Dial("tcp", net.JoinHostPort(r.node(id).host, fmt.Sprint(r.node(id).port)))
 		if err != nil {
@@ -585,41 +643,41 @@ func (r *rescuer) waitForPort(id int) {
 	})
 }
 
-// save makes a snapshot of each partition.
-func (r *rescuer) save() {
+// createSnapshots takes a snapshot of each partition.
+func (r *recoveryOperator) createSnapshots() {
 	command := "restatectl snapshots create"
-	if r.day.idle {
+	if r.disaster.partialSnapshots {
 		command += " 0 1"
 	}
 	r.Eventually("save the partitions", func() error {
-		_, err := r.typed(command)
+		_, err := r.runChecked(command)
 		return err
 	})
 }
 
-// limit makes a rule.
-func (h *hands) limit(concurrency int) {
+// setConcurrencyLimit stores a limit in Restate's rule book.
+func (op *operator) setConcurrencyLimit(concurrency int) {
 	rule := fmt.Sprintf(`[{"pattern": "*", "limits": {"concurrency": %d}}]`, concurrency)
-	if _, said, err := h.run("curl --fail --silent --show-error --request PUT --header content-type:application/json --data '" + rule + "' $RESTATE_ADMIN_URL/limits/rules"); err != nil {
-		h.t.Fatalf("%v: %s", err, said)
+	if _, stderr, err := op.run("curl --fail --silent --show-error --request PUT --header content-type:application/json --data '" + rule + "' $RESTATE_ADMIN_URL/limits/rules"); err != nil {
+		op.t.Fatalf("%v: %s", err, stderr)
 	}
 }
 
-// miss lets a node miss some records: the others take them without it.
-func (h *hands) miss(id int) {
-	h.Freeze(id)
+// missRecords freezes a node for a second while the others accept writes.
+func (op *operator) missRecords(id int) {
+	op.Freeze(id)
 	loaded := make(chan bool)
 	go func() {
-		h.Load(50)
+		op.Load(50)
 		close(loaded)
 	}()
 	time.Sleep(time.Second)
-	h.Thaw(id)
+	op.Thaw(id)
 	<-loaded
 }
 
-// settings changes those of all nodes as the plan says. They have no auto-provision but that of the plan.
-func (r *rescuer) settings() {
+// applyPlanSettings merges the plan's restate.toml into the configuration of every node.
+func (r *recoveryOperator) applyPlanSettings() {
 	more, err := os.ReadFile(filepath.Join(r.plan, "restate.toml"))
 	if err != nil {
 		r.t.Fatal(err)
@@ -627,7 +685,8 @@ func (r *rescuer) settings() {
 	r.stores++
 	top, client, _ := strings.Cut(string(more), "\n[metadata-client]")
 	client, etcd, _ := strings.Cut(client, "# [metadata-client]")
-	client = strings.Replace(client, "BUCKET/metadata", fmt.Sprint("bucket/metadata", r.stores), 1) + strings.ReplaceAll(r.bucket.access(), "worker.snapshots.", "")
+	client = strings.Replace(client, "BUCKET/metadata", fmt.Sprint("bucket/metadata", r.stores), 1) +
+		strings.ReplaceAll(r.bucket.credentials(), "worker.snapshots.", "")
 	if r.etcd != "" {
 		client = strings.NewReplacer("\n# ", "\n", "http://ETCD:2379", r.etcd).Replace(etcd)
 	}

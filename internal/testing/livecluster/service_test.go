@@ -17,13 +17,13 @@ import (
 	"time"
 )
 
-// The service has one handler, which answers every key with the same text. It speaks Restate's service protocol 5 with one
-// response for each request, which leaves next to nothing of the protocol: the response is a fixed sequence of messages.
+// manifest describes a service with one handler, which returns the same text for every key. It uses
+// service protocol 5 in request-response mode, so the response is a fixed byte sequence.
 const manifest = `{"protocolMode": "REQUEST_RESPONSE", "minProtocolVersion": 5, "maxProtocolVersion": 5, "services": [
 	{"name": "Greeter", "ty": "VIRTUAL_OBJECT", "handlers": [{"name": "greet", "ty": "EXCLUSIVE"}]}]}`
 
-// greeting is an output command with the value "hi", in quotes as it is JSON, and the end of the invocation. Each message has
-// its type, flags and length before it.
+// greeting is an output command with the JSON value "hi", followed by the end message. Each message
+// has a header with its type, flags and length.
 const greeting = "\x04\x01\x00\x00\x00\x00\x00\x08" + "\x72\x06\x0a\x04\"hi\"" + "\x00\x03\x00\x00\x00\x00\x00\x00"
 
 func serve(w http.ResponseWriter, r *http.Request) {
@@ -37,7 +37,7 @@ func serve(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, greeting)
 }
 
-// Serve starts a service, registers it with the cluster, and waits until every node knows it.
+// Serve starts the service, registers it, and waits until it responds through every node.
 func (c *Cluster) Serve() {
 	c.t.Helper()
 	server := listen(c.t, c.network.host(gateway), http.HandlerFunc(serve))
@@ -46,14 +46,14 @@ func (c *Cluster) Serve() {
 		return post(c.running()[0].host, c.running()[0].admin, "/deployments", body)
 	})
 	c.Eventually("reach the service from every node", func() error {
-		if silent := c.Load(len(c.running())); len(silent) > 0 {
-			return fmt.Errorf("no answer for %v", silent)
+		if failed := c.Load(len(c.running())); len(failed) > 0 {
+			return fmt.Errorf("no answer for %v", failed)
 		}
 		return nil
 	})
 }
 
-// listen starts a server at a free port of an address. It ends with the test.
+// listen starts an HTTP server on a free port of host, until the test ends.
 func listen(t testing.TB, host string, handler http.Handler) *httptest.Server {
 	t.Helper()
 	listener, err := net.Listen("tcp", host+":0")
@@ -66,8 +66,9 @@ func listen(t testing.TB, host string, handler http.Handler) *httptest.Server {
 	return server
 }
 
-// Load sends a request for each key, eight at a time, and returns the keys that got no answer within half a minute.
-func (c *Cluster) Load(keys int) (silent []string) {
+// Load sends one request for each of keys keys, eight at a time, and returns the keys that got no
+// response within 30 s.
+func (c *Cluster) Load(keys int) (failed []string) {
 	var (
 		nodes   = c.running()
 		sending sync.WaitGroup
@@ -79,18 +80,19 @@ func (c *Cluster) Load(keys int) (silent []string) {
 		sending.Go(func() {
 			defer func() { <-turns }()
 			key := fmt.Sprintf("key-%d", i)
-			if err := post(nodes[i%len(nodes)].host, nodes[i%len(nodes)].ingress, "/Greeter/"+key+"/greet", []byte(`"hello`+strings.Repeat("!", c.padding)+`"`)); err != nil {
+			if err := post(nodes[i%len(nodes)].host, nodes[i%len(nodes)].ingress, "/Greeter/"+key+"/greet",
+				[]byte(`"hello`+strings.Repeat("!", c.padding)+`"`)); err != nil {
 				lock.Lock()
 				defer lock.Unlock()
-				silent = append(silent, key)
+				failed = append(failed, key)
 			}
 		})
 	}
 	sending.Wait()
-	return silent
+	return failed
 }
 
-// post sends JSON to a port of a node. Everything but success is an error.
+// post sends JSON to a port of a node. Any status but 2xx is an error.
 func post(host string, port int, path string, body []byte) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()

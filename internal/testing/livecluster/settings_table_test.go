@@ -18,21 +18,21 @@ import (
 	"restate-lint/snapshots/serverconfig"
 )
 
-// A renewal asks a release that is not in the table.
-type renewal struct {
+// A tableUpdate probes a release that the settings table does not list yet.
+type tableUpdate struct {
 	*oracle
 	version string
-	until   string   // of the settings that it is the last to read; empty for the newest release
-	words   []string // that may be names of settings
-	types   []string // of settings in the table, but for tables and choices
+	until   string   // the "until" value for settings of this release; empty if it is the newest
+	words   []string // candidate names of settings
+	types   []string // the known types, except tables and enumerations
 	mutex   sync.Mutex
 	rows    map[string][]string // name, type, since, until, new name, flag
 }
 
-// renew returns the table with one more release.
-func (o *oracle) renew(table string, release cluster.Release) string {
+// addRelease returns the settings table extended by release.
+func (o *oracle) addRelease(table string, release cluster.Release) string {
 	head, rest, _ := strings.Cut(table, "\n")
-	r := &renewal{oracle: o, version: release.String(), words: o.words(), rows: make(map[string][]string)}
+	r := &tableUpdate{oracle: o, version: release.String(), words: o.extractNames(), rows: make(map[string][]string)}
 	_, newest := serverconfig.Releases()
 	if release.Compare(newest) < 0 {
 		r.until = r.version
@@ -52,9 +52,9 @@ func (o *oracle) renew(table string, release cluster.Release) string {
 		*list = slices.Compact(*list)
 	}
 
-	known := names(o)
+	known := settingNames(o)
 	read := make(map[string]bool)
-	each(known, func(name string) {
+	forEachParallel(known, func(name string) {
 		s, row := serverconfig.Find(name), r.rows[name]
 		reads, now := o.reads(s, wrongValue(s, 0))
 		row[4] = cmp.Or(row[4], now)
@@ -76,13 +76,13 @@ func (o *oracle) renew(table string, release cluster.Release) string {
 			tables = append(tables, name)
 		}
 	}
-	each(tables, func(table string) {
-		for _, lines := range beside(table) {
+	forEachParallel(tables, func(table string) {
+		for _, lines := range requiredContext(table) {
 			r.explore(table, lines)
 		}
 	})
 	if r.until == "" {
-		o.flags(r.rows)
+		o.markFlags(r.rows)
 	}
 
 	asked := append(serverconfig.Asked(), release)
@@ -94,13 +94,14 @@ func (o *oracle) renew(table string, release cluster.Release) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// explore adds the settings of a table that are new. The lines are what the server needs to read the table, if it takes them.
-func (r *renewal) explore(table string, lines []string) {
-	if taken, _ := r.ask(lines...); !taken {
+// explore adds the unknown settings of a TOML table. lines are the settings that the server needs
+// before it reads that table.
+func (r *tableUpdate) explore(table string, lines []string) {
+	if accepted, _ := r.probe(lines...); !accepted {
 		return
 	}
 	prefix := strings.TrimPrefix(table+".", ".")
-	if len(r.known(lines, []string{prefix + "no-setting-is-called-so"})) > 0 { // names are free
+	if len(r.known(lines, []string{prefix + "no-setting-is-called-so"})) > 0 { // any key is allowed
 		r.add(prefix+"*", "any", "")
 		return
 	}
@@ -117,16 +118,17 @@ func (r *renewal) explore(table string, lines []string) {
 	}
 }
 
-// known returns those names that the server knows, by a value that no setting takes. It halves the list until they stand alone.
-func (r *renewal) known(lines, names []string) []string {
+// known returns the names that the server recognizes. It assigns them a value that no setting
+// accepts, and bisects while the server rejects the file.
+func (r *tableUpdate) known(lines, names []string) []string {
 	asked := slices.Clone(lines)
 	for _, name := range names {
 		asked = append(asked, name+" = [[[]]]")
 	}
-	taken, _ := r.ask(asked...)
+	accepted, _ := r.probe(asked...)
 	half := len(names) / 2
 	switch {
-	case taken:
+	case accepted:
 		return nil
 	case half == 0:
 		return names
@@ -134,7 +136,7 @@ func (r *renewal) known(lines, names []string) []string {
 	return append(r.known(lines, names[:half]), r.known(lines, names[half:])...)
 }
 
-func (r *renewal) add(name, kind, now string) {
+func (r *tableUpdate) add(name, kind, now string) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	r.rows[name] = []string{name, kind, r.version, r.until, now, ""}
@@ -148,16 +150,17 @@ var (
 	isTable  = regexp.MustCompile("expected (struct|internally tagged|a map)")
 )
 
-// describe adds a new setting, and what stands in it. Its type is the one in the table that takes and refuses the same values.
-func (r *renewal) describe(lines []string, name string) {
+// describe adds a new setting and its children. Its type is the known type that accepts and rejects
+// the same probe values.
+func (r *tableUpdate) describe(lines []string, name string) {
 	table, own := cutLast(name)
 	lines = without(lines, name)
 	types, now := r.types, ""
 	for _, value := range probes {
-		taken, said := r.ask(append(slices.Clone(lines), name+" = "+value)...)
-		now = cmp.Or(now, newName(said))
-		if isTable.MatchString(said) {
-			inside, needs := r.complete(lines, name)
+		accepted, stderr := r.probe(append(slices.Clone(lines), name+" = "+value)...)
+		now = cmp.Or(now, newName(stderr))
+		if isTable.MatchString(stderr) {
+			inside, needs := r.addRequiredFields(lines, name)
 			r.add(name, "table"+needs, now)
 			for _, line := range inside[len(lines):] {
 				r.describe(inside, line[:strings.IndexByte(line, ' ')])
@@ -165,14 +168,14 @@ func (r *renewal) describe(lines []string, name string) {
 			r.explore(name, inside)
 			return
 		}
-		if choices := variants.FindStringSubmatch(said); choices != nil {
+		if choices := variants.FindStringSubmatch(stderr); choices != nil {
 			var words []string
-			var kinds [][]string // of the table, if this is what tells them apart
+			var kinds [][]string // variants of the table, if this setting is their tag
 			for _, word := range quoted.FindAllStringSubmatch(choices[1], -1) {
 				needs := ""
 				if own == "type" {
 					var inside []string
-					inside, needs = r.complete(append(slices.Clone(lines), name+` = "`+word[1]+`"`), table)
+					inside, needs = r.addRequiredFields(append(slices.Clone(lines), name+` = "`+word[1]+`"`), table)
 					kinds = append(kinds, inside)
 				}
 				words = append(words, word[1]+needs)
@@ -185,7 +188,7 @@ func (r *renewal) describe(lines []string, name string) {
 			return
 		}
 		types = slices.DeleteFunc(slices.Clone(types), func(kind string) bool {
-			return taken == (&serverconfig.Setting{Type: kind}).Refuses(decoded(value))
+			return accepted == (&serverconfig.Setting{Type: kind}).Refuses(decoded(value))
 		})
 	}
 	if len(types) != 1 {
@@ -195,23 +198,24 @@ func (r *renewal) describe(lines []string, name string) {
 	r.add(name, types[0], now)
 }
 
-// complete adds what a table must have, and says so in the form of a type.
-func (r *renewal) complete(lines []string, table string) (whole []string, needs string) {
+// addRequiredFields returns lines extended by the required fields of table, and the names of these
+// fields in the notation of the settings table.
+func (r *tableUpdate) addRequiredFields(lines []string, table string) (whole []string, needs string) {
 	var fields []string
 	for {
 		asked := slices.Clone(lines)
 		if !slices.ContainsFunc(lines, func(line string) bool { return strings.HasPrefix(line, table+".") }) {
 			asked = append(asked, table+" = {}")
 		}
-		_, said := r.ask(asked...)
-		field := missing.FindStringSubmatch(said)
+		_, stderr := r.probe(asked...)
+		field := missing.FindStringSubmatch(stderr)
 		if field == nil {
 			break
 		}
 		value := ""
-		for _, value = range slices.Sorted(maps.Values(examples)) {
-			taken, said := r.ask(append(slices.Clone(lines), table+"."+field[1]+" = "+value)...)
-			if other := missing.FindStringSubmatch(said); taken || other != nil && other[1] != field[1] {
+		for _, value = range slices.Sorted(maps.Values(validValues)) {
+			accepted, stderr := r.probe(append(slices.Clone(lines), table+"."+field[1]+" = "+value)...)
+			if other := missing.FindStringSubmatch(stderr); accepted || other != nil && other[1] != field[1] {
 				break
 			}
 		}
@@ -226,8 +230,9 @@ func (r *renewal) complete(lines []string, table string) (whole []string, needs 
 
 var option = regexp.MustCompile(`(?m)^ +(?:-\w, )?--([a-z-]+)|\[env: `)
 
-// flags notes which settings are options of the command line, and which of these have a variable of their own.
-func (o *oracle) flags(rows map[string][]string) {
+// markFlags marks in rows the settings that are also command-line flags, and those with their own
+// environment variable.
+func (o *oracle) markFlags(rows map[string][]string) {
 	help, err := exec.Command(o.program, "--help").Output()
 	if err != nil {
 		o.Fatal(err)
@@ -247,8 +252,9 @@ func (o *oracle) flags(rows map[string][]string) {
 
 var word = regexp.MustCompile(`^[a-z][a-z0-9]*(?:[-_][a-z0-9]+)*$`)
 
-// words are the names that stand in the program. Rust keeps texts without an end: their lengths are in the code that uses them, or in tables.
-func (o *oracle) words() (words []string) {
+// extractNames returns the strings in the server binary that look like names of settings. Rust
+// strings have no terminator, so their lengths are taken from relocations and from nearby code.
+func (o *oracle) extractNames() (words []string) {
 	file, err := elf.Open(o.program)
 	if err != nil {
 		o.Skip("names are found in programs for Linux only: ", err)
@@ -277,13 +283,13 @@ func (o *oracle) words() (words []string) {
 			}
 		}
 	}
-	for i := 0; i+24 <= len(moves); i += 24 { // a text and its length stand side by side
+	for i := 0; i+24 <= len(moves); i += 24 { // a pointer is followed by its length
 		where, target := binary.LittleEndian.Uint64(moves[i:])-tableAt, binary.LittleEndian.Uint64(moves[i+16:])
 		if where < uint64(len(table)-16) {
 			add(target, int(min(binary.LittleEndian.Uint64(table[where+8:]), 99)))
 		}
 	}
-	for i := 40; i+47 < len(code); i++ { // lea of an address near the instruction
+	for i := 40; i+47 < len(code); i++ { // RIP-relative lea
 		if code[i]&0xfb != 0x48 || code[i+1] != 0x8d || code[i+2]&0xc7 != 0x05 {
 			continue
 		}
@@ -291,7 +297,7 @@ func (o *oracle) words() (words []string) {
 		if target < textAt || target >= textAt+uint64(len(text)) {
 			continue
 		}
-		for j := i - 40; j < i+40; j++ { // a length is moved or compared near it
+		for j := i - 40; j < i+40; j++ { // a nearby mov or cmp has the length
 			if code[j]&0xf8 == 0xb8 && binary.LittleEndian.Uint32(code[j+1:]) < 80 {
 				add(target, int(code[j+1]))
 			} else if code[j] == 0x83 && code[j+1] >= 0xf8 {

@@ -25,15 +25,16 @@ import (
 	"restate-lint/snapshots/serverconfig"
 )
 
-// An oracle is a server that is asked for its settings. It starts nothing: it reads a file, and prints what it makes of it. A wrong value of a setting
-// is refused, and a name that the server does not know is passed over.
+// An oracle probes a server binary for its settings with --dump-config, without starting a node.
+// The server rejects a wrong value for a known setting, and ignores an unknown name.
 type oracle struct {
 	testing.TB
 	program, home string
 }
 
-// ask returns what the server says to a file, and whether it takes it. A kind of metadata store that it drops without a word counts as refused.
-func (o *oracle) ask(lines ...string) (taken bool, said string) {
+// probe reports whether the server accepts a configuration file of lines, and returns its standard
+// error. A metadata-client.type that it silently drops counts as rejected.
+func (o *oracle) probe(lines ...string) (accepted bool, stderr string) {
 	file, err := os.CreateTemp(o.home, "*.toml")
 	if err != nil {
 		o.Fatal(err)
@@ -43,34 +44,38 @@ func (o *oracle) ask(lines ...string) (taken bool, said string) {
 		o.Fatal(err)
 	}
 	file.Close()
-	var complaint bytes.Buffer
+	var errorOutput bytes.Buffer
 	server := exec.Command(o.program, "--config-file", file.Name(), "--dump-config")
-	server.Env, server.Stderr = []string{"HOME=" + o.home}, &complaint
+	server.Env, server.Stderr = []string{"HOME=" + o.home}, &errorOutput
 	dump, err := server.Output()
 	for _, line := range lines {
-		if kind, ok := strings.CutPrefix(line, "metadata-client.type = "); ok && kind != `"replicated"` && kind != `"embedded"` && !bytes.Contains(dump, []byte("type = "+kind)) {
+		if kind, ok := strings.CutPrefix(line, "metadata-client.type = "); ok && kind != `"replicated"` &&
+			kind != `"embedded"` && !bytes.Contains(dump, []byte("type = "+kind)) {
 			return false, "dropped"
 		}
 	}
-	return err == nil, complaint.String()
+	return err == nil, errorOutput.String()
 }
 
-// examples are right values by the types of settings.
-var examples = map[string]string{
-	"bool": "true", "text": `"name"`, "number": "0.5", "headers": `{x-name = "value"}`, "list": `["name"]`, "text or list": `"name"`, "duration": `"10s"`,
-	"duration above 0": `"10s"`, "duration..duration": `"250ms..1m"`, "bytes": `"100MB"`, "bytes above 0": `"100MB"`, "address": `"http://host:5122"`,
-	"list of addresses": `["http://host:5122"]`, "ip": `"127.0.0.1"`, "ip:port": `"127.0.0.1:5122"`, "rate": `"5/s"`, "region.zone": `"region.zone"`, "replication": "2",
+// validValues holds a valid value for each type of setting.
+var validValues = map[string]string{
+	"bool": "true", "text": `"name"`, "number": "0.5", "headers": `{x-name = "value"}`, "list": `["name"]`,
+	"text or list": `"name"`, "duration": `"10s"`,
+	"duration above 0": `"10s"`, "duration..duration": `"250ms..1m"`, "bytes": `"100MB"`, "bytes above 0": `"100MB"`,
+	"address":           `"http://host:5122"`,
+	"list of addresses": `["http://host:5122"]`, "ip": `"127.0.0.1"`, "ip:port": `"127.0.0.1:5122"`, "rate": `"5/s"`,
+	"region.zone": `"region.zone"`, "replication": "2",
 }
 
-// example is a right value of a setting, with all that it needs inside.
-func example(s *serverconfig.Setting) string {
+// validValue returns a valid value for s, including any required fields.
+func validValue(s *serverconfig.Setting) string {
 	if s.Name == "ingress.kafka-clusters" {
 		return `[{name = "name", brokers = ["host:9092"]}]`
 	}
 	if s.Type == "table" {
 		var inside []string
 		for _, name := range s.Needs["table"] {
-			inside = append(inside, name+" = "+example(serverconfig.Find(s.Name+"."+name)))
+			inside = append(inside, name+" = "+validValue(serverconfig.Find(s.Name+"."+name)))
 		}
 		return "{" + strings.Join(inside, ", ") + "}"
 	}
@@ -80,14 +85,15 @@ func example(s *serverconfig.Setting) string {
 		}
 		return `"` + first + `"`
 	}
-	if value, ok := examples[s.Type]; ok {
+	if value, ok := validValues[s.Type]; ok {
 		return value
 	}
 	return "3"
 }
 
-// probes are values of which no type takes all.
-var probes = []string{`"§"`, "5", `"5"`, "5.5", "true", `"true"`, `"10s"`, "0", "-1", `"6 gigs"`, `"worker"`, `["name"]`, `"a,b"`, "{}", "[[[]]]", "300", "70000", "5000000000", `"http://host:1"`, `"::1"`, `"0s"`,
+// probes are TOML values that distinguish the types: no type accepts all of them.
+var probes = []string{`"§"`, "5", `"5"`, "5.5", "true", `"true"`, `"10s"`, "0", "-1", `"6 gigs"`, `"worker"`,
+	`["name"]`, `"a,b"`, "{}", "[[[]]]", "300", "70000", "5000000000", `"http://host:1"`, `"::1"`, `"0s"`,
 	`"127.0.0.1:5122"`, `"unlimited"`, `"250ms..1m"`, `["§"]`}
 
 func decoded(value string) any {
@@ -98,21 +104,22 @@ func decoded(value string) any {
 	return file["value"]
 }
 
-// beside returns what must stand in a file so that the server reads a table. There are several answers if the table has kinds.
-func beside(table string) (answers [][]string) {
+// requiredContext returns the lines that make the server read table: one list for each variant of
+// the table.
+func requiredContext(table string) (answers [][]string) {
 	if table == "" {
 		return [][]string{nil}
 	}
 	lines := func(needs []string) (lines []string) {
 		for _, name := range needs {
 			if s := serverconfig.Find(table + "." + name); name != "type" && s != nil {
-				lines = append(lines, s.Name+" = "+example(s))
+				lines = append(lines, s.Name+" = "+validValue(s))
 			}
 		}
 		return lines
 	}
 	above, _ := cutLast(table)
-	outer := beside(above)
+	outer := requiredContext(above)
 	kind, needs := serverconfig.Find(table+".type"), []string(nil)
 	if known := serverconfig.Find(table); known != nil {
 		needs = known.Needs["table"]
@@ -129,36 +136,37 @@ func beside(table string) (answers [][]string) {
 	return answers
 }
 
-// without leaves out what a file says of a setting already.
+// without removes from lines the assignments to setting and its children.
 func without(lines []string, setting string) []string {
 	return slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
 		return strings.HasPrefix(line, setting+" ") || strings.HasPrefix(line, setting+".")
 	})
 }
 
-// reads reports whether the server takes a right value of a setting and refuses a wrong one, and the new name that it gives.
+// reads reports whether the server accepts a valid value for s and rejects wrong. If the setting
+// was renamed, it also returns the new name.
 func (o *oracle) reads(s *serverconfig.Setting, wrong string) (reads bool, now string) {
 	table, _ := cutLast(s.Name)
-	for _, lines := range beside(table) {
+	for _, lines := range requiredContext(table) {
 		lines = without(lines, s.Name)
-		if taken, _ := o.ask(append(lines, s.Name+" = "+wrong)...); taken {
+		if accepted, _ := o.probe(append(lines, s.Name+" = "+wrong)...); accepted {
 			continue
 		}
-		if taken, said := o.ask(append(lines, s.Name+" = "+example(s))...); taken {
-			return true, newName(said)
+		if accepted, stderr := o.probe(append(lines, s.Name+" = "+validValue(s))...); accepted {
+			return true, newName(stderr)
 		}
 	}
 	return false, ""
 }
 
-// newName is what a server says to the old name of a setting; empty if it says nothing.
-func newName(said string) string {
-	_, rest, _ := strings.Cut(said, "' instead of '")
+// newName extracts the new name of a setting from a deprecation warning, or returns "".
+func newName(stderr string) string {
+	_, rest, _ := strings.Cut(stderr, "' instead of '")
 	name, _, _ := strings.Cut(rest, "'")
 	return name
 }
 
-// wrongValue is one that the setting refuses. Another start leads to another one.
+// wrongValue returns the first probe from index start on that s rejects.
 func wrongValue(s *serverconfig.Setting, start int) string {
 	start %= len(probes)
 	for _, value := range slices.Concat(probes[start:], probes[:start]) {
@@ -169,14 +177,14 @@ func wrongValue(s *serverconfig.Setting, start int) string {
 	return ""
 }
 
-// cutLast separates a name from that of its table.
+// cutLast splits a dotted name into its table and its last part.
 func cutLast(name string) (table, own string) {
 	dot := strings.LastIndexByte(name, '.')
 	return name[:max(dot, 0)], name[dot+1:]
 }
 
-// each calls a function for all things, on all processors.
-func each[T any](things []T, do func(T)) {
+// forEachParallel calls do for every element, on all processors.
+func forEachParallel[T any](things []T, do func(T)) {
 	var group sync.WaitGroup
 	room := make(chan struct{}, runtime.NumCPU())
 	for _, thing := range things {
@@ -191,8 +199,8 @@ func each[T any](things []T, do func(T)) {
 
 const tableFile = "../../../snapshots/serverconfig/table.tsv"
 
-// names are those of all settings in the table, but for those that are free to choose or stand in a list.
-func names(t testing.TB) (names []string) {
+// settingNames returns the settings in the table, except free-form keys and list elements.
+func settingNames(t testing.TB) (names []string) {
 	table, err := os.ReadFile(tableFile)
 	if err != nil {
 		t.Fatal(err)
@@ -205,14 +213,14 @@ func names(t testing.TB) (names []string) {
 	return names
 }
 
-// Each setting is asked from the servers, and what they answer is what the program says.
-func TestSettingsAreAsServersAnswer(t *testing.T) {
+// For every setting, the rules must agree with the real server.
+func TestSettingsMatchServers(t *testing.T) {
 	if os.Getenv("ASK_SERVERS") == "" {
 		t.Skip("asks real servers: set ASK_SERVERS=1 to run it")
 	}
 	for _, version := range []string{"1.7.12", "1.8.1"} {
 		t.Run(version, func(t *testing.T) {
-			o := &oracle{t, program(t, "restate-server", version), t.TempDir()}
+			o := &oracle{t, installBinary(t, "restate-server", version), t.TempDir()}
 			release, err := cluster.ParseRelease(version)
 			if err != nil {
 				t.Fatal(err)
@@ -226,27 +234,28 @@ func TestSettingsAreAsServersAnswer(t *testing.T) {
 				}
 				for _, f := range analyze.Check(s, rules.All(), analyze.Options{Target: release}).Findings {
 					ignored = ignored || f.Rule == "setting-ignored"
-					refused = refused || f.Rule == "setting-unusable" && f.Title[:len(name)] == name && !strings.Contains(f.Title, " needs ")
+					refused = refused ||
+						f.Rule == "setting-unusable" && f.Title[:len(name)] == name && !strings.Contains(f.Title, " needs ")
 				}
 				return ignored, refused
 			}
-			all := names(t)
-			each(all, func(name string) {
+			all := settingNames(t)
+			forEachParallel(all, func(name string) {
 				s := serverconfig.Find(name)
-				wrong := wrongValue(s, len(name)) // so that all probes are used
+				wrong := wrongValue(s, len(name)) // vary the probe
 				reads, _ := o.reads(s, wrong)
 				if reads != s.ReadBy(release) {
 					t.Errorf("%s: the server reads it: %v (%s)", name, reads, wrong)
 				}
-				ignored, refused := found(name, example(s))
+				ignored, refused := found(name, validValue(s))
 				if refused || ignored == reads && !s.Unused(release) {
-					t.Errorf("%s = %s: ignored %v, refused %v", name, example(s), ignored, refused)
+					t.Errorf("%s = %s: ignored %v, refused %v", name, validValue(s), ignored, refused)
 				}
 				if _, refused := found(name, wrong); refused != reads {
 					t.Errorf("%s = %s: refused %v", name, wrong, refused)
 				}
 				if other := strings.ReplaceAll(name, "-", "_"); other != name {
-					if ignored, _ := found(other, example(s)); !ignored {
+					if ignored, _ := found(other, validValue(s)); !ignored {
 						t.Errorf("%s is not called ignored", other)
 					}
 				}
@@ -255,8 +264,10 @@ func TestSettingsAreAsServersAnswer(t *testing.T) {
 	}
 }
 
-// Every release of npm is in the table, from its oldest on. This adds one that is missing, in two minutes:
-// ASK_SERVERS=1 go test ./internal/testing/livecluster -run SettingsOfAllReleases -timeout 1h -update
+// The table must list every release on npm from its oldest on. To add a missing release, which
+// takes two minutes:
+//
+//	ASK_SERVERS=1 go test ./internal/testing/livecluster -run SettingsOfAllReleases -update
 func TestSettingsOfAllReleases(t *testing.T) {
 	if os.Getenv("ASK_SERVERS") == "" {
 		t.Skip("asks real servers: set ASK_SERVERS=1 to run it")
@@ -283,11 +294,11 @@ func TestSettingsOfAllReleases(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		o := &oracle{t, program(t, "restate-server", version), t.TempDir()}
-		if err := os.WriteFile(tableFile, []byte(o.renew(string(table), release)), 0o644); err != nil {
+		o := &oracle{t, installBinary(t, "restate-server", version), t.TempDir()}
+		if err := os.WriteFile(tableFile, []byte(o.addRelease(string(table), release)), 0o644); err != nil {
 			t.Fatal(err)
 		}
 		t.Logf("added Restate %s: run this test again for the next one", version)
-		return // this program still has the old table
+		return // this binary still embeds the old table
 	}
 }

@@ -29,17 +29,16 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// TestTrials kills nodes of random clusters, and compares what still answers with what `restate-lint whatif` says of the capture just before.
-//
-//	TRIALS  how many clusters, 1 if it is not set
-//	SEED    of the first one; the next ones follow it
-//	FAULT   of TestHalfBrokenTrials: one of faults, or several with commas
-//	KEEP    a directory for the captures of all trials, in the form of analyze/health/testdata/trials
+// TestTrials kills nodes of random clusters, and compares the partitions that stay available with
+// the prediction of `restate-lint whatif` from a capture made just before. KEEP names a directory
+// for the captures, in the format of analyze/health/testdata/trials.
 func TestTrials(t *testing.T) {
-	eachTrial(t, func(t *testing.T, seed uint64) { newTrial(t, seed, nil).run() })
+	forEachSeed(t, func(t *testing.T, seed uint64) { newTrial(t, seed, nil).run() })
 }
 
-func eachTrial(t *testing.T, run func(*testing.T, uint64)) {
+// forEachSeed runs a subtest for each of TRIALS consecutive seeds (default 1), starting at SEED
+// (default: the current time).
+func forEachSeed(t *testing.T, run func(*testing.T, uint64)) {
 	t.Helper()
 	trials, seed := 1, uint64(time.Now().Unix())
 	for name, read := range map[string]func(string) error{
@@ -56,40 +55,47 @@ func eachTrial(t *testing.T, run func(*testing.T, uint64)) {
 	}
 }
 
-// TestHalfBrokenTrials is the same for clusters in which a node half works when the others are killed.
-func TestHalfBrokenTrials(t *testing.T) {
-	eachTrial(t, func(t *testing.T, seed uint64) {
+// TestGrayFailureTrials is like TestTrials, but first impairs one or two nodes. FAULT selects keys
+// of grayFailures, separated by commas.
+func TestGrayFailureTrials(t *testing.T) {
+	forEachSeed(t, func(t *testing.T, seed uint64) {
 		trial := newTrial(t, seed, newNetwork(t, seed))
-		trial.weakens = true
+		trial.grayFailure = true
 		trial.run()
 	})
 }
 
-// A trial is one random cluster.
+// A trial is one randomly configured cluster.
 type trial struct {
 	*testing.T
 	*rand.Rand
 	*Cluster
-	seed       uint64
-	partitions int
-	keys       map[uint64][]string // some of each partition
-	bucket     *bucket
-	weakens    bool // something half breaks before nodes are killed
-	gaps       bool // logs have lost what no snapshot has: new copies never get ready
-	oneCopy    bool // of each record
-	killed     int  // how many nodes, at once
-	story      []string
+	seed        uint64
+	partitions  int
+	keys        map[uint64][]string // some keys of each partition
+	bucket      *bucket
+	grayFailure bool // inject a gray failure before killing nodes
+	trimGap     bool // a trim gap keeps new replicas from starting
+	oneCopy     bool // log replication is 1
+	killed      int  // number of nodes killed at once
+	history     []string
 }
 
-func (t *trial) say(format string, args ...any) {
-	t.story = append(t.story, fmt.Sprintf(format, args...))
-	t.T.Log(t.story[len(t.story)-1])
+func (t *trial) record(format string, args ...any) {
+	t.history = append(t.history, fmt.Sprintf(format, args...))
+	t.T.Log(t.history[len(t.history)-1])
 }
 
 func (t *trial) oneIn(n int) bool { return t.IntN(n) == 0 }
 
 func newTrial(test *testing.T, seed uint64, network *network) *trial {
-	t := &trial{T: test, Rand: rand.New(rand.NewPCG(seed, 0)), seed: seed, keys: make(map[uint64][]string), bucket: newBucket(test, network.host(gateway))}
+	t := &trial{
+		T:      test,
+		Rand:   rand.New(rand.NewPCG(seed, 0)),
+		seed:   seed,
+		keys:   make(map[uint64][]string),
+		bucket: newBucket(test, network.host(gateway)),
+	}
 	nodes := 3 + t.IntN(4)
 	t.partitions = 4 + t.IntN(5)
 	metadata := []int{1, 3, 3, nodes, nodes}[t.IntN(5)]
@@ -106,7 +112,7 @@ func newTrial(test *testing.T, seed uint64, network *network) *trial {
 	}
 	t.oneCopy = logs == "1"
 	provision := []string{"--num-partitions", fmt.Sprint(t.partitions), "--log-replication", logs, "--partition-replication", replicas}
-	if t.oneIn(2) { // more nodes to choose from: some logs can then be written and not sealed
+	if t.oneIn(2) { // with larger nodesets, a log can be writable but impossible to seal
 		provision = append(provision, "--log-default-nodeset-size", fmt.Sprint(nodes))
 	}
 	var settings []string
@@ -127,7 +133,7 @@ func newTrial(test *testing.T, seed uint64, network *network) *trial {
 		}
 		settings = append(settings, text+t.bucket.settings())
 	}
-	t.say("%d nodes, metadata servers N1 to N%d, admins N1 to N%d, %d zones, last one with %s: provision %s",
+	t.record("%d nodes, metadata servers N1 to N%d, admins N1 to N%d, %d zones, last one with %s: provision %s",
 		nodes, metadata, admins, zones, strings.Split(settings[nodes-1], "\n")[0], strings.Join(provision, " "))
 	t.Cluster = launchOn(network, test, "1.8.1", metadata, settings, provision...)
 	return t
@@ -143,24 +149,25 @@ func (t *trial) run() {
 	if t.oneIn(2) {
 		t.failOver()
 	}
-	var weak []int
+	var impaired []int
 	var before []cluster.PartitionID
-	if t.weakens {
-		weak = t.weaken()
-		able := slices.DeleteFunc(t.running(), func(n *node) bool { return !strings.Contains(n.settings, `"admin"`) }) // only these answer queries
+	if t.grayFailure {
+		impaired = t.impair()
+		// only admin nodes serve SQL queries
+		able := slices.DeleteFunc(t.running(), func(n *node) bool { return !strings.Contains(n.settings, `"admin"`) })
 		if len(able) == 0 {
-			t.Skip("nobody can be asked")
+			t.Skip("no admin node is running")
 		}
 		if t.network != nil && t.oneIn(2) {
-			t.witness = 1 + slices.Index(t.nodes, able[t.IntN(len(able))])
-			t.say("captured on N%d", t.witness)
+			t.captureNode = 1 + slices.Index(t.nodes, able[t.IntN(len(able))])
+			t.record("captured on N%d", t.captureNode)
 		}
-		before = t.silent()
+		before = t.unavailable()
 	}
 	capture := t.capture()
-	killed := slices.DeleteFunc(t.Perm(len(t.nodes)), func(i int) bool { return slices.Contains(weak, i) })
+	killed := slices.DeleteFunc(t.Perm(len(t.nodes)), func(i int) bool { return slices.Contains(impaired, i) })
 	killed = killed[:1+t.IntN(min(4, len(killed)))]
-	if t.weakens {
+	if t.grayFailure {
 		killed = killed[:1]
 	}
 	slices.Sort(killed)
@@ -173,27 +180,30 @@ func (t *trial) run() {
 		t.Kill(i + 1)
 	}
 	if len(t.running()) == 0 {
-		t.Skip("nobody is left to ask")
+		t.Skip("no node is left")
 	}
 	t.killed = len(names)
-	t.say("killed %v", names)
-	now, said := t.whatIf(capture, names)
-	if t.weakens && !t.foresaw(now, before, weak) {
-		t.Errorf("partitions %v did not answer, and check said %v (undecided: %v)", before, now.Partitions.Stopped, now.Partitions.Undecided)
+	t.record("killed %v", names)
+	now, prediction := t.whatIf(capture, names)
+	if t.grayFailure && !t.predicted(now, before, impaired) {
+		t.Errorf("partitions %v did not answer, and check said %v (undecided: %v)", before, now.Partitions.Stopped,
+			now.Partitions.Undecided)
 	}
 	time.Sleep(22 * time.Second)
-	// A busy machine takes longer: what differs is asked again.
+	// Failover takes longer on a busy machine, so measure again after a mismatch.
 	var stopped []cluster.PartitionID
 	var majority, agree bool
 	for range 3 {
-		stopped, majority = t.silent(), t.hasMajority()
-		if agree = t.foresaw(said, stopped, weak) && (t.weakens || majority == (said.Metadata.State != health.Stopped)); agree {
+		stopped, majority = t.unavailable(), t.hasMetadataQuorum()
+		if agree = t.predicted(prediction, stopped, impaired) &&
+			(t.grayFailure || majority == (prediction.Metadata.State != health.Stopped)); agree {
 			break
 		}
-		t.say("partitions %v stopped, metadata majority: %v", stopped, majority)
+		t.record("partitions %v stopped, metadata majority: %v", stopped, majority)
 	}
 	capture.Comment = fmt.Appendf(nil, "# SEED=%d: %s\nkilled: %s\nmetadata: %v\nstopped: %s\nbefore: %s\n",
-		t.seed, strings.Join(t.story, "; "), strings.Trim(fmt.Sprint(names), "[]"), majority, strings.Trim(fmt.Sprint(stopped), "[]"), strings.Trim(fmt.Sprint(before), "[]"))
+		t.seed, strings.Join(t.history, "; "), strings.Trim(fmt.Sprint(names), "[]"), majority,
+		strings.Trim(fmt.Sprint(stopped), "[]"), strings.Trim(fmt.Sprint(before), "[]"))
 	if keep := os.Getenv("KEEP"); keep != "" {
 		name := filepath.Join(keep, fmt.Sprintf("%d.txtar", t.seed))
 		if err := os.WriteFile(name, txtar.Format(capture), 0o600); err != nil {
@@ -203,37 +213,39 @@ func (t *trial) run() {
 	}
 	if !agree {
 		t.Errorf("without %v, partitions %v stopped, and whatif said %v (undecided: %v); metadata majority: %v, and whatif said %s; KEEP=DIRECTORY keeps the capture",
-			names, stopped, said.Partitions.Stopped, said.Partitions.Undecided, majority, said.Metadata.State)
+			names, stopped, prediction.Partitions.Stopped, prediction.Partitions.Undecided, majority, prediction.Metadata.State)
 	}
 }
 
-// foresaw reports whether a condition named the partitions that stopped. What a capture of a half-broken cluster cannot tell is no mistake, nor is what
-// depends on the order in which the cluster controller notices several deaths, or on whether a new replica gets records that have one copy.
-// A node that nobody reaches can still lead, if it reaches the others: nobody
-// should count on that.
-func (t *trial) foresaw(said *health.Status, stopped []cluster.PartitionID, weak []int) bool {
-	if !t.weakens && (t.killed < 2 && !t.oneCopy || said.Metadata.State == health.Stopped) && len(said.Partitions.Undecided) > 0 {
+// predicted reports whether a status named the partitions that became unavailable. An unknown state
+// is accepted after a gray failure, after several simultaneous failures (the order of detection
+// matters), and with a log replication of 1. A node with a wrong advertised address may still lead,
+// although the status must not count on that.
+func (t *trial) predicted(status *health.Status, stopped []cluster.PartitionID, impaired []int) bool {
+	if !t.grayFailure && (t.killed < 2 && !t.oneCopy || status.Metadata.State == health.Stopped) && len(status.Partitions.Undecided) > 0 {
 		return false
 	}
-	if said.Basis == health.SingleObserver { // one that was cut off knows nothing of the others
+	if status.Basis == health.SingleObserver { // an isolated observer knows nothing of the others
 		return true
 	}
-	leads := slices.ContainsFunc(weak, func(i int) bool { return t.nodes[i].advertised != "" })
+	leads := slices.ContainsFunc(impaired, func(i int) bool { return t.nodes[i].advertised != "" })
 	for id := range cluster.PartitionID(t.partitions) {
-		state := said.Partitions.State(id)
-		if silent := slices.Contains(stopped, id); silent && state != health.Stopped && state != health.Undecided || !silent && state == health.Stopped && !leads {
+		state := status.Partitions.State(id)
+		if failed := slices.Contains(stopped, id); failed && state != health.Stopped && state != health.Undecided ||
+			!failed && state == health.Stopped && !leads {
 			return false
 		}
 	}
 	return true
 }
 
-// findKeys finds a key of every partition. The id of an invocation begins with the hash of its key, last byte first and in base 62.
+// findKeys finds keys of every partition. An invocation id begins with the hash of its key,
+// little-endian and in base 62.
 func (t *trial) findKeys() {
 	t.Eventually("find keys of all partitions", func() error {
 		for i := range 20 * t.partitions {
 			key := fmt.Sprintf("key-%d", i)
-			id, err := t.ask(t.nodes[0], key)
+			id, err := t.invoke(t.nodes[0], key)
 			if err != nil {
 				return err
 			}
@@ -248,9 +260,10 @@ func (t *trial) findKeys() {
 	})
 }
 
-// ask sends one request, perhaps with one more header, and returns the id of its invocation.
-func (t *trial) ask(n *node, key string, header ...string) (string, error) {
-	request, err := http.NewRequest(http.MethodPost, fmt.Sprintf("http://%s:%d/Greeter/%s/greet", n.host, n.ingress, key), strings.NewReader(`"hello"`))
+// invoke sends one request, with an optional header name and value, and returns the invocation id.
+func (t *trial) invoke(n *node, key string, header ...string) (string, error) {
+	request, err := http.NewRequest(http.MethodPost,
+		fmt.Sprintf("http://%s:%d/Greeter/%s/greet", n.host, n.ingress, key), strings.NewReader(`"hello"`))
 	if err != nil {
 		return "", err
 	}
@@ -270,8 +283,8 @@ func (t *trial) ask(n *node, key string, header ...string) (string, error) {
 	return response.Header.Get("X-Restate-Id"), err
 }
 
-// silent returns the partitions that answer no node.
-func (t *trial) silent() []cluster.PartitionID {
+// unavailable returns the partitions that respond through no node.
+func (t *trial) unavailable() []cluster.PartitionID {
 	answered := make([]bool, t.partitions)
 	var asking sync.WaitGroup
 	var lock sync.Mutex
@@ -279,7 +292,7 @@ func (t *trial) silent() []cluster.PartitionID {
 		key := keys[0]
 		for _, n := range t.running() {
 			asking.Go(func() {
-				_, err := t.ask(n, key)
+				_, err := t.invoke(n, key)
 				lock.Lock()
 				defer lock.Unlock()
 				answered[partition] = answered[partition] || err == nil
@@ -287,57 +300,57 @@ func (t *trial) silent() []cluster.PartitionID {
 		}
 	}
 	asking.Wait()
-	silent := []cluster.PartitionID{}
+	failed := []cluster.PartitionID{}
 	for partition, ok := range answered {
 		if !ok {
-			silent = append(silent, cluster.PartitionID(partition))
+			failed = append(failed, cluster.PartitionID(partition))
 		}
 	}
-	return silent
+	return failed
 }
 
-func (t *trial) hasMajority() bool {
+func (t *trial) hasMetadataQuorum() bool {
 	_, err := t.try("metadata", "get", "--key", "nodes_config")
 	return err == nil
 }
 
 func (t *trial) waitForAll() {
-	t.Eventually("get answers from all partitions after "+t.story[len(t.story)-1], func() error {
-		if silent := t.silent(); len(silent) > 0 {
-			return fmt.Errorf("partitions %v are silent", silent)
+	t.Eventually("get answers from all partitions after "+t.history[len(t.history)-1], func() error {
+		if failed := t.unavailable(); len(failed) > 0 {
+			return fmt.Errorf("partitions %v are unavailable", failed)
 		}
-		return t.atRest()
+		return t.checkStable()
 	})
 }
 
-// atRest is an error while nodes come or go, or partitions are not where they should be.
-func (t *trial) atRest() error {
+// checkStable returns an error while nodes join or leave, or replicas are catching up.
+func (t *trial) checkStable() error {
 	want := fmt.Sprintf(`[{"alive":%d,"leaders":%d,"late":0}]`, len(t.running()), t.partitions)
 	got, err := t.try("sql", "--json", fmt.Sprintf(`SELECT (SELECT count(*) FROM nodes WHERE state = 'alive') AS alive,
 		(SELECT count(DISTINCT partition_id) FROM partition_state WHERE lower(effective_mode) = 'leader') AS leaders,
-		(SELECT count(*) FROM partition_state WHERE replay_status <> 'active' AND %t) AS late`, !t.gaps))
+		(SELECT count(*) FROM partition_state WHERE replay_status <> 'active' AND %t) AS late`, !t.trimGap))
 	if err == nil && strings.TrimSpace(got) != want {
 		err = fmt.Errorf("it is %s, not %s", got, want)
 	}
 	return err
 }
 
-// failOver moves leaders and sequencers. The node may stay dead.
+// failOver kills a node so that leaders and sequencers move. The node may stay down.
 func (t *trial) failOver() {
 	id := 1 + t.IntN(len(t.nodes))
 	t.Kill(id)
 	time.Sleep(time.Duration(8+t.IntN(10)) * time.Second)
-	if len(t.silent()) == 0 && t.oneIn(4) {
-		t.say("N%d was dead before", id)
+	if len(t.unavailable()) == 0 && t.oneIn(4) {
+		t.record("N%d was dead before", id)
 		return
 	}
-	t.say("N%d was dead for some time", id)
+	t.record("N%d was dead for some time", id)
 	t.Restart(id)
 	t.waitForAll()
 	time.Sleep(time.Duration(t.IntN(20)) * time.Second)
 }
 
-// trim trims all logs. The repository may lack the snapshots afterwards.
+// trim trims all logs, and may then remove the snapshots from the repository.
 func (t *trial) trim() {
 	t.Eventually("create snapshots", func() error {
 		_, err := t.try("snapshots", "create", "--trim-log")
@@ -351,17 +364,19 @@ func (t *trial) trim() {
 		return err
 	})
 	if t.oneIn(2) {
-		t.say("the logs are trimmed, and only partition 0 has a snapshot")
+		t.record("the logs are trimmed, and only partition 0 has a snapshot")
 		t.bucket.clear()
-		t.gaps = true
+		t.trimGap = true
 		return
 	}
-	t.say("the logs are trimmed")
+	t.record("the logs are trimmed")
 }
 
-// capture returns the documents that whatif reads, of a moment at which nothing moved.
+// capture returns the documents that whatif reads. It retries while placement changes during the
+// capture.
 func (t *trial) capture() *txtar.Archive {
-	wanted := []string{"nodes_config.json", "bifrost_config.json", "partition_table.json", "nodes.json", "logs.json", "partitions.json", "partition_state.json", "loglet_workers.json", "config.json", "status.txt", "capture.json"}
+	wanted := []string{"nodes_config.json", "bifrost_config.json", "partition_table.json", "nodes.json", "logs.json",
+		"partitions.json", "partition_state.json", "loglet_workers.json", "config.json", "status.txt", "capture.json"}
 	moving := func() string {
 		state, _ := t.try("sql", "--json", "SELECT partition_id, plain_node_id, effective_mode FROM partition_state ORDER BY 1, 2")
 		logs, _ := t.try("metadata", "get", "--key", "bifrost_config")
@@ -379,7 +394,8 @@ func (t *trial) capture() *txtar.Archive {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if name := path.Base(header.Name); slices.Contains(wanted, strings.TrimPrefix(name, "sql-")) || strings.HasPrefix(name, "pp_epoch_") || strings.HasPrefix(name, "seen-by-") {
+			if name := path.Base(header.Name); slices.Contains(wanted, strings.TrimPrefix(name, "sql-")) ||
+				strings.HasPrefix(name, "pp_epoch_") || strings.HasPrefix(name, "seen-by-") {
 				data, err := io.ReadAll(files)
 				if err != nil {
 					t.Fatal(err)
@@ -396,7 +412,8 @@ func (t *trial) capture() *txtar.Archive {
 	return archive
 }
 
-// whatIf returns the condition of the captured cluster, and the one without some of its nodes.
+// whatIf returns the status of the captured cluster, and its predicted status without the killed
+// nodes.
 func (t *trial) whatIf(capture *txtar.Archive, killed []cluster.NodeID) (before, after *health.Status) {
 	fsys, err := txtar.FS(capture)
 	if err != nil {

@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// says checks what upgrade answers at a stage of a test. For some seconds after a restart partitions have two leaders, or none.
-func says(t *testing.T, c *Cluster, when, flag, release, verdict string, want ...string) {
+// assertGate checks the verdict and text of the upgrade command. It retries for a minute, because
+// partitions briefly have two leaders or none after a restart.
+func assertGate(t *testing.T, c *Cluster, when, flag, release, verdict string, want ...string) {
 	t.Helper()
 	report := ""
 	lacks := func(text string) bool { return !strings.HasPrefix(report, verdict) || !strings.Contains(report, text) }
@@ -28,39 +29,41 @@ func says(t *testing.T, c *Cluster, when, flag, release, verdict string, want ..
 	}
 }
 
-// TestUpgradeAndBack takes a cluster under load from 1.7.12 to 1.8.1 and back, node by node, and does what upgrade tells to do. At each stage
-// upgrade has to give the answer that the cluster then proves right.
+// TestUpgradeAndBack takes a cluster under load from 1.7.12 to 1.8.1 and back, node by node,
+// following the printed steps. At each stage the cluster must confirm the gate's answer.
 func TestUpgradeAndBack(t *testing.T) {
 	c := Start(t, "1.7.12", 3, "")
 	c.Serve()
-	answers(t, c, "on 1.7.12")
+	assertAvailable(t, c, "on 1.7.12")
 
 	move := func(id int, release, when string) {
 		t.Helper()
 		load := make(chan []string)
 		go func() { load <- c.Load(200) }()
 		c.Kill(id)
-		c.server = program(t, "restate-server", release)
+		c.server = installBinary(t, "restate-server", release)
 		c.Restart(id)
-		if silent := <-load; len(silent) == 200 {
+		if failed := <-load; len(failed) == 200 {
 			t.Errorf("%s, no key is answered while a node restarts", when)
 		}
 		c.WaitHealthy()
-		answers(t, c, when)
+		assertAvailable(t, c, when)
 	}
 
-	says(t, c, "on 1.7.12", "--to", "1.8.1", "go", "Restart N1, N2 and N3 with Restate 1.8.1", "Each partition migrates once")
+	assertGate(t, c, "on 1.7.12", "--to", "1.8.1", "go", "Restart N1, N2 and N3 with Restate 1.8.1", "Each partition migrates once")
 	move(1, "1.8.1", "with N1 on 1.8.1")
-	says(t, c, "with N1 on 1.8.1", "--to", "1.8", "go", "Restart N2 and N3 with Restate 1.8.1", "The other way out: go")
-	says(t, c, "with N1 on 1.8.1", "--rollback-to", "1.7.12", "go", "Restart N2, N3 and N1 with Restate 1.7.12", "experimental-enable-vqueues = true")
+	assertGate(t, c, "with N1 on 1.8.1", "--to", "1.8", "go", "Restart N2 and N3 with Restate 1.8.1", "The other way out: go")
+	assertGate(t, c, "with N1 on 1.8.1", "--rollback-to", "1.7.12", "go", "Restart N2, N3 and N1 with Restate 1.7.12",
+		"experimental-enable-vqueues = true")
 	move(2, "1.8.1", "with N1 and N2 on 1.8.1")
 	move(3, "1.8.1", "on 1.8.1")
-	says(t, c, "on 1.8.1", "--to", "1.8", "go", "All nodes run 1.8.1 already")
+	assertGate(t, c, "on 1.8.1", "--to", "1.8", "go", "All nodes run 1.8.1 already")
 	if report := runLint(c.Capture("sh"), "check", "--fail-on", "warning", "-"); !strings.Contains(report, "\nWORKING") {
 		t.Errorf("after the upgrade the cluster is judged as\n%s", report)
 	}
 
-	says(t, c, "on 1.8.1", "--rollback-to", "1.7.12", "go", "Restart N1, N2 and N3 with Restate 1.7.12", "experimental-enable-vqueues = true")
+	assertGate(t, c, "on 1.8.1", "--rollback-to", "1.7.12", "go", "Restart N1, N2 and N3 with Restate 1.7.12",
+		"experimental-enable-vqueues = true")
 	for id, when := range []string{"with N1 back on 1.7.12", "with N1 and N2 back on 1.7.12", "back on 1.7.12"} {
 		settings, err := os.ReadFile(c.Config(id + 1))
 		if err == nil {
@@ -71,41 +74,44 @@ func TestUpgradeAndBack(t *testing.T) {
 		}
 		move(id+1, "1.7.12", when)
 		if id == 0 {
-			says(t, c, when, "--rollback-to", "1.7.12", "go", "Restart N2 and N3 with Restate 1.7.12", "The other way out: go")
+			assertGate(t, c, when, "--rollback-to", "1.7.12", "go", "Restart N2 and N3 with Restate 1.7.12", "The other way out: go")
 		}
 	}
-	says(t, c, "back on 1.7.12", "--rollback-to", "1.7.12", "go", "All nodes run 1.7.12 already")
-	says(t, c, "back on 1.7.12", "--to", "1.8", "go", "Restart N1, N2 and N3 with Restate 1.8.1")
+	assertGate(t, c, "back on 1.7.12", "--rollback-to", "1.7.12", "go", "All nodes run 1.7.12 already")
+	assertGate(t, c, "back on 1.7.12", "--to", "1.8", "go", "Restart N1, N2 and N3 with Restate 1.8.1")
 }
 
-// TestRollbackThatCannotReadTheServices goes back although upgrade forbids it. What it says then has to end the outage.
-func TestRollbackThatCannotReadTheServices(t *testing.T) {
+// TestRollbackWithUnreadableSchema rolls back against a no-go. The steps that are printed then must
+// end the outage.
+func TestRollbackWithUnreadableSchema(t *testing.T) {
 	c := Start(t, "1.8.1", 3, "experimental-enable-schema-bilrost-encoding = true\nexperimental-enable-vqueues = true")
-	says(t, c, "before the first deployment", "--rollback-to", "1.7.12", "no go", "Take experimental-enable-schema-bilrost-encoding out")
+	assertGate(t, c, "before the first deployment", "--rollback-to", "1.7.12", "no go",
+		"Take experimental-enable-schema-bilrost-encoding out")
 	c.Serve()
-	says(t, c, "on 1.8.1", "--rollback-to", "1.7.12", "no go", "kept in the encoding of 1.8", "Stay on 1.8 or newer")
+	assertGate(t, c, "on 1.8.1", "--rollback-to", "1.7.12", "no go", "kept in the encoding of 1.8", "Stay on 1.8 or newer")
 
 	all := func(release string) {
 		for id := range c.nodes {
 			c.Kill(id + 1)
 		}
-		c.server = program(t, "restate-server", release)
+		c.server = installBinary(t, "restate-server", release)
 		for id := range c.nodes {
 			c.Restart(id + 1)
 		}
 	}
 	all("1.7.12")
 	c.Eventually("see that no partition starts", func() error {
-		if report := runLint(c.Capture("sh"), "check", "-"); !strings.Contains(report, "OUTAGE: 4 of 4 partitions") || !strings.Contains(report, "cannot read the service registry") {
+		if report := runLint(c.Capture("sh"), "check", "-"); !strings.Contains(report, "OUTAGE: 4 of 4 partitions") ||
+			!strings.Contains(report, "cannot read the service registry") {
 			return fmt.Errorf("the cluster is judged as\n%s", report)
 		}
 		return nil
 	})
-	if silent := c.Load(8); len(silent) < 8 {
-		t.Errorf("only %v are not answered", silent)
+	if failed := c.Load(8); len(failed) < 8 {
+		t.Errorf("only %v are not answered", failed)
 	}
-	says(t, c, "on 1.7.12", "--to", "1.8", "go", "1. Start all nodes with Restate 1.8.1 or newer again")
+	assertGate(t, c, "on 1.7.12", "--to", "1.8", "go", "1. Start all nodes with Restate 1.8.1 or newer again")
 	all("1.8.1")
 	c.WaitHealthy()
-	answers(t, c, "on 1.8.1 again")
+	assertAvailable(t, c, "on 1.8.1 again")
 }

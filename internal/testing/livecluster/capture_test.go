@@ -14,8 +14,8 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// captured captures the cluster, and tells how long that took.
-func captured(t *testing.T, c *Cluster) (*snapshots.Snapshot, time.Duration) {
+// timedCapture captures the cluster, and returns the capture and the elapsed time.
+func timedCapture(t *testing.T, c *Cluster) (*snapshots.Snapshot, time.Duration) {
 	t.Helper()
 	start := time.Now()
 	archive := c.Capture("sh")
@@ -31,13 +31,14 @@ func captured(t *testing.T, c *Cluster) (*snapshots.Snapshot, time.Duration) {
 	return s, took
 }
 
-// patience is how long the script waits for an answer.
-const patience = 3 * time.Second
+// requestTimeout is the capture script's timeout for one request.
+const requestTimeout = 3 * time.Second
 
-// A node that hangs takes connections and never answers. The script waits for it once, and not with every question.
-func TestCaptureWaitsOnceForNodesThatHang(t *testing.T) {
+// A hung node accepts connections but never responds. The script must time out on it once, and not
+// on every request.
+func TestCapture_TimesOutOnceOnHungNodes(t *testing.T) {
 	c := Start(t, "1.8.1", 3, "")
-	healthy, usual := captured(t, c)
+	healthy, usual := timedCapture(t, c)
 	for id := cluster.NodeID(1); id <= 3; id++ {
 		if views := viewsBy(healthy, id); len(views) < 3 || healthy.Observations.Uptime(id) == 0 || healthy.Observations.Restarted(id) {
 			t.Errorf("%v saw %v, and runs for %v", id, views, healthy.Observations.Uptime(id))
@@ -51,8 +52,8 @@ func TestCaptureWaitsOnceForNodesThatHang(t *testing.T) {
 		}
 		return nil
 	})
-	s, took := captured(t, c)
-	if took > 5*usual+4*patience { // there are some twenty questions
+	s, took := timedCapture(t, c)
+	if took > 5*usual+4*requestTimeout { // the script makes about twenty requests
 		t.Errorf("it took %v, and %v while all nodes answered", took, usual)
 	}
 	if s.Manifest.Node != 1 || !s.Manifest.MetadataStoreUnresponsive() || len(viewsBy(s, 1)) < 3 || len(viewsBy(s, 2)) > 0 {
@@ -60,8 +61,8 @@ func TestCaptureWaitsOnceForNodesThatHang(t *testing.T) {
 	}
 	for _, id := range []cluster.NodeID{2, 3} {
 		hangs := false
-		for _, sight := range s.Observations {
-			hangs = hangs || sight.Target.ID == id && sight.Reason == snapshots.TimedOut
+		for _, observation := range s.Observations {
+			hangs = hangs || observation.Target.ID == id && observation.Reason == snapshots.TimedOut
 		}
 		if !hangs {
 			t.Errorf("nothing says that %v hangs: %+v", id, s.Observations)
@@ -69,11 +70,11 @@ func TestCaptureWaitsOnceForNodesThatHang(t *testing.T) {
 	}
 }
 
-// viewsBy are the states that a node saw.
+// viewsBy returns the node states that one observer reported.
 func viewsBy(s *snapshots.Snapshot, by cluster.NodeID) (states []snapshots.NodeState) {
-	for _, sight := range s.Observations {
-		if sight.Observer == by {
-			states = append(states, sight.State)
+	for _, observation := range s.Observations {
+		if observation.Observer == by {
+			states = append(states, observation.State)
 		}
 	}
 	return states
