@@ -18,4 +18,4 @@ answer=$(node -e '
   DuckDBInstance.create().then(db => db.connect())
     .then(db => db.runAndReadAll("SELECT loglet_id FROM \"loglet_workers.json\" WHERE loglet_id = 10"))
     .then(answer => console.log(JSON.stringify(answer.getRowObjectsJson())))')
-still "the loglet 10" '[{"loglet_id":"0_10"},{"loglet_id":"1_0"}]' "$answer"
+expect "the loglet 10" '[{"loglet_id":"0_10"},{"loglet_id":"1_0"}]' "$answer"

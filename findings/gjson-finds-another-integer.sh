@@ -23,4 +23,4 @@ func main() {
 }
 END
 )
-still "the query" '9223372036854775808 left' "$found"
+expect "the query" '9223372036854775808 left' "$found"

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# goccy/go-yaml: a text field gets another text than the file has.
+# goccy/go-yaml: a string field is decoded to a different string.
 #
 # version    github.com/goccy/go-yaml 1.19.2
-# guess      A field of type string receives the characters that stand in the file, with or without quotes, as in yaml.v3.
-# behaviour  What could be a number is read as one and printed again. Releases, ids and the names of loglets change without an error.
+# guess      A field of type string receives the characters in the file, with or without quotes, as in yaml.v3.
+# behaviour  A scalar that looks like a number is parsed and formatted again. Releases, ids and the names of loglets change without an error.
 # output     1.10 becomes 1.1, 1_0 becomes 10, 0012 becomes 10
 . "$(dirname "$0")/setup"
 
@@ -23,4 +23,4 @@ func main() {
 }
 END
 )
-still "the fields" '{1.1 10 10 1.10} <nil>' "$read_as"
+expect "the fields" '{1.1 10 10 1.10} <nil>' "$read_as"

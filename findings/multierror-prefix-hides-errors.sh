@@ -26,4 +26,4 @@ func main() {
 }
 END
 )
-still "errors.Is" 'true false false' "$found"
+expect "errors.Is" 'true false false' "$found"

@@ -2,14 +2,14 @@
 # restate-server with its metadata in a bucket: a copy of the objects is no backup.
 #
 # version    restate-server 1.8.1, metadata-client.type = "object-store"
-# guess      The objects of the bucket are the metadata. Downloaded and uploaded again, they are what they were.
-# behaviour  How an object is encoded stands in its Content-Encoding header alone. An upload of the same bytes without it keeps the
+# guess      The objects of the bucket are the metadata. Downloading and uploading them again changes nothing.
+# behaviour  Only the Content-Encoding header records how an object is encoded. An upload of the same bytes without it keeps the
 #            server from starting.
 # output     codec error: … expected map
 . "$(dirname "$0")/setup"
 restate
 
-# As much of S3 as the metadata needs.
+# A minimal S3 server.
 cat >bucket.js <<'END'
 const objects = new Map(), {createHash} = require("crypto")
 require("http").createServer((request, response) => {
@@ -43,6 +43,6 @@ copy() { # HEADER…
   curl --silent --upload-file nodes_config "$@" "$bucket/bucket/metadata/nodes_config"
 }
 copy
-still "without the header" 'expected map' "$(restate-server --no-logo --config-file restate.toml 2>&1 | grep -ao -m 1 'expected map')"
+expect "without the header" 'expected map' "$(restate-server --no-logo --config-file restate.toml 2>&1 | grep -ao -m 1 'expected map')"
 copy --header 'Content-Encoding: binary/bilrost+v1'
 start "$(tail -n 8 restate.toml)"

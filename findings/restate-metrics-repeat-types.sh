@@ -3,8 +3,8 @@
 #
 # version    restate-server 1.8.1 with github.com/prometheus/common 0.74.0
 # guess      What a Prometheus server can scrape, other tools for its text format can read.
-# behaviour  The metrics of RocksDB have a TYPE line for each database of the node. The format allows one for each name. Prometheus does not
-#            mind, but the parser of its Go library gives up, and with it tools such as prom2json.
+# behaviour  The metrics of RocksDB have a TYPE line for each database of the node. The format allows one for each name. Prometheus accepts
+#            this, but the parser of its Go library fails, and so do tools such as prom2json.
 # output     text format parsing error in line 884: second TYPE line for metric name "restate_rocksdb_…"
 . "$(dirname "$0")/setup"
 restate
@@ -32,4 +32,4 @@ func main() {
 }
 END
 )
-still "the parser" 'second TYPE line for metric name "restate_rocksdb_' "$(grep -o 'second TYPE line for metric name "restate_rocksdb_' <<<"$parsed")"
+expect "the parser" 'second TYPE line for metric name "restate_rocksdb_' "$(grep -o 'second TYPE line for metric name "restate_rocksdb_' <<<"$parsed")"

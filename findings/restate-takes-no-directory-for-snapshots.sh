@@ -11,5 +11,5 @@ restate
 mkdir snapshots
 export RESTATE_WORKER__SNAPSHOTS__DESTINATION=file://$PWD/snapshots
 timeout 60 restate-server --no-logo --base-dir data --use-random-ports true >server.log 2>&1 && code=0 || code=$?
-still "exit code" 1 "$code"
-still "reason" "Unsupported protocol: file://$PWD/snapshots" "$(grep -o 'Unsupported protocol: file://[^[:cntrl:]]*' server.log)"
+expect "exit code" 1 "$code"
+expect "reason" "Unsupported protocol: file://$PWD/snapshots" "$(grep -o 'Unsupported protocol: file://[^[:cntrl:]]*' server.log)"

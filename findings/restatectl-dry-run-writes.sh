@@ -10,6 +10,6 @@ restate
 start
 
 note() { restatectl metadata get --key partition_table | grep '"note"' || echo "no note"; }
-still "before" 'no note' "$(note)"
+expect "before" 'no note' "$(note)"
 restatectl metadata patch --key partition_table --dry-run --patch '[{"op": "add", "path": "/note", "value": "only a test"}]' >/dev/null
-still "after a dry run" '  "note": "only a test",' "$(note)"
+expect "after a dry run" '  "note": "only a test",' "$(note)"

@@ -3,8 +3,8 @@
 #
 # version    restatectl 1.7.12 with restate-server 1.8.1
 # guess      Without options a log is "automatically reconfigured based on the cluster configuration", as its help says.
-# behaviour  After `config set --log-replication 2`, segments that are made by hand still have one copy, however often one tries. The servers
-#            move each log by themselves some seconds later, and from then on by hand as well.
+# behaviour  After `config set --log-replication 2`, manually opened segments still have a replication of 1, however often the command
+#            is repeated. The servers reconfigure each log some seconds later. From then on the command uses the new value too.
 # output     logs list: Log replication: {node: 2}, and for log 0 {node: 1}
 . "$(dirname "$0")/setup"
 restate
@@ -25,9 +25,9 @@ done
 replication() { restatectl logs list 2>/dev/null | sed -n 's/^ 0 .*\({node: [0-9]}\).*/\1/p'; }
 restatectl --yes config set --log-replication 2 >/dev/null
 restatectl logs reconfigure --log-id 0 >/dev/null
-still "a segment that is made by hand" '{node: 1}' "$(replication)"
+expect "a manually opened segment" '{node: 1}' "$(replication)"
 for _ in {1..60}; do
   [ "$(replication)" = '{node: 1}' ] || break
   sleep 1
 done
-still "the log by itself" '{node: 2}' "$(replication)"
+expect "after automatic reconfiguration" '{node: 2}' "$(replication)"

@@ -11,6 +11,6 @@ restate
 start
 
 query="SELECT NULL AS a, CAST('NaN' AS DOUBLE) AS b, 1 AS c"
-still "restatectl" '[{"b":null,"c":1}]' "$(restatectl sql --json "$query" 2>/dev/null)"
-still "the admin API" '{"rows":[{"b":null,"c":1}]}' \
+expect "restatectl" '[{"b":null,"c":1}]' "$(restatectl sql --json "$query" 2>/dev/null)"
+expect "the admin API" '{"rows":[{"b":null,"c":1}]}' \
   "$(curl -s "http://127.0.0.1:$((port + 1))/query" -H 'accept: application/json' -H 'content-type: application/json' -d "{\"query\": \"$query\"}")"

@@ -12,5 +12,5 @@ start
 
 rows() { restatectl sql --json "$1" 2>/dev/null; }
 query="SELECT log_id FROM logs LEFT JOIN partition_state ON applied_log_lsn < base_lsn"
-still "a LEFT JOIN" '[]' "$(rows "$query")"
-still "the same in order" '[{"log_id":0},{"log_id":1}]' "$(rows "$query ORDER BY log_id")"
+expect "a LEFT JOIN" '[]' "$(rows "$query")"
+expect "the same in order" '[{"log_id":0},{"log_id":1}]' "$(rows "$query ORDER BY log_id")"
