@@ -19,10 +19,10 @@ linters:
         - (io.ReadCloser).Close
     gosec:
       excludes:
-        - G104 # errcheck finds errors that nobody looks at
+        - G104 # errcheck already reports unchecked errors
         - G115 # conversions are checked where the number is read
         - G304 # reading files that the user names is what the tool is for
-        - G602 # knows nothing of the bounds that are checked before
+        - G602 # does not see earlier bounds checks
     gocritic:
       disabled-checks: [ifElseChain, offBy1]
     staticcheck:

@@ -6,7 +6,7 @@ before:
   hooks:
     - .ci/release-files {{ if not .IsSnapshot }}{{ .Version }}{{ end }}
 
-# The same commit gives the same bytes, wherever it is built: no paths, no times but that of the commit.
+# Reproducible builds: no paths, and only the timestamp of the commit.
 builds:
   - env: [CGO_ENABLED=0]
     flags: [-trimpath]
@@ -31,7 +31,7 @@ archives:
         strip_parent: true
         info: *info
 
-# An image of nothing but the program.
+# A scratch image with only the binary.
 dockers_v2:
   - images: ['ghcr.io/{{ tolower (envOrDefault "GITHUB_REPOSITORY" "owner/restate-lint") }}']
     tags: ["{{ .Version }}", latest]

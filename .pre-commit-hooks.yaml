@@ -1,5 +1,6 @@
-# Hooks for pre-commit. The first two look at what lies below captures. For others, set "args: [DIR/...]" and "files: ^DIR/" where
-# they are used. The third one checks the configuration of servers; "files:" names more, such as Kubernetes manifests.
+# Hooks for pre-commit. The first two check the captures under captures/; for another directory, set
+# "args: [DIR/...]" and "files: ^DIR/". The third checks server configuration files; override
+# "files:" to add others, such as Kubernetes manifests.
 - id: restate-lint
   name: restate-lint check
   description: check captures of Restate cluster metadata
@@ -10,7 +11,7 @@
   pass_filenames: false
 - id: restate-lint-golden
   name: restate-lint golden check
-  description: hold captures of Restate cluster metadata against their accepted reports
+  description: compare captures of Restate cluster metadata with their golden files
   language: golang
   entry: restate-lint golden check
   args: [captures/...]

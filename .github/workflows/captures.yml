@@ -1,8 +1,9 @@
-# An example: captures of clusters are kept in a repository together with their accepted reports. Elsewhere, the action is
+# Example workflow for a repository that stores captures with their golden files. Once this project
+# is published (see CONTRIBUTING.md), other repositories refer to the action as
 #
 #   uses: OWNER/restate-lint/.github/actions/check@v0.1.0
 #
-# A commit in the place of the tag cannot be moved, and the action then builds exactly that.
+# Use a commit hash instead of the tag to pin the exact source that the action builds.
 name: captures
 on:
   push:
@@ -25,14 +26,14 @@ jobs:
           snapshots: snapshots/testdata/captures/healthy-3node-1.7.12
           arguments: --fail-on=warning
           sarif: restate-lint.sarif
-      - name: Show the findings among the alerts of the repository
+      - name: Upload the findings to code scanning
         if: always() && steps.check.outputs.sarif != ''
         uses: github/codeql-action/upload-sarif@v4
         with:
           sarif_file: ${{ steps.check.outputs.sarif }}
           category: restate-lint
 
-      - name: Hold captures against their accepted reports
+      - name: Compare captures with their golden files
         if: always()
         uses: ./.github/actions/check
         with:
@@ -41,7 +42,7 @@ jobs:
           arguments: |
             --dir=golden/testdata
             --pending=pending
-      - name: Keep what would be accepted, for golden review --pending
+      - name: Upload the pending golden files, for golden review --pending
         if: failure()
         uses: actions/upload-artifact@v6
         with:

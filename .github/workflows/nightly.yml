@@ -14,7 +14,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-          cache-dependency-path: | # it has the linters, too
+          cache-dependency-path: | # the script pins the linters
             go.sum
             .ci/nightly
       - run: .ci/nightly

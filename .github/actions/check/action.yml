@@ -1,26 +1,26 @@
 name: restate-lint
-description: Check captures of Restate cluster metadata, or hold them against their accepted reports
+description: Check captures of Restate cluster metadata, or compare them with their golden files
 
 inputs:
   snapshots:
-    description: Files, directories, archives, or DIR/... for every capture below a directory; one on a line
+    description: Files, directories, archives, or DIR/... for every capture below a directory; one per line
     required: true
   command:
     description: check, or golden check
     default: check
   arguments:
-    description: More arguments, one on a line, such as --fail-on=warning
+    description: More arguments, one per line, such as --fail-on=warning
     default: ""
   sarif:
-    description: The file that check writes SARIF to; none if it is empty
+    description: Path of the SARIF file that check writes; empty for none
     default: ""
   version:
-    description: The release to download, such as 0.1.0. Without it, the action builds what it was taken from, for which Go has to be there
+    description: The release to download, such as 0.1.0. If empty, the action builds its own source, which needs Go
     default: ""
 
 outputs:
   exit-code:
-    description: What the program exited with; the action fails where it is not 0
+    description: Exit code of restate-lint; the action fails unless it is 0
     value: ${{ steps.run.outputs.exit-code }}
   sarif:
     description: The SARIF file; empty if none was written
@@ -29,7 +29,7 @@ outputs:
 runs:
   using: composite
   steps:
-    # Inputs reach the scripts by the environment only: in the text of a script, they would be executed.
+    # Inputs are passed through the environment. Interpolating them would allow script injection.
     - shell: bash
       run: bash "$ACTION/install.sh"
       env:

@@ -1,5 +1,5 @@
-# Puts restate-lint into $RUNNER_TEMP/restate-lint: the release $VERSION of the repository that the action comes from, or
-# what stands there.
+# Installs restate-lint in $RUNNER_TEMP/restate-lint: downloads release $VERSION of the action's
+# repository, or builds the action's own source if $VERSION is empty.
 set -euo pipefail
 
 fail() {
@@ -12,7 +12,7 @@ mkdir -p "$to"
 
 if [ -z "$VERSION" ]; then
   command -v go >/dev/null || fail "Go is not there to build with: use actions/setup-go before, or name a version"
-  # What the runner fetched has no history that would tell the commit.
+  # The runner's checkout has no Git history, so pass the ref to the linker.
   case ${ACTION_REF:=} in
     *[!A-Za-z0-9._/-]*) ACTION_REF= ;;
   esac
@@ -40,7 +40,7 @@ cd "$to"
 for file in checksums.txt "$archive"; do
   curl --fail --silent --show-error --location --proto '=https' --retry 3 --output "$file" "$from/$file" || fail "$from/$file cannot be had"
 done
-# Of the archive, and of nothing else.
+# Verify only the checksum of this archive.
 awk -v archive="$archive" '$2 == archive' checksums.txt > checksum
 [ -s checksum ] || fail "checksums.txt has no $archive"
 if command -v sha256sum >/dev/null; then

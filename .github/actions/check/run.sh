@@ -1,4 +1,4 @@
-# Runs restate-lint: its findings become annotations of the log and a page of the summary, and SARIF if that is wanted.
+# Runs restate-lint. Findings become workflow annotations, a job summary and, optionally, SARIF.
 set -euo pipefail
 
 fail() {
@@ -6,7 +6,7 @@ fail() {
   exit 2
 }
 
-# lines reads the lines of a text that are not empty into the array "list".
+# lines TEXT reads the non-empty lines of TEXT into the array "list".
 lines() {
   list=()
   while IFS= read -r line || [ -n "$line" ]; do
@@ -41,7 +41,7 @@ esac
 code=0
 "$RUNNER_TEMP/restate-lint/restate-lint" "${command[@]}" ${arguments[@]+"${arguments[@]}"} -- "${snapshots[@]}" || code=$?
 
-# GitHub takes no summary of more than 1 MiB.
+# GitHub limits a job summary to 1 MiB.
 if [ -f "$page" ]; then
   if [ "$(wc -c <"$page")" -le 1000000 ]; then
     cat "$page" >>"$GITHUB_STEP_SUMMARY"
