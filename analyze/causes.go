@@ -13,60 +13,47 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// causes says which findings explain which: those of the rules on the left cause those on the right if both are about the same thing. No rule
-// explains itself, not even through others, but for a log and its partition: see theStoppedLog.
-var causes = []struct {
-	rules   []string
-	same    causeLink
-	effects []string
-}{
-	{lostNodes, whatIsRepaired, []string{"metadata-quorum", "replication-unsatisfiable", "log-not-writable", "partition-not-working", "policy-frozen"}},
-	{[]string{"metadata-quorum", "replication-unsatisfiable"}, whatIsRepaired, []string{"log-not-writable", "partition-not-working"}},
-	{[]string{"policy-frozen"}, whatIsRepaired, []string{"partition-not-working"}},
-	{[]string{"log-server-data-loss", "removed-too-early", "node-name-conflict", "ghost-node", "advertised-address-unreachable", "node-impaired"}, theNode, []string{"node-dead"}},
-	{[]string{"advertised-address-unreachable"}, theNode, []string{"node-impaired"}},
-	{[]string{"node-dead"}, theCluster, []string{"log-trim-blocked"}},
-	{[]string{"duplicate-address"}, theAddress, []string{"node-dead", "ghost-node"}},
-	{[]string{"role-missing"}, theCluster, []string{"single-point-of-failure"}},
-	{lostNodes, theNode, []string{"nodeset-removed-node", "nodeset-unknown-node", "segment-under-replicated", "role-state-mismatch"}},
-	{[]string{"log-not-writable"}, theStoppedLog, []string{"partition-not-working"}},
-	{[]string{"partition-not-working"}, theClosedLog, []string{"log-not-writable"}},
-	{[]string{"schema-unreadable"}, theCluster, []string{"partition-not-working", "log-not-writable", "replica-not-ready"}},
-	{[]string{"partition-without-log"}, theLog, []string{"partition-not-working"}},
-	{[]string{"policy-frozen"}, thePlace, []string{"replication-drift"}},
-	{[]string{"snapshot-unusable"}, theLog, []string{"trim-gap"}},
-	{[]string{"trim-gap", "snapshot-unusable", "log-not-trimmed"}, theLog, []string{"replica-not-ready"}},
-	{[]string{"key-ranges-broken"}, theLog, []string{"snapshot-unusable"}},
-	{[]string{"metadata-corrupt", "key-ranges-broken"}, theDocument, []string{"metadata-views-differ"}},
-	{[]string{"replication-unsatisfiable"}, theDocument, []string{"replication-drift"}},
-	{[]string{"segment-under-replicated"}, theLog, []string{"log-not-trimmed"}},
-	{[]string{"no-snapshot-repository"}, theCluster, []string{"log-not-trimmed"}},
+// maxCauses is the largest number of causes that one explanation records for a finding.
+const maxCauses = 16
+
+// A sharedExplanation is an explanation with the ids of all rules that declare it.
+type sharedExplanation struct {
+	lint.Explanation
+	causes []string
 }
 
-// lostNodes are the rules about nodes that do not do their part.
-var lostNodes = []string{"node-dead", "log-server-data-loss", "removed-too-early", "unknown-node", "drain-incomplete", "node-impaired"}
+// collectExplanations merges the equal explanations of rules. The causes of each are in descending
+// order of priority, then of id. That order decides which findings are recorded when there are more
+// than maxCauses.
+func collectExplanations(rules []*lint.Rule) (shared []sharedExplanation) {
+	rules = slices.SortedFunc(slices.Values(rules), func(a, b *lint.Rule) int {
+		return cmp.Or(cmp.Compare(b.Urgency.Priority, a.Urgency.Priority), cmp.Compare(b.ID, a.ID))
+	})
+	for _, rule := range rules {
+		for _, declared := range rule.Explains {
+			i := slices.IndexFunc(shared, func(e sharedExplanation) bool {
+				return e.Link == declared.Link && slices.Equal(e.Effects, declared.Effects)
+			})
+			if i < 0 {
+				i, shared = len(shared), append(shared, sharedExplanation{Explanation: declared})
+			}
+			shared[i].causes = append(shared[i].causes, rule.ID)
+		}
+	}
+	return shared
+}
 
-// A causeLink is what a cause and its effect are both about.
-type causeLink int
+// findRule returns the rule with the given id, or nil.
+func findRule(rules []*lint.Rule, id string) *lint.Rule {
+	if i := slices.IndexFunc(rules, func(rule *lint.Rule) bool { return rule.ID == id }); i >= 0 {
+		return rules[i]
+	}
+	return nil
+}
 
-const (
-	theCluster causeLink = iota
-	theNode              // or a segment that lists it
-	theAddress           // of the node
-	theLog               // or its partition
-	theDocument
-	thePlace // in a document; the effect may name it as related
-	// A partition stops without its log. The leader of the partition opens a log that is merely closed.
-	theStoppedLog
-	theClosedLog
-	// The effect is gone when the causes are repaired.
-	whatIsRepaired
-)
-
-// mostCauses bounds the causes that are named for one finding.
-const mostCauses = 16
-
-func explain(e *sim.Evidence, findings []lint.Finding) {
+// linkCauses fills in CausedBy of every finding, from the explanations that rules declare. Each
+// finding must come from one of the rules, and must already have its fingerprint.
+func linkCauses(e *sim.Evidence, rules []*lint.Rule, findings []lint.Finding) {
 	if e.Snapshot.Nodes == nil || len(findings) < 2 {
 		return
 	}
@@ -81,25 +68,25 @@ func explain(e *sim.Evidence, findings []lint.Finding) {
 		}
 		return found
 	}
-	for _, c := range causes {
-		found, effects := of(c.rules), of(c.effects)
+	for _, c := range collectExplanations(rules) {
+		found, effects := of(c.causes), of(c.Effects)
 		if len(found) == 0 || len(effects) == 0 {
 			continue
 		}
-		if c.same == whatIsRepaired {
-			repair(now, found[:min(len(found), mostCauses)], effects)
+		if c.Link == lint.FixedByRepair {
+			repair(now, rules, found[:min(len(found), maxCauses)], effects)
 			continue
 		}
 		about := make(map[any][]string)
 		for _, f := range found {
-			for _, it := range things(now, f, c.same) {
-				if len(about[it]) < mostCauses {
+			for _, it := range things(now, f, c.Link) {
+				if len(about[it]) < maxCauses {
 					about[it] = append(about[it], f.Fingerprint)
 				}
 			}
 		}
 		for _, f := range effects {
-			for _, it := range things(now, f, c.same) {
+			for _, it := range things(now, f, c.Link) {
 				f.CausedBy = append(f.CausedBy, about[it]...)
 			}
 		}
@@ -111,36 +98,36 @@ func explain(e *sim.Evidence, findings []lint.Finding) {
 }
 
 // things are those of one kind that a finding is about.
-func things(now sim.Scenarios, f *lint.Finding, what causeLink) (list []any) {
+func things(now sim.Scenarios, f *lint.Finding, what lint.Link) (list []any) {
 	s, subject := now[0].Evidence().Snapshot, &f.Subject
 	log := subject.Log
 	if subject.Partition != nil && s.Partitions.Get(*subject.Partition) != nil {
 		log = &s.Partitions.Get(*subject.Partition).Log
 	}
 	switch {
-	case what == theCluster:
-		return []any{theCluster}
-	case what == thePlace:
+	case what == lint.SameCluster:
+		return []any{lint.SameCluster}
+	case what == lint.SamePosition:
 		for _, related := range slices.Concat(f.Related, []lint.Related{{At: f.At}}) {
 			list = append(list, text.Position{File: related.At.File, Pointer: related.At.Pointer})
 		}
-	case what == theNode && subject.Node != nil:
+	case what == lint.SameNode && subject.Node != nil:
 		return []any{*subject.Node}
-	case what == theAddress && subject.Node != nil && s.Nodes.Get(*subject.Node) != nil:
+	case what == lint.SameAddress && subject.Node != nil && s.Nodes.Get(*subject.Node) != nil:
 		return []any{s.Nodes.Get(*subject.Node).Address}
-	case what == theNode && subject.Segment != nil:
+	case what == lint.SameNode && subject.Segment != nil:
 		for _, id := range nodeset(s.Logs.Get(*log), *subject.Segment) {
 			list = append(list, id)
 		}
-	case what == theDocument && subject.Document != "":
+	case what == lint.SameDocument && subject.Document != "":
 		return []any{documents.Kind(subject.Document)}
-	case what == theDocument && subject.Log != nil:
+	case what == lint.SameDocument && subject.Log != nil:
 		return []any{documents.BifrostConfig}
-	case what == theDocument && subject.Partition != nil:
+	case what == lint.SameDocument && subject.Partition != nil:
 		return []any{documents.PartitionTable}
-	case what == theDocument && subject.Node != nil:
+	case what == lint.SameDocument && subject.Node != nil:
 		return []any{documents.NodesConfig}
-	case log != nil && (what == theLog || what == theStoppedLog && !writes(now, *log) || what == theClosedLog && writes(now, *log)):
+	case log != nil && (what == lint.SameLog || what == lint.SameUnwritableLog && !writes(now, *log) || what == lint.SameWritableLog && writes(now, *log)):
 		return []any{*log}
 	}
 	return list
@@ -160,12 +147,12 @@ func nodeset(log *snapshots.Log, index cluster.SegmentIndex) []cluster.NodeID {
 
 // repair finds the causes without which the effects are gone. A cause counts if its repair is enough, or if the others are not enough without it.
 // Where neither holds for any of them, all count: of four dead servers, two have to return.
-func repair(now sim.Scenarios, found, effects []*lint.Finding) {
-	all := now.After(repairOf(found...))
+func repair(now sim.Scenarios, rules []*lint.Rule, found, effects []*lint.Finding) {
+	all := now.After(combinedRepair(rules, found...))
 	var alone, without []sim.Scenarios
 	for i := range found {
-		alone = append(alone, now.After(repairOf(found[i])))
-		without = append(without, now.After(repairOf(slices.Concat(found[:i], found[i+1:])...)))
+		alone = append(alone, now.After(combinedRepair(rules, found[i])))
+		without = append(without, now.After(combinedRepair(rules, slices.Concat(found[:i], found[i+1:])...)))
 	}
 	for _, effect := range effects {
 		if works(now, effect) || !works(all, effect) {
@@ -185,22 +172,18 @@ func repair(now sim.Scenarios, found, effects []*lint.Finding) {
 	}
 }
 
-func repairOf(findings ...*lint.Finding) *sim.Repair {
+// combinedRepair returns the change to the simulated cluster that resolves all the given findings.
+func combinedRepair(rules []*lint.Rule, findings ...*lint.Finding) *sim.Repair {
 	repair := new(sim.Repair)
 	for _, f := range findings {
 		if f.Subject.Node != nil {
 			repair.Nodes = append(repair.Nodes, *f.Subject.Node)
 		}
-		switch {
-		case f.Rule == "metadata-quorum":
-			repair.Majority = true
-		case f.Subject.Partition != nil:
+		if f.Subject.Partition != nil {
 			repair.Unfrozen = append(repair.Unfrozen, *f.Subject.Partition)
-		case f.Rule != "replication-unsatisfiable":
-		case f.Subject.Document == string(documents.BifrostConfig):
-			repair.LogReplication = true
-		default:
-			repair.PartitionReplication = true
+		}
+		if simulate := findRule(rules, f.Rule).SimulateRepair; simulate != nil {
+			simulate(f, repair)
 		}
 	}
 	return repair
@@ -245,9 +228,6 @@ func (p *Problem) Rule() string { return p.Causes[0].Rule }
 // Findings are the causes, then the effects.
 func (p *Problem) Findings() []*lint.Finding { return slices.Concat(p.Causes, p.Effects) }
 
-// outages are the rules about what does not work.
-var outages = []string{"metadata-quorum", "log-not-writable", "partition-not-working"}
-
 // Problems puts each finding that counts below its causes, as far as these are not suppressed, the most urgent problem first.
 func (r *Result) Problems() (problems []*Problem) {
 	effects := make(effectsOf)
@@ -279,12 +259,13 @@ func (r *Result) Problems() (problems []*Problem) {
 		p := &Problem{Causes: causes, Effects: slices.DeleteFunc(explained, func(f *lint.Finding) bool { return f.Suppressed != nil })}
 		for _, f := range p.Findings() {
 			p.Severity = max(p.Severity, f.Severity)
-			p.Outage = p.Outage || f.Severity == lint.Error && slices.Contains(outages, f.Rule)
+			p.Outage = p.Outage || f.Severity == lint.Error && f.Urgency.Outage
 		}
 		problems = append(problems, p)
 	}
 	slices.SortFunc(problems, func(a, b *Problem) int {
-		return cmp.Or(truth(b.Outage)-truth(a.Outage), -cmp.Compare(a.Severity, b.Severity), cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Rule(), b.Rule()),
+		return cmp.Or(truth(b.Outage)-truth(a.Outage), -cmp.Compare(a.Severity, b.Severity),
+			-cmp.Compare(a.Causes[0].Urgency.Priority, b.Causes[0].Urgency.Priority), cmp.Compare(a.Rule(), b.Rule()),
 			cmp.Compare(a.Causes[0].Fingerprint, b.Causes[0].Fingerprint))
 	})
 	return problems
@@ -304,12 +285,4 @@ func (effects effectsOf) follow(from []*lint.Finding) map[*lint.Finding]bool {
 		}
 	}
 	return marks
-}
-
-// rank puts what happened to nodes before what is configured.
-func rank(p *Problem) int {
-	if i := slices.Index(lostNodes, p.Rule()); i >= 0 {
-		return i
-	}
-	return len(lostNodes)
 }

@@ -179,6 +179,9 @@ func madeUpFindings(t *testing.T, lines ...string) *analyze.Result {
 		if err := f.Severity.UnmarshalText([]byte(severity)); err != nil {
 			t.Fatal(err)
 		}
+		if declared := rules.Find(rule); declared != nil {
+			f.Urgency = declared.Urgency
+		}
 		if suppressed {
 			f.Suppressed = &lint.Suppression{}
 		}
@@ -274,5 +277,22 @@ func TestOneFaultIsOneProblem(t *testing.T) {
 		if all[name] == nil {
 			t.Errorf("there is no capture %s", name)
 		}
+	}
+}
+
+// The JSON form has no urgency, so the decoder must take it from the rules.
+func TestDecodeReport_RestoresOrderOfProblems(t *testing.T) {
+	const saved = `{"schema_version": 1, "snapshots": [{"name": "c", "findings": [
+		{"severity": "error", "fingerprint": "a-retired-rule@cluster"},
+		{"severity": "error", "fingerprint": "log-server-data-loss@node/N2"},
+		{"severity": "error", "fingerprint": "node-dead@node/N1"},
+		{"severity": "error", "fingerprint": "partition-not-working@partition/0"}]}]}`
+	report, err := analyze.DecodeReport([]byte(saved), rules.All())
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []string{"partition-not-working", "node-dead", "log-server-data-loss", "a-retired-rule"}
+	if got := worth(report.Captures[0]); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

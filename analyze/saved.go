@@ -26,7 +26,7 @@ var ErrNotReport = errors.New("not a report of restate-lint")
 
 // DecodeReport reads a report that was saved as JSON, or as a page. It asks only for what two reports are compared by, since a golden has no
 // more: the names of the captures, and the fingerprints and severities of the findings. Properties that are not known are passed over.
-func DecodeReport(content []byte) (*Report, error) {
+func DecodeReport(content []byte, rules []*lint.Rule) (*Report, error) {
 	content, err := unpack(content)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotReport, err)
@@ -64,6 +64,11 @@ func DecodeReport(content []byte) (*Report, error) {
 			return nil, fmt.Errorf("%w: two captures are called %q", ErrNotReport, result.Name)
 		}
 		names[result.Name] = true
+		for k := range result.Findings {
+			if rule := findRule(rules, result.Findings[k].Rule); rule != nil {
+				result.Findings[k].Urgency = rule.Urgency
+			}
+		}
 	}
 	return saved, nil
 }
@@ -136,12 +141,12 @@ func (v *Value) UnmarshalText(content []byte) error {
 
 // ReadReport is DecodeReport for a report that is to be printed again: it has to be whole, and what it says has to be possible. The sources
 // are not there any more, so that positions have lines and columns only. The summary is that of the findings and outcomes that were read.
-func ReadReport(r io.Reader) (*Report, error) {
+func ReadReport(r io.Reader, rules []*lint.Rule) (*Report, error) {
 	content, err := io.ReadAll(io.LimitReader(r, mostSaved+1))
 	if err != nil {
 		return nil, err
 	}
-	saved, err := DecodeReport(content)
+	saved, err := DecodeReport(content, rules)
 	if err != nil {
 		return nil, err
 	}

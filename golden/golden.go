@@ -17,6 +17,7 @@ import (
 	"restate-lint/analyze/lint"
 	"restate-lint/analyze/statediff"
 	"restate-lint/golden/safefile"
+	"restate-lint/rules"
 )
 
 // A Golden is the accepted report of one capture, or one that could be.
@@ -100,7 +101,7 @@ func Decode(text []byte) (*Golden, error) {
 	if line := safefile.ConflictLine(text); line > 0 {
 		return nil, fmt.Errorf("line %d: %w", line, ErrConflict)
 	}
-	report, err := analyze.DecodeReport(text)
+	report, err := analyze.DecodeReport(text, rules.All())
 	if err != nil {
 		return nil, err
 	}

@@ -15,6 +15,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
+	Explains: []lint.Explanation{explainsDeadNode, lint.Explain(lint.SameNode, "node-impaired")},
 	Run: func(pass *lint.Pass) {
 		nodes := registeredNodes(pass)
 		if len(nodes) < 2 {

@@ -16,6 +16,8 @@ var _ = register(lint.Rule{
 	Severity: lint.Warning,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
+	Urgency:  lint.Urgency{Priority: 20},
+	Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets},
 	Run: func(pass *lint.Pass) {
 		leaving := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool { return node.Storage == cluster.StorageReadOnly || workerLeaves(node) })
 		index := referencesTo(pass, leaving)

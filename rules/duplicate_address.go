@@ -15,6 +15,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
+	Explains: []lint.Explanation{lint.Explain(lint.SameAddress, "node-dead", "ghost-node")},
 	Run: func(pass *lint.Pass) {
 		at := func(node *snapshots.Node) endpoint {
 			address, _ := parseEndpoint(node.Address)

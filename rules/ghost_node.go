@@ -21,6 +21,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Warning,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
+	Explains: []lint.Explanation{explainsDeadNode},
 	Run: func(pass *lint.Pass) {
 		nodes := registeredNodes(pass)
 		left := leftOver(pass, nodes)

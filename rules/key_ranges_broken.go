@@ -17,6 +17,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.PartitionTable},
+	Explains: []lint.Explanation{splitsMetadataViews, lint.Explain(lint.SameLog, "snapshot-unusable")},
 	Run: func(pass *lint.Pass) {
 		table := pass.Snapshot.Partitions
 		if !pass.Requires(!pass.Snapshot.Inexact(table.Document), documents.PartitionTable) || table.Len() == 0 {

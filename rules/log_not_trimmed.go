@@ -22,6 +22,7 @@ var _ = register(lint.Rule{
 		{Name: "max-segments", Default: 50, Min: 1, Max: 1_000_000, Doc: "The largest number of segments that is not reported."},
 		{Name: "max-days", Default: 7, Min: 1, Max: 3650, Doc: "How many days a snapshot may be older than usual."},
 	},
+	Explains: []lint.Explanation{delaysReplica},
 	Run: func(pass *lint.Pass) {
 		reportOverdue(pass)
 		reportStale(pass)

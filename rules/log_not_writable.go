@@ -18,6 +18,8 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
+	Urgency:  lint.Urgency{Outage: true},
+	Explains: []lint.Explanation{lint.Explain(lint.SameUnwritableLog, "partition-not-working")},
 	Run: func(pass *lint.Pass) {
 		now := pass.Condition
 		pass.Requires(len(now.Logs.Undecided) == 0, documents.BifrostConfig)

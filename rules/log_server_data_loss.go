@@ -16,6 +16,8 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
+	Urgency:  lint.Urgency{Priority: 50},
+	Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
 	Run: func(pass *lint.Pass) {
 		emptied, _ := pass.Snapshot.WipedLogServers()
 		lost := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {

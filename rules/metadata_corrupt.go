@@ -19,6 +19,7 @@ var _ = register(lint.Rule{
 	ID:       "metadata-corrupt",
 	Severity: lint.Error,
 	Category: lint.Metadata,
+	Explains: []lint.Explanation{splitsMetadataViews},
 	Run: func(pass *lint.Pass) {
 		reportNoNode(pass)
 		reportValues(pass)

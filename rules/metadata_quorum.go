@@ -6,6 +6,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -17,6 +18,11 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Metadata,
 	Requires: []documents.Kind{documents.NodesConfig},
+	Urgency:  lint.Urgency{Outage: true},
+	Explains: []lint.Explanation{blocksReconfiguration},
+	SimulateRepair: func(_ *lint.Finding, repair *sim.Repair) {
+		repair.Majority = true
+	},
 	Run: func(pass *lint.Pass) {
 		now := pass.Condition.Metadata
 		if now.State != health.Stopped {

@@ -17,6 +17,7 @@ var _ = register(lint.Rule{
 	Category: lint.Partitions,
 	Since:    cluster.Release{Major: 1, Minor: 7},
 	Requires: []documents.Kind{documents.LiveConfig, documents.NodesConfig},
+	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "log-not-trimmed")},
 	Run: func(pass *lint.Pass) {
 		workers := pass.Snapshot.Nodes.Registered(isWorker)
 		var with, without []*snapshots.Setting

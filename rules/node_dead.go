@@ -17,6 +17,12 @@ var _ = register(lint.Rule{
 	Category: lint.Nodes,
 	Since:    cluster.Release{Major: 1, Minor: 3},
 	Requires: []documents.Kind{documents.NodesConfig, documents.LiveNodes},
+	Urgency:  lint.Urgency{Priority: 60},
+	Explains: []lint.Explanation{
+		nodeLossCausesOutage,
+		nodeLossAffectsNodesets,
+		lint.Explain(lint.SameCluster, "log-trim-blocked"),
+	},
 	Run: func(pass *lint.Pass) {
 		live := pass.Snapshot.Live
 		if !slices.ContainsFunc(live.Nodes, func(n snapshots.NodeStatus) bool { return n.State == snapshots.Alive }) {

@@ -11,6 +11,8 @@ var _ = register(lint.Rule{
 	Severity: lint.Warning,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig, documents.LiveNodes},
+	Urgency:  lint.Urgency{Priority: 10},
+	Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
 	Run: func(pass *lint.Pass) {
 		for i := range pass.Condition.Impaired {
 			weak := &pass.Condition.Impaired[i]

@@ -18,6 +18,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
+	Explains: []lint.Explanation{explainsDeadNode},
 	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes
 		owners := make(map[text.Untrusted][]*snapshots.Node)

@@ -16,6 +16,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.PartitionTable, documents.BifrostConfig},
+	Explains: []lint.Explanation{lint.Explain(lint.SameLog, "partition-not-working")},
 	Run: func(pass *lint.Pass) {
 		logs, table := pass.Snapshot.Logs, pass.Snapshot.Partitions
 		if logs.Len() == 0 && (len(pass.Snapshot.Epochs) == 0 || neverRan(pass.Snapshot.Live)) {

@@ -18,6 +18,10 @@ var _ = register(lint.Rule{
 	Category: lint.Partitions,
 	Since:    cluster.Release{Major: 1, Minor: 7},
 	Requires: []documents.Kind{documents.EpochMetadata, documents.NodesConfig},
+	Explains: []lint.Explanation{
+		lint.Explain(lint.FixedByRepair, "partition-not-working"),
+		lint.Explain(lint.SamePosition, "replication-drift"),
+	},
 	Run: func(pass *lint.Pass) {
 		for _, epoch := range pass.Snapshot.Epochs {
 			id := epoch.Partition

@@ -17,6 +17,8 @@ var _ = register(lint.Rule{
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	Since:    cluster.Release{Major: 1, Minor: 2, Patch: 2},
+	Urgency:  lint.Urgency{Priority: 40},
+	Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
 	Run: func(pass *lint.Pass) {
 		left := those(slices.Collect(pass.Snapshot.Nodes.All()), func(n *snapshots.Node) bool { return n.Removed || n.Storage == cluster.StorageDisabled })
 		index := referencesTo(pass, left)

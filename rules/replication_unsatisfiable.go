@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -18,6 +19,14 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig},
+	Explains: []lint.Explanation{blocksReconfiguration, lint.Explain(lint.SameDocument, "replication-drift")},
+	SimulateRepair: func(f *lint.Finding, repair *sim.Repair) {
+		if f.Subject.Document == string(documents.BifrostConfig) {
+			repair.LogReplication = true
+		} else {
+			repair.PartitionReplication = true
+		}
+	},
 	Run: func(pass *lint.Pass) {
 		if pass.Condition.SelfProvisioned() {
 			return // more nodes are missing than replication

@@ -16,6 +16,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
+	Explains: []lint.Explanation{lint.Explain(lint.SameCluster, "single-point-of-failure")},
 	Run: func(pass *lint.Pass) {
 		nodes := registeredNodes(pass)
 		if len(nodes) == 0 {

@@ -14,6 +14,9 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Services,
 	Requires: []documents.Kind{documents.NodesConfig},
+	Explains: []lint.Explanation{
+		lint.Explain(lint.SameCluster, "partition-not-working", "log-not-writable", "replica-not-ready"),
+	},
 	Run: func(pass *lint.Pass) {
 		s, release := pass.Snapshot, effectiveRelease(pass)
 		f := lint.Finding{Subject: lint.SubjectDocument(documents.SchemaRegistry, ""), At: lint.WholeDocument(s.Nodes.Document)}

@@ -14,6 +14,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Warning,
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
+	Explains: []lint.Explanation{lint.Explain(lint.SameLog, "log-not-trimmed")},
 	Run: func(pass *lint.Pass) {
 		for log, i := range segments(pass) {
 			placement := log.Segments[i].Placement

@@ -15,6 +15,7 @@ var _ = register(lint.Rule{
 	Severity: lint.Error,
 	Category: lint.Partitions,
 	Requires: []documents.Kind{documents.SnapshotRepository},
+	Explains: []lint.Explanation{delaysReplica, lint.Explain(lint.SameLog, "trim-gap")},
 	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot
 		for _, kind := range []documents.Kind{documents.NodesConfig, documents.PartitionTable, documents.BifrostConfig} {

@@ -11,6 +11,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
+	"restate-lint/rules"
 	"restate-lint/snapshots"
 )
 
@@ -42,7 +43,7 @@ func wellFormedHTML(t *testing.T, out []byte, _ *analyze.Report) {
 
 func TestAPageHoldsItsReport(t *testing.T) {
 	report := everyKind(t)
-	read, err := analyze.ReadReport(bytes.NewReader(pageOf(t, report)))
+	read, err := analyze.ReadReport(bytes.NewReader(pageOf(t, report)), rules.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +51,7 @@ func TestAPageHoldsItsReport(t *testing.T) {
 		t.Errorf("the report in the page:\n%s\nwant:\n%s", got, want)
 	}
 	for _, text := range []string{`<script type="application/gzip" id="report">`, `<script type="application/gzip" id="report">H4sI</script>`} {
-		if _, err := analyze.ReadReport(strings.NewReader(text)); err == nil {
+		if _, err := analyze.ReadReport(strings.NewReader(text), rules.All()); err == nil {
 			t.Errorf("%s is read", text)
 		}
 	}

@@ -194,7 +194,7 @@ func TestJSONOfEverythingFollowsItsSchema(t *testing.T) {
 		t.Fatal(err)
 	}
 	validate(t, schema(t, "schema.json"), out.Bytes())
-	read, err := analyze.ReadReport(&out)
+	read, err := analyze.ReadReport(&out, rules.All())
 	if err != nil || !slices.Equal(read.Remarks, report.Remarks) || len(read.Remarks) != 2 {
 		t.Errorf("%v, %+v", err, read)
 	}

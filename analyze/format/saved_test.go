@@ -33,7 +33,7 @@ func saved(t testing.TB, report *analyze.Report) *analyze.Report {
 	if err := format.EncodeJSON(&out, report); err != nil {
 		t.Fatal(err)
 	}
-	read, err := analyze.ReadReport(&out)
+	read, err := analyze.ReadReport(&out, rules.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +115,7 @@ func savedText(result string) string {
 }
 
 func TestWhatIsNoReportIsRefused(t *testing.T) {
-	if r, err := analyze.ReadReport(strings.NewReader(savedText(okResult))); err != nil || r.Summary.Note != 1 || r.Captures[0].Gaps == nil {
+	if r, err := analyze.ReadReport(strings.NewReader(savedText(okResult)), rules.All()); err != nil || r.Summary.Note != 1 || r.Captures[0].Gaps == nil {
 		t.Fatalf("%v %v", r, err)
 	}
 	change := func(old, replacement string) string { return savedText(strings.Replace(okResult, old, replacement, 1)) }
@@ -148,7 +148,7 @@ func TestWhatIsNoReportIsRefused(t *testing.T) {
 		change(`"message": "m"`, `"message": ""`):                                                                   `the finding "r@x" says nothing`,
 		savedText(strings.Repeat("[", 100_000)):                                                                     "not a report of restate-lint",
 	} {
-		_, err := analyze.ReadReport(strings.NewReader(text))
+		_, err := analyze.ReadReport(strings.NewReader(text), rules.All())
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.200s: %v, want %q", text, err, want)
 		} else if !errors.Is(err, analyze.ErrNotReport) && !strings.Contains(want, "schema_version 0") {
@@ -169,7 +169,7 @@ func FuzzSavedReport(f *testing.F) {
 		f.Add(out.Bytes())
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		report, err := analyze.ReadReport(bytes.NewReader(text))
+		report, err := analyze.ReadReport(bytes.NewReader(text), rules.All())
 		if err != nil {
 			return
 		}

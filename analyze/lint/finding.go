@@ -40,6 +40,8 @@ type Finding struct {
 	At  text.Position `json:"location"`
 	// SortKey orders findings about one subject: a damaged chain may have an index twice.
 	SortKey int `json:"-"`
+	// Urgency is copied from the rule by the engine, also when a saved report is decoded.
+	Urgency Urgency `json:"-"`
 	// CausedBy are the fingerprints of the findings that explain this one. The engine fills them in.
 	CausedBy []string `json:"caused_by,omitempty"`
 	// Related are other places that explain the finding, usually in another document.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -44,6 +45,14 @@ type Rule struct {
 	Since cluster.Release
 	// Options are what an operator may set.
 	Options []Option
+	// Urgency orders the rule's problems in a report.
+	Urgency Urgency
+	// Explains declares the findings of other rules that this rule's findings cause.
+	Explains []Explanation
+	// SimulateRepair adds to repair the change that resolves the finding f, for explanations with
+	// the link FixedByRepair. It may be nil: the engine already restores the node and unfreezes the
+	// partition that is the subject of f.
+	SimulateRepair func(f *Finding, repair *sim.Repair)
 	// Run checks one snapshot. It may panic on data that nobody thought of: the rule is then reported as crashed.
 	Run func(*Pass)
 }

@@ -45,12 +45,12 @@ func render(c *call) error {
 
 func readReport(name string, stdin io.Reader) (*analyze.Report, error) {
 	if name == "-" {
-		return analyze.ReadReport(stdin)
+		return analyze.ReadReport(stdin, rules.All())
 	}
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = file.Close() }() // only read from
-	return analyze.ReadReport(file)
+	return analyze.ReadReport(file, rules.All())
 }

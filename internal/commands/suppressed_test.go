@@ -16,6 +16,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
 	"restate-lint/internal/commands"
+	"restate-lint/rules"
 )
 
 // Whatever is suppressed, the reports of machines have the same findings, those that match are marked in all of them, and
@@ -40,7 +41,7 @@ func TestWhatIsSuppressedStaysAndDoesNotCount(t *testing.T) {
 			t.Fatal(err, complaints.String())
 		}
 		defer func() { _ = file.Close() }()
-		if report, err = analyze.ReadReport(file); err != nil {
+		if report, err = analyze.ReadReport(file, rules.All()); err != nil {
 			t.Fatal(err)
 		}
 		return report, suppressedInSARIF(t, saved+".sarif"), code

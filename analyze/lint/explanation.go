@@ -1,0 +1,61 @@
+package lint
+
+// An Explanation declares that the findings of a rule are the cause of findings of other rules. The
+// engine records the result in Finding.CausedBy, so that a report shows one problem per root cause.
+//
+// Rules that declare equal explanations are evaluated together. This matters for FixedByRepair,
+// where an effect may disappear only after the findings of several rules are repaired.
+//
+// Explanations must not form a cycle, unless their links exclude each other, as SameUnwritableLog
+// and SameWritableLog do.
+type Explanation struct {
+	// Effects are the ids of the rules whose findings are explained.
+	Effects []string
+	// Link is the condition under which a particular finding explains another.
+	Link Link
+}
+
+// Explain returns the explanation with the given link and the given rule ids as its effects.
+func Explain(link Link, effects ...string) Explanation {
+	return Explanation{Effects: effects, Link: link}
+}
+
+// A Link is the condition that connects a cause with its effect.
+type Link int
+
+const (
+	// SameCluster links every cause with every effect in the capture.
+	SameCluster Link = iota
+	// SameNode links findings about the same node. A finding about a segment counts as one about
+	// each member of its nodeset.
+	SameNode
+	// SameAddress links findings about nodes that advertise the same address.
+	SameAddress
+	// SameLog links findings about the same log. A finding about a partition counts as one about
+	// its log.
+	SameLog
+	// SameUnwritableLog is SameLog for a log that has lost its write quorum or is otherwise
+	// unwritable in the simulation. Such a log takes its partition down.
+	SameUnwritableLog
+	// SameWritableLog is SameLog for every other log. If such a log is sealed, it stays so only
+	// because its partition has no leader to open a new segment.
+	SameWritableLog
+	// SameDocument links findings about the same metadata document, or about entities in it.
+	SameDocument
+	// SamePosition links findings that name the same value in a document, either as their own
+	// position or as a related one.
+	SamePosition
+	// FixedByRepair links an effect with the causes whose simulated repair makes the effect's
+	// subject available again. See Rule.SimulateRepair.
+	FixedByRepair
+)
+
+// Urgency is the part of a rule's declaration that orders the problems in a report.
+type Urgency struct {
+	// Outage is true if an error of the rule means that a part of the cluster is unavailable.
+	// Problems with such an error are listed before all others.
+	Outage bool
+	// Priority orders problems of equal severity by the rule of their root cause, highest first.
+	// Rules about failed nodes set it, so that they precede rules about configuration, which have 0.
+	Priority int
+}
