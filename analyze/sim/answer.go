@@ -1,16 +1,17 @@
 package sim
 
-// An Tristate is no, unknown or yes. The smaller of two answers holds for "and", the greater one for "or".
+// A Tristate is a truth value of three-valued logic. The values are ordered No < Unknown < Yes, so
+// min is logical AND and max is logical OR.
 type Tristate int8
 
-// The answers.
+// The values of a Tristate, in ascending order.
 const (
 	No Tristate = iota
 	Unknown
 	Yes
 )
 
-func answer(is bool) Tristate {
+func tristateOf(is bool) Tristate {
 	if is {
 		return Yes
 	}

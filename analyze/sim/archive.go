@@ -10,33 +10,37 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// A node without data starts a partition from its newest snapshot and the rest of the log, or from the whole log where it was never trimmed.
-
-// startable says whether a node without data can start a partition. It leaves out whether some log servers are missing.
-func (e *Evidence) startable(partition *snapshots.Partition) Tristate {
+// canBootstrap reports whether a node without local data can start partition. Such a node replays
+// the whole log if the log was never trimmed, and otherwise needs a readable snapshot that covers
+// the trim point. The availability of log servers is not considered.
+func (e *Evidence) canBootstrap(partition *snapshots.Partition) Tristate {
 	if e.TrimPoint(partition.Log) == 0 {
 		return Yes
 	}
-	return min(e.SnapshotCoversTrimPoint(partition), e.repository(partition.ID))
+	return min(e.SnapshotCoversTrimPoint(partition), e.snapshotsReadable(partition.ID))
 }
 
-// repository says whether the snapshots of a partition can be read. If it does not answer, they stand still.
-func (e *Evidence) repository(id cluster.PartitionID) Tristate {
+// snapshotsReadable reports whether the snapshot repository can supply snapshots of a partition. An
+// overdue snapshot counts as evidence that the repository is unresponsive.
+func (e *Evidence) snapshotsReadable(id cluster.PartitionID) Tristate {
 	leader := e.Leading(id)
 	if late, _ := e.Overdue(id); late != nil {
 		return No
 	}
-	if e.Snapshot.Repository.Get(id) != nil || leader != nil && e.Snapshot.Live.Number(snapshots.SnapshotInterval) > 0 && leader.ArchivedLSN > 0 {
+	if e.Snapshot.Repository.Get(id) != nil ||
+		leader != nil && e.Snapshot.Live.Number(snapshots.SnapshotInterval) > 0 && leader.ArchivedLSN > 0 {
 		return Yes
 	}
 	return Unknown
 }
 
-// due is how long a node that has just started may need for the snapshots that became due while it was down.
-const due = 2 * time.Minute
+// snapshotGracePeriod is how long a newly started node may take to create the snapshots that became
+// due while it was down.
+const snapshotGracePeriod = 2 * time.Minute
 
-// Overdue returns the leader of a partition if Restate would have made a new snapshot by now, and how many records wait for one. It is nil where
-// snapshots are made, and where nobody can tell.
+// OverdueSnapshot returns the status of the partition's leader if Restate should have created a
+// newer snapshot by now, with the number of records that no snapshot covers. It returns nil and 0
+// if snapshots are up to date or the capture is inconclusive.
 func (e *Evidence) Overdue(id cluster.PartitionID) (leader *snapshots.ProcessorStatus, records cluster.LSN) {
 	leader = e.Leading(id)
 	interval := cluster.LSN(min(e.Snapshot.Live.Number(snapshots.SnapshotInterval), 1<<32))
@@ -44,54 +48,62 @@ func (e *Evidence) Overdue(id cluster.PartitionID) (leader *snapshots.ProcessorS
 	if leader == nil || interval == 0 && pause == 0 || !readable {
 		return nil, 0
 	}
-	if uptime := e.Snapshot.Observations.Uptime(leader.Node.ID); uptime > 0 && uptime < due {
+	if uptime := e.Snapshot.Observations.Uptime(leader.Node.ID); uptime > 0 && uptime < snapshotGracePeriod {
 		return nil, 0
 	}
-	// Nodes know the oldest snapshot that is kept. What is on the disk of the leader was written for a newer one.
-	kept := cluster.LSN(min(max(e.Snapshot.Live.Number(snapshots.SnapshotsRetained), 1), 1<<20))
+	// The archived LSN is that of the oldest retained snapshot, while the leader's durable LSN
+	// belongs to a newer one. The allowed lag therefore grows with the number of retained
+	// snapshots.
+	retained := cluster.LSN(min(max(e.Snapshot.Live.Number(snapshots.SnapshotsRetained), 1), 1<<20))
 	newest := leader.ArchivedLSN
 	last := leader.Durable
-	most := interval * (kept + 1)
+	maxLag := interval * (retained + 1)
 	latest := e.Snapshot.Repository.Get(id)
 	if latest != nil {
-		newest, most = max(newest, latest.MinAppliedLSN), 2*interval
+		newest, maxLag = max(newest, latest.MinAppliedLSN), 2*interval
 	}
-	if pause > 0 { // both have to pass, and only the snapshot says when it was made
+	// Both the record interval and the time interval must elapse, and only the repository has the
+	// creation time of a snapshot.
+	if pause > 0 {
 		if latest == nil || latest.CreatedAt.IsZero() || e.Snapshot.Live.At.Sub(latest.CreatedAt) < 3*pause+time.Minute {
 			return nil, 0
 		}
 		last = leader.LastAppliedLSN
 	}
-	const few = 10 // records that an idle partition may have
-	if newest == cluster.InvalidLSN || last <= newest+max(most, few) {
+	const maxIdleRecords = 10 // records that even an idle partition may accumulate
+	if newest == cluster.InvalidLSN || last <= newest+max(maxLag, maxIdleRecords) {
 		return nil, 0
 	}
 	return leader, last - newest
 }
 
-// Leading is what the leader of a partition said; nil where there is none.
+// LeaderStatus returns the processor status that the leader of a partition reported, or nil if no
+// leader reported one.
 func (e *Evidence) Leading(id cluster.PartitionID) *snapshots.ProcessorStatus {
-	at, said := e.Place(id), e.Snapshot.Live.ProcessorsOf(id)
-	for i := range said {
-		if said[i].Node.ID == at.Leader {
-			return &said[i]
+	state, processors := e.Place(id), e.Snapshot.Live.ProcessorsOf(id)
+	for i := range processors {
+		if processors[i].Node.ID == state.Leader {
+			return &processors[i]
 		}
 	}
 	return nil
 }
 
-// keepsOne reports whether all nodes keep only the newest snapshot of a partition. The oldest one is the newest then.
-func (e *Evidence) keepsOne() bool {
-	said := e.Snapshot.Live.SettingsOf(snapshots.SnapshotsRetained)
-	return len(said) > 0 && !slices.ContainsFunc(said, func(s *snapshots.Setting) bool { return s.Value != "1" })
+// retainsOnlyLatestSnapshot reports whether all nodes are configured to retain one snapshot per
+// partition, in which case the archived LSN is that of the latest snapshot.
+func (e *Evidence) retainsOnlyLatestSnapshot() bool {
+	settings := e.Snapshot.Live.SettingsOf(snapshots.SnapshotsRetained)
+	return len(settings) > 0 && !slices.ContainsFunc(settings, func(s *snapshots.Setting) bool { return s.Value != "1" })
 }
 
-// SnapshotCoversTrimPoint says whether the newest snapshot of a partition holds all records that its log lost. The tables know the oldest snapshot that is kept,
-// and its leader alone knows it. A newer one reaches to what is on the leader's disk at most.
+// SnapshotCoversTrimPoint reports whether the latest snapshot of partition contains all records
+// that were trimmed from its log. Without a capture of the repository, the LSN of the latest
+// snapshot is bounded by the leader's archived LSN (the oldest retained snapshot) and its durable
+// LSN; the result is Unknown if the trim point lies between the two.
 func (e *Evidence) SnapshotCoversTrimPoint(partition *snapshots.Partition) Tristate {
 	trimmed := e.TrimPoint(partition.Log)
 	if latest := e.Snapshot.Repository.Get(partition.ID); trimmed == 0 || latest != nil {
-		return answer(trimmed == 0 || latest.MinAppliedLSN >= trimmed && e.Snapshot.Flaw(latest) == "")
+		return tristateOf(trimmed == 0 || latest.MinAppliedLSN >= trimmed && e.Snapshot.Flaw(latest) == "")
 	}
 	if e.Snapshot.Captured(documents.SnapshotRepository) && !e.Snapshot.Repository.Holds(partition.ID) {
 		return No
@@ -101,19 +113,21 @@ func (e *Evidence) SnapshotCoversTrimPoint(partition *snapshots.Partition) Trist
 		return Unknown
 	case leader.ArchivedLSN >= trimmed:
 		return Yes
-	case slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.Runs != Yes }): // it may have made a newer one
-	case leader.Durable < trimmed || e.keepsOne():
+	// a node that is down may have created a newer snapshot
+	case slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.Runs != Yes }):
+	case leader.Durable < trimmed || e.retainsOnlyLatestSnapshot():
 		return No
 	}
 	return Unknown
 }
 
-// unarchived are the placements of older segments with records that no snapshot of a partition has. A node without data has to read them.
-func (e *Evidence) unarchived(id cluster.PartitionID, log *logFacts) (old []*snapshots.Placement) {
+// unarchivedPlacements returns the placements of the sealed segments that hold records not covered
+// by any snapshot of the partition. A new replica has to read these segments.
+func (e *Evidence) unarchivedPlacements(id cluster.PartitionID, log *logState) (placements []*snapshots.Placement) {
 	if len(log.Segments) < 2 {
 		return nil
 	}
-	archived := log.trimmed
+	archived := log.trimPoint
 	if latest := e.Snapshot.Repository.Get(id); latest != nil {
 		archived = max(archived, latest.MinAppliedLSN)
 	}
@@ -122,18 +136,19 @@ func (e *Evidence) unarchived(id cluster.PartitionID, log *logFacts) (old []*sna
 	}
 	for i := range log.Segments[:len(log.Segments)-1] {
 		segment, end := &log.Segments[i], log.Segments[i+1].BaseLSN
-		if segment.Placement != nil && segment.BaseLSN < end && archived+1 < end && !slices.Contains(old, segment.Placement) {
-			old = append(old, segment.Placement)
+		if segment.Placement != nil && segment.BaseLSN < end && archived+1 < end && !slices.Contains(placements, segment.Placement) {
+			placements = append(placements, segment.Placement)
 		}
 	}
-	return old
+	return placements
 }
 
-// Sources are the nodes that a partition reads its old records from, if it has lost all its replicas.
+// SourceLogServers returns, in ascending order, the log servers in the nodesets of the partition's
+// log. A partition that has lost all replicas replays its records from them.
 func (e *Evidence) Sources(partition *snapshots.Partition) []cluster.NodeID {
 	nodes := make(map[cluster.NodeID]bool)
-	for i := range e.log(partition.Log).Segments {
-		if placement := e.log(partition.Log).Segments[i].Placement; e.quorum(placement) != nil {
+	for i := range e.logState(partition.Log).Segments {
+		if placement := e.logState(partition.Log).Segments[i].Placement; e.quorumOf(placement) != nil {
 			for _, id := range placement.Nodeset {
 				nodes[id] = true
 			}

@@ -1,7 +1,60 @@
-// Package worlds answers what a cluster does, and what it would do without some nodes or after a repair.
+// Package sim simulates the availability of a captured Restate cluster: as it is, after nodes fail,
+// and after a repair. The health assessment, the what-if analysis and the planners all query this
+// one model.
 //
-// Evidence is what a capture shows: who runs, and who reaches whom. Worlds are the clusters that agree with it. In a world each question has a plain
-// answer. If all worlds give the same one, that is the answer. Otherwise nobody can tell from this capture.
+// # The model
+//
+// [Evidence] is what a capture shows: which nodes run, which can connect to which, where each
+// partition runs, and the state of each log. A capture is rarely conclusive. An unresponsive node,
+// for example, may have crashed or may be running behind a network partition. Such facts are
+// [Unknown].
+//
+// A [Scenario] is one state of all nodes and links that fits the evidence. Its running nodes form
+// components: sets of nodes that consider each other alive, directly or through others. A query
+// such as [Scenario.PartitionAvailable] is evaluated for each component, and the best result
+// counts, because leaders and sequencers move to where they can work.
+//
+// [Evidence.Scenarios] builds the pessimistic scenario (uncertain nodes are down, uncertain links
+// broken) and the optimistic one. [Scenarios.Unanimous] returns their common result, or Unknown if
+// they disagree. [Scenarios.Without], [Scenarios.AfterRemoval] and [Scenarios.AfterRepair] derive
+// hypothetical clusters without changing the original.
+//
+// # When a partition is available
+//
+// A partition needs a node that accepts requests, and a writable log: the open segment has a write
+// quorum, or Restate can seal and replace that segment. In addition:
+//
+//   - With a metadata quorum, the cluster controller replaces dead replicas and moves the leader,
+//     which seals the log. So the open segment needs an f-majority unless no replica has died. A
+//     dead leader is replaced only while a node with the admin role runs. If no replica is left,
+//     the log must be untrimmed or a readable snapshot must cover its trim point.
+//   - Without a metadata quorum nothing moves. The partition stays available only while its leader
+//     runs on the same node as the sequencer of its log.
+//
+// These rules were derived from 52 trials (428 partition results) that killed 1 to 4 nodes of
+// Restate 1.8.1 clusters of 3 to 6 nodes, and sent requests 22 s later. Few results support the
+// cases without an admin node (4) and with an unusable snapshot (5).
+//
+// # Assumptions
+//
+//   - Observation outranks inference: a partition that reported progress is available, and a
+//     metadata store that responded has a quorum.
+//   - A result that holds in both extreme scenarios holds in all scenarios between them. This was
+//     checked exhaustively for 99 measured clusters, but is not proven.
+//   - A link without observations works, unless the reverse link or gossip shows otherwise.
+//   - Time skew and crash loops are recognized by thresholds, which are documented at their
+//     constants.
+//
+// # What is not guaranteed
+//
+//   - Results describe the state after failover has finished. The model has no time, so it predicts
+//     neither how long a failover takes nor latency, load or resource exhaustion.
+//   - A capture is not atomic, and only admin nodes report which peers they reach. A fault that no
+//     node observed is not in the model.
+//   - A single scenario can also yield Unknown: if metadata is missing, or if the outcome depends
+//     on the order in which failures are detected or on where leaders move.
+//   - Links are not modeled in clusters of more than 256 nodes.
+//   - Other releases of Restate may behave differently from the measured one.
 package sim
 
 import (
@@ -13,10 +66,11 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// NoNode is a node that no cluster has.
+// NoNode is the sentinel id for "no node".
 const NoNode cluster.NodeID = math.MaxUint32
 
-// Evidence is what a capture shows of a cluster. Nothing in it is concluded from whether the cluster works.
+// Evidence holds the facts that a capture shows about the nodes, links, logs and partitions of a
+// cluster. It contains no conclusions about availability; a [Scenario] draws those.
 type Evidence struct {
 	// Snapshot is the capture. Its Nodes, Logs and Partitions are the stored metadata: the
 	// documents of the metadata store.
@@ -30,166 +84,201 @@ type Evidence struct {
 	// EffectivePartitions lists the partitions of the table that the running nodes use, in
 	// ascending order of ids. It is nil if no partition table was captured.
 	EffectivePartitions []snapshots.Partition
-	// Observed is true if some node said who lives.
+	// HasLivenessData is true if at least one observation shows a node as alive.
 	Observed bool
 
-	index        map[cluster.NodeID]int // of Nodes
-	links        links
-	connectivity [][]Tristate // which node can connect to which
-	// doubted are the ways on which a request failed for an unknown reason.
-	doubted map[[2]int]bool
-	// heardOnly are nodes that some other one cannot connect to, and takes for alive: that others do so is no proof of a way then.
-	heardOnly []bool
-	flaky     bool             // some node answers now and then
-	members   []cluster.NodeID // of the metadata store
-	release   cluster.Release
-	logs      map[cluster.LogID]*logFacts
-	waiting   map[cluster.LogID]bool // their sequencers wait before they try again to store a record
-	places    map[cluster.PartitionID]*PartitionState
-	told      map[cluster.NodeID]bool // nodes that said how their partitions are
-	quorums   map[*snapshots.Placement]*quorum
+	indexByID    map[cluster.NodeID]int // index into NodeStates
+	links        linkMatrix
+	connectivity [][]Tristate // connectivity[i][j] is whether node i can connect to node j.
+	// uncertainLinks are the directed links, as pairs of node indexes, whose state is in doubt, for
+	// example because a request failed for an unknown reason.
+	uncertainLinks map[[2]int]bool
+	// aliveByGossipOnly marks the nodes that some peer cannot connect to but does not consider
+	// dead. For such a node, being considered alive does not prove that a link works.
+	aliveByGossipOnly  []bool
+	hasFlakyNode       bool             // some node responds only intermittently
+	metadataMembers    []cluster.NodeID // voters of the metadata store
+	release            cluster.Release
+	logs               map[cluster.LogID]*logState
+	sequencerInBackoff map[cluster.LogID]bool // logs whose sequencer waits to retry an append
+	partitionStates    map[cluster.PartitionID]*PartitionState
+	// nodes that reported the status of their partition processors
+	reportedProcessors map[cluster.NodeID]bool
+	quorums            map[*snapshots.Placement]*nodesetQuorum
 }
 
-// A Node belongs to the cluster.
+// A Node is an entry of the nodes configuration together with its inferred runtime state.
 type Node struct {
 	*snapshots.Node
-	// Runs is unknown if the node did not answer, and nothing shows that it ended.
+	// Running is whether the node's process runs. It is Unknown if the node is unresponsive and
+	// nothing shows that the process exited.
 	Runs Tristate
-	// FailureReason is why it did not answer; empty if it did, or if that is not known.
+	// FailureReason is why the node did not respond. It is empty if the node responded or the
+	// reason is not known.
 	FailureReason snapshots.FailureReason
-	// CrashLooping is true if it ends soon after each start, or if two servers run as one node.
+	// CrashLooping is true if the node exits soon after each start, or if two servers run under the
+	// same node id.
 	CrashLooping bool
-	// Stores is true if its log server takes records.
+	// AcceptsRecords is true if the node's log server can store records.
 	Stores bool
-	// NoStore is true if it does not reach the metadata store that others reach, such as etcd. It goes on with what it leads, and takes over nothing.
+	// MetadataStoreUnreachable is true if the node cannot reach an external metadata store, such as
+	// etcd, that other nodes can reach. The node keeps the partitions that it leads, but cannot
+	// take over others.
 	NoStore bool
-	// Votes says whether its metadata server takes part in elections. It is unknown if that did not answer, and the node did.
+	// Voting is whether the node's metadata server takes part in Raft elections. It is Unknown if
+	// the node responded but its metadata server did not.
 	Votes Tristate
-	// ClockSkewed is true if others reach it and take it for dead: its clock is wrong.
+	// ClockSkewed is true if peers can connect to the node but consider it dead, which indicates
+	// clock skew.
 	ClockSkewed bool
-	// Ahead is how far that clock is ahead at least; 0 where it is behind, or nothing shows it.
+	// ClockLead is a lower bound on how far the node's clock is ahead of its peers. It is 0 if the
+	// clock is behind or the offset is not known.
 	Ahead time.Duration
-	// Flaky is true if it answers now and then. Hidden is true if restatectl did not reach it, and other nodes do.
-	Flaky, UnreachableFromClient bool
-	// UnexplainedFailure is true if a request to it failed, and the reason is not known.
+	// Flaky is true if the node responds only intermittently.
+	Flaky bool
+	// UnreachableFromClient is true if restatectl could not reach the node although its peers can.
+	UnreachableFromClient bool
+	// UnexplainedFailure is true if a request to the node failed for an unknown reason.
 	UnexplainedFailure bool
-	// Starting is true if its process runs, and does not serve yet.
+	// Starting is true if the node's process runs but does not serve requests yet.
 	Starting bool
 
-	recentlyStarted bool // what others saw of it was before its start
+	recentlyStarted bool // observations of the node may predate its start
 }
 
-// logFacts are what is known of a log.
-type logFacts struct {
+// logState is the metadata of a log together with its observed runtime state.
+type logState struct {
 	*snapshots.Log
-	trimmed cluster.LSN // the last LSN that is known to be gone; 0 where nothing is
-	feeds   cluster.PartitionID
-	sealed  []cluster.NodeID // the log servers that have sealed its open segment
+	trimPoint   cluster.LSN // highest LSN known to be trimmed; 0 if none
+	partitionID cluster.PartitionID
+	sealedOn    []cluster.NodeID // log servers that have sealed the open segment
 }
 
-// tail is the last element of a log's chain; an empty one where that is not known.
-func (l *logFacts) tail() *snapshots.Segment {
+// tail returns the last segment of the log's chain, or an empty segment if the chain is not known.
+func (l *logState) tail() *snapshots.Segment {
 	if tail := l.Tail(); tail != nil {
 		return tail
 	}
 	return new(snapshots.Segment)
 }
 
-// log is what is known of a log; nothing if it is not there.
-func (e *Evidence) log(id cluster.LogID) *logFacts {
+// logState returns the state of a log, or an empty state if the log is not in the metadata.
+func (e *Evidence) logState(id cluster.LogID) *logState {
 	if e.logs[id] == nil {
-		return &logFacts{Log: &snapshots.Log{ID: id}, feeds: cluster.PartitionID(id)}
+		return &logState{Log: &snapshots.Log{ID: id}, partitionID: cluster.PartitionID(id)}
 	}
 	return e.logs[id]
 }
 
-// TrimPoint is the last LSN of a log that is known to be gone; 0 where nothing is.
+// TrimPoint returns the highest LSN of a log that is known to be trimmed, or 0 if there is none.
 func (e *Evidence) TrimPoint(id cluster.LogID) cluster.LSN {
-	return e.log(id).trimmed
+	return e.logState(id).trimPoint
 }
 
-// at is the index of a node; -1 if it does not belong to the cluster.
-func (e *Evidence) at(id cluster.NodeID) int {
-	if i, known := e.index[id]; known {
+// nodeIndex returns the index of a node in NodeStates, or -1 if the node is not registered.
+func (e *Evidence) nodeIndex(id cluster.NodeID) int {
+	if i, known := e.indexByID[id]; known {
 		return i
 	}
 	return -1
 }
 
-// Node returns what is known of a node; nil if it does not belong to the cluster.
+// Node returns the inferred state of a node, or nil if the node is not registered.
 func (e *Evidence) Node(id cluster.NodeID) *Node {
-	if i := e.at(id); i >= 0 {
+	if i := e.nodeIndex(id); i >= 0 {
 		return &e.NodeStates[i]
 	}
 	return nil
 }
 
-// Tail is the last element of a log's chain; an empty one where that is not known.
-func (e *Evidence) Tail(id cluster.LogID) *snapshots.Segment { return e.log(id).tail() }
+// TailSegment returns the last segment of a log's chain, or an empty segment if the chain is not
+// known.
+func (e *Evidence) Tail(id cluster.LogID) *snapshots.Segment { return e.logState(id).tail() }
 
-// Waits reports whether the sequencer of a log waits before it tries again to store a record.
-func (e *Evidence) Waits(id cluster.LogID) bool { return e.waiting[id] }
+// IsSequencerInBackoff reports whether the sequencer of a log is waiting to retry a failed append.
+func (e *Evidence) Waits(id cluster.LogID) bool { return e.sequencerInBackoff[id] }
 
-// PartitionOfLog is the partition of a log. Without a partition table it has the number of the log.
-func (e *Evidence) PartitionOfLog(id cluster.LogID) cluster.PartitionID { return e.log(id).feeds }
+// PartitionOfLog returns the partition that reads a log. Without a partition table, it assumes that
+// the partition has the same id as the log.
+func (e *Evidence) PartitionOfLog(id cluster.LogID) cluster.PartitionID {
+	return e.logState(id).partitionID
+}
 
-// Release is the oldest one that a node runs.
+// Release returns the oldest Restate release that a node of the cluster runs.
 func (e *Evidence) Release() cluster.Release { return e.release }
 
-// A link is what is known of the way from one node to another.
+// A link holds the observations that one node (the source) made of another (the target).
 type link struct {
-	connects Tristate // can it connect?
-	seen     Tristate // does it take the other one for alive?
+	canConnect     Tristate // whether the source can connect to the target
+	considersAlive Tristate // whether the source considers the target alive
 }
 
-// links are the ways between all nodes, from the first index to the second. They are nil in very large clusters.
-type links [][]link
+// A linkMatrix holds the links between all nodes, indexed by source and then target. It is nil for
+// clusters with more than maxNodesForLinkMatrix nodes.
+type linkMatrix [][]link
 
-// mostPaired is how many nodes a cluster may have for each two of them to be looked at. Real ones have some ten.
-const mostPaired = 256
+// maxNodesForLinkMatrix is the size of the largest cluster for which all pairs of nodes are
+// examined. Real clusters have some tens of nodes.
+const maxNodesForLinkMatrix = 256
 
-// A PartitionState is where a partition runs, and how it is there.
+// A PartitionState is the placement and observed status of a partition's replicas.
 type PartitionState struct {
-	// Leader is Nobody where no node leads the partition, or that is not known.
-	Leader   cluster.NodeID
+	// Leader is the node that leads the partition, or NoNode if there is no leader or it is not
+	// known.
+	Leader cluster.NodeID
+	// Replicas is the current replica set, or nil if it was not captured.
 	Replicas []cluster.NodeID
-	// Known is true if it is known where the replicas are. Asked is true if all nodes that run the partition were asked.
-	Known, Asked bool
-	// Frozen means that nobody may choose a new leader, Pinned that nobody may replace the replicas.
-	Frozen, PlacementFrozen bool
-	// CannotStart means that nodes try to run the partition, and none of them can. Hangs means that they run it, but nobody leads it, or the leader stopped working.
-	CannotStart, Stalled bool
-	// Starting are the replicas that have no data yet, Late those of them that should have some by now.
-	Starting, Late []cluster.NodeID
+	// ReplicasKnown is true if the capture contains the partition's replica set.
+	Known bool
+	// AllReplicasQueried is true if processor statuses were captured, and every live replica
+	// reported one.
+	Asked bool
+	// LeadershipFrozen is true if the cluster controller may not elect a new leader.
+	Frozen bool
+	// PlacementFrozen is true if the cluster controller may not replace the replicas.
+	PlacementFrozen bool
+	// CannotStart is true if nodes try to run the partition and none of them succeeds.
+	CannotStart bool
+	// Stalled is true if the partition runs but has no leader, or if its leader makes no progress.
+	Stalled bool
+	// StartingReplicas are the replicas that have no data yet.
+	Starting []cluster.NodeID
+	// OverdueReplicas are the starting replicas that should have finished starting by now.
+	Late []cluster.NodeID
 
-	told        []cluster.NodeID // the nodes that said so
-	moves       bool             // it applied a record just now
-	dualLeaders bool             // two nodes lead it, and one of them takes the other for dead: they take its log from each other
+	reportingNodes  []cluster.NodeID // nodes that reported a processor status for the partition
+	recentlyApplied bool             // a replica applied a record within recentApplyWindow
+	// dualLeaders is true if two nodes claim leadership and one considers the other dead, so that
+	// they keep taking the log from each other.
+	dualLeaders bool
 }
 
-// Place returns where a partition runs. Without a partition table it has the number of its log.
+// PartitionState returns the state of a partition, or a state without leader and replicas if the
+// partition is not known. Without a partition table, id is the id of the partition's log.
 func (e *Evidence) Place(id cluster.PartitionID) *PartitionState {
-	if e.places[id] == nil {
+	if e.partitionStates[id] == nil {
 		return &PartitionState{Leader: NoNode}
 	}
-	return e.places[id]
+	return e.partitionStates[id]
 }
 
-// A quorum tells which nodes of a segment are enough.
-type quorum struct {
+// A nodesetQuorum checks write quorums and f-majorities for the nodeset of a segment.
+type nodesetQuorum struct {
 	*cluster.Checker
-	// moves is true if a member left, or takes no new segments. The next segment is placed elsewhere then. Restate places it on the same nodes again, dead or
-	// not, while all of them are registered and read-write.
-	moves bool
+	// needsNewNodeset is true if a member was removed or is no longer a nodeset candidate, so that
+	// the next segment is placed elsewhere. While all members are registered and read-write,
+	// Restate selects the same nodes again, even dead ones.
+	needsNewNodeset bool
 }
 
-// quorum is nil where the quorums of a placement cannot be told: something about its members could not be read.
-func (e *Evidence) quorum(placement *snapshots.Placement) *quorum {
+// quorumOf returns the cached quorum checker for placement. It returns nil if placement is nil, or
+// if its replication property or the state of a member could not be read.
+func (e *Evidence) quorumOf(placement *snapshots.Placement) *nodesetQuorum {
 	if placement == nil || placement.Replication.Copies() == 0 || placement.Count.Undetermined > 0 {
 		return nil
 	}
 	if e.quorums[placement] == nil {
-		e.quorums[placement] = &quorum{
+		e.quorums[placement] = &nodesetQuorum{
 			cluster.NewChecker(e.EffectiveNodes.Members(placement.Nodeset), placement.Replication),
 			slices.ContainsFunc(placement.Nodeset, func(id cluster.NodeID) bool {
 				node := e.EffectiveNodes.Get(id)
@@ -200,32 +289,34 @@ func (e *Evidence) quorum(placement *snapshots.Placement) *quorum {
 	return e.quorums[placement]
 }
 
-// Checker returns the quorums of a placement; nil where they cannot be told.
+// QuorumChecker returns the quorum checker for placement, or nil if placement is nil or incomplete.
 func (e *Evidence) Checker(placement *snapshots.Placement) *cluster.Checker {
-	if quorum := e.quorum(placement); quorum != nil {
+	if quorum := e.quorumOf(placement); quorum != nil {
 		return quorum.Checker
 	}
 	return nil
 }
 
-// components are the sets of nodes that are joined, be it through others. They have only nodes that take part.
-func components(takesPart []bool, joined func(a, b int) bool) (sets [][]bool) {
-	left := slices.Clone(takesPart)
-	for first := range left {
-		if !left[first] {
+// connectedComponents returns the connected components of the graph whose vertices are the indexes
+// set in included and whose edges are defined by adjacent. Each component is a mask over the same
+// indexes.
+func connectedComponents(included []bool, adjacent func(a, b int) bool) (sets [][]bool) {
+	unvisited := slices.Clone(included)
+	for first := range unvisited {
+		if !unvisited[first] {
 			continue
 		}
-		in := make([]bool, len(left))
-		left[first] = false
+		members := make([]bool, len(unvisited))
+		unvisited[first] = false
 		for queue := []int{first}; len(queue) > 0; queue = queue[1:] {
-			in[queue[0]] = true
-			for other := range left {
-				if left[other] && joined(queue[0], other) {
-					left[other], queue = false, append(queue, other)
+			members[queue[0]] = true
+			for other := range unvisited {
+				if unvisited[other] && adjacent(queue[0], other) {
+					unvisited[other], queue = false, append(queue, other)
 				}
 			}
 		}
-		sets = append(sets, in)
+		sets = append(sets, members)
 	}
 	return sets
 }

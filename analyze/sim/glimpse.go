@@ -5,34 +5,37 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A StatusSummary is what restatectl printed of the nodes, where nothing else was captured. Its lists are in ascending order.
+// A StatusSummary classifies the nodes in the output of `restatectl status`, for captures that
+// contain nothing else. All lists are in ascending order.
 type StatusSummary struct {
-	// Answered, Offline and Unread are the nodes by what their rows say.
+	// Responsive, Offline and Unreadable are the nodes whose row shows them as alive, shows them as
+	// dead or offline, or has no readable state.
 	Answered, Offline, Unread []cluster.NodeID
-	// Members are the metadata servers, and Lost those of them that are offline.
+	// MetadataMembers are the metadata servers, and OfflineMembers is the subset that is offline.
 	Members, Lost []cluster.NodeID
 }
 
-// NewGlimpse sorts the nodes that were looked at.
-func NewGlimpse(sights snapshots.Observations) (g StatusSummary) {
-	for i := range sights {
-		sight := &sights[i]
+// NewStatusSummary classifies the targets of observations, which must be sorted by target.
+func NewGlimpse(observations snapshots.Observations) (summary StatusSummary) {
+	for i := range observations {
+		observation := &observations[i]
 		add := func(list *[]cluster.NodeID, belongs bool) {
-			if n := len(*list); belongs && (n == 0 || (*list)[n-1] != sight.Target.ID) {
-				*list = append(*list, sight.Target.ID)
+			if n := len(*list); belongs && (n == 0 || (*list)[n-1] != observation.Target.ID) {
+				*list = append(*list, observation.Target.ID)
 			}
 		}
-		offline := sight.State == snapshots.Dead || sight.State == snapshots.Offline
-		add(&g.Answered, sight.State == snapshots.Alive)
-		add(&g.Offline, offline)
-		add(&g.Unread, sight.State == "")
-		add(&g.Members, sight.Metadata)
-		add(&g.Lost, sight.Metadata && offline)
+		offline := observation.State == snapshots.Dead || observation.State == snapshots.Offline
+		add(&summary.Answered, observation.State == snapshots.Alive)
+		add(&summary.Offline, offline)
+		add(&summary.Unread, observation.State == "")
+		add(&summary.Members, observation.Metadata)
+		add(&summary.Lost, observation.Metadata && offline)
 	}
-	return g
+	return summary
 }
 
-// Needed is how many of the lost metadata servers have to be back for a majority.
-func (g StatusSummary) Needed() int {
-	return min(max(cluster.Majority(len(g.Members))-(len(g.Members)-len(g.Lost)), 0), len(g.Lost))
+// MissingForQuorum returns how many offline metadata servers must return to restore the metadata
+// quorum.
+func (s StatusSummary) Needed() int {
+	return min(max(cluster.Majority(len(s.Members))-(len(s.Members)-len(s.Lost)), 0), len(s.Lost))
 }

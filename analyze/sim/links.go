@@ -11,78 +11,82 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// settles is how long after its start what others say of a node is out of date.
-const settles = 15 * time.Second
+// gossipSettleTime is how long after a node's start its peers may still report stale observations
+// of it.
+const gossipSettleTime = 15 * time.Second
 
-// An nodeSignals is what the capture says of one node.
+// nodeSignals collects the liveness signals that a capture contains for one node.
 type nodeSignals struct {
-	spoke   bool  // it answered something itself
-	asked   bool  // it was asked whom it reaches
-	missed  bool  // some node takes it for dead, or could not connect
-	outside bool  // restatectl could not connect to it
-	met     bool  // some node reached it, and nothing says which one
-	vain    bool  // some node could not, and nothing says which one
-	dropped []int // the nodes whose connections to it ended before the answer
+	responded                  bool  // the node itself responded to a request
+	reportedPeers              bool  // the node reported which peers it can reach
+	reportedDown               bool  // a peer considers the node dead or could not connect
+	clientConnectFailed        bool  // restatectl could not connect to the node
+	reachedByUnknownPeer       bool  // an unidentified peer reached the node
+	unreachableFromUnknownPeer bool  // an unidentified peer could not reach the node
+	droppedConnectionsFrom     []int // indexes of peers whose connection closed before the response
 }
 
-// inferLiveness finds out who runs, and who reaches whom.
+// inferLiveness derives from the observations which nodes are running and which can connect to
+// which.
 func (e *Evidence) inferLiveness() {
-	accounts := make([]nodeSignals, len(e.NodeStates))
-	for _, id := range e.speakers() {
-		if i := e.at(id); i >= 0 {
-			accounts[i].spoke = true
+	signals := make([]nodeSignals, len(e.NodeStates))
+	for _, id := range e.nodesWithOwnRows() {
+		if i := e.nodeIndex(id); i >= 0 {
+			signals[i].responded = true
 		}
 	}
-	if len(e.NodeStates) <= mostPaired {
-		e.links = make(links, len(e.NodeStates))
+	if len(e.NodeStates) <= maxNodesForLinkMatrix {
+		e.links = make(linkMatrix, len(e.NodeStates))
 		for i := range e.links {
 			e.links[i] = slices.Repeat([]link{{Unknown, Unknown}}, len(e.NodeStates))
 		}
 	}
-	replaced := e.replaced()
+	replaced := e.replacedNodes()
 	for _, id := range e.Snapshot.Manifest.Relayed() {
-		if i := e.at(id); i >= 0 && !replaced[id] {
-			accounts[i].spoke = true
+		if i := e.nodeIndex(id); i >= 0 && !replaced[id] {
+			signals[i].responded = true
 		}
 	}
-	recent := make(map[[2]int]bool) // ways that failed while the capture was made
+	failedDuringCapture := make(map[[2]int]bool) // links that failed while the capture was taken
 	for i := range e.Snapshot.Observations {
-		sight := &e.Snapshot.Observations[i]
-		of := e.at(sight.Target.ID)
-		if of < 0 || replaced[sight.Observer] || sight.State.Lives() && replaced[sight.Target.ID] {
+		observation := &e.Snapshot.Observations[i]
+		target := e.nodeIndex(observation.Target.ID)
+		if target < 0 || replaced[observation.Observer] || observation.State.Lives() && replaced[observation.Target.ID] {
 			continue
 		}
-		e.Observed = e.Observed || sight.State.Lives()
-		old := sight.Target.Generation != 0 && sight.Target.Generation < e.NodeStates[of].Generation.Generation
-		e.account(&accounts[of], of, sight, old)
-		by := e.at(sight.Observer)
-		if by >= 0 && by != of && e.links != nil && !old {
-			e.links[by][of].learn(sight)
-			if sight.Reason == snapshots.OtherReason {
-				e.doubted[[2]int{by, of}] = true
+		e.Observed = e.Observed || observation.State.Lives()
+		staleGeneration := observation.Target.Generation != 0 && observation.Target.Generation < e.NodeStates[target].Generation.Generation
+		e.recordNodeObservation(&signals[target], target, observation, staleGeneration)
+		observer := e.nodeIndex(observation.Observer)
+		if observer >= 0 && observer != target && e.links != nil && !staleGeneration {
+			e.links[observer][target].applyObservation(observation)
+			if observation.Reason == snapshots.OtherReason {
+				e.uncertainLinks[[2]int{observer, target}] = true
 			}
-			if sight.Reason == snapshots.Closed && !slices.Contains(accounts[of].dropped, by) {
-				accounts[of].dropped = append(accounts[of].dropped, by)
+			if observation.Reason == snapshots.Closed && !slices.Contains(signals[target].droppedConnectionsFrom, observer) {
+				signals[target].droppedConnectionsFrom = append(signals[target].droppedConnectionsFrom, observer)
 			}
-			if sight.State == snapshots.Offline && sight.Direct && sight.Reason != snapshots.Throttled && sight.Reason != snapshots.TimedOut {
-				recent[[2]int{by, of}] = true
+			if observation.State == snapshots.Offline && observation.Direct &&
+				observation.Reason != snapshots.Throttled && observation.Reason != snapshots.TimedOut {
+				failedDuringCapture[[2]int{observer, target}] = true
 			}
 		}
 	}
-	local := !slices.ContainsFunc(e.NodeStates, func(n Node) bool { return !loopback(string(n.Address)) })
+	singleHost := !slices.ContainsFunc(e.NodeStates, func(n Node) bool { return !isLoopback(string(n.Address)) })
 	for i := range e.NodeStates {
-		e.conclude(&e.NodeStates[i], &accounts[i], local || replaced[e.NodeStates[i].ID])
+		e.inferNodeLiveness(&e.NodeStates[i], &signals[i], singleHost || replaced[e.NodeStates[i].ID])
 	}
-	e.markLossyNodes(accounts)
-	e.complete(accounts, recent)
+	e.markLossyNodes(signals)
+	e.inferUnobservedLinks(signals, failedDuringCapture)
 	e.propagateGossip()
-	e.compareClocks()
+	e.detectClockSkew()
 	e.discountIsolatedViews()
-	e.connect()
+	e.buildConnectivity()
 }
 
-// replaced are the dead nodes at whose address another one runs: a server got another name. What the address answers is of the new node.
-func (e *Evidence) replaced() map[cluster.NodeID]bool {
+// replacedNodes returns the dead nodes whose address now belongs to a live node, as happens when a
+// server is renamed. Responses from that address describe the new node.
+func (e *Evidence) replacedNodes() map[cluster.NodeID]bool {
 	var dead []*snapshots.Node
 	living := make(map[text.Untrusted]bool)
 	for i := range e.NodeStates {
@@ -104,8 +108,9 @@ func (e *Evidence) replaced() map[cluster.NodeID]bool {
 	return ids
 }
 
-// speakers are the nodes that wrote rows of tables that nobody else writes.
-func (e *Evidence) speakers() (ids []cluster.NodeID) {
+// nodesWithOwnRows returns the nodes that contributed rows to the processor, loglet or settings
+// tables. Only a node itself produces these rows, so they prove that it responded.
+func (e *Evidence) nodesWithOwnRows() (ids []cluster.NodeID) {
 	if e.Snapshot.Live == nil {
 		return nil
 	}
@@ -122,240 +127,266 @@ func (e *Evidence) speakers() (ids []cluster.NodeID) {
 	return slices.Compact(ids)
 }
 
-// account adds what one look says of the node that was looked at.
-func (e *Evidence) account(a *nodeSignals, of int, sight *snapshots.Observation, old bool) {
-	node := &e.NodeStates[of]
-	named := e.at(sight.Observer) >= 0
-	self := named && sight.Observer == sight.Target.ID
-	node.Starting = node.Starting || sight.Reason == snapshots.NotReady
-	node.UnexplainedFailure = node.UnexplainedFailure || sight.Reason == snapshots.OtherReason
-	node.recentlyStarted = node.recentlyStarted || node.Starting || sight.Uptime > 0 && sight.Uptime < settles
+// recordNodeObservation adds one observation to the signals and state of the node at index target.
+// staleGeneration means that the observation is of an earlier generation of the node.
+func (e *Evidence) recordNodeObservation(signals *nodeSignals, target int, observation *snapshots.Observation, staleGeneration bool) {
+	node := &e.NodeStates[target]
+	knownObserver := e.nodeIndex(observation.Observer) >= 0
+	self := knownObserver && observation.Observer == observation.Target.ID
+	node.Starting = node.Starting || observation.Reason == snapshots.NotReady
+	node.UnexplainedFailure = node.UnexplainedFailure || observation.Reason == snapshots.OtherReason
+	node.recentlyStarted = node.recentlyStarted || node.Starting || observation.Uptime > 0 && observation.Uptime < gossipSettleTime
 	switch {
-	case sight.FromClient && sight.State == snapshots.Offline:
-		a.outside = true
-	case sight.FromClient && sight.State.Lives(), self && sight.State.Lives():
-		a.spoke = true
-		a.asked = a.asked || self && sight.Direct
-	case sight.Direct && sight.State.Lives():
-		a.spoke, a.met = true, a.met || !named
-	case old:
-	case sight.State == snapshots.Dead:
-		a.missed = true
-	case sight.State == snapshots.Offline && !named:
-		a.missed, a.vain = true, true
+	case observation.FromClient && observation.State == snapshots.Offline:
+		signals.clientConnectFailed = true
+	case observation.FromClient && observation.State.Lives(), self && observation.State.Lives():
+		signals.responded = true
+		signals.reportedPeers = signals.reportedPeers || self && observation.Direct
+	case observation.Direct && observation.State.Lives():
+		signals.responded, signals.reachedByUnknownPeer = true, signals.reachedByUnknownPeer || !knownObserver
+	case staleGeneration:
+	case observation.State == snapshots.Dead:
+		signals.reportedDown = true
+	case observation.State == snapshots.Offline && !knownObserver:
+		signals.reportedDown, signals.unreachableFromUnknownPeer = true, true
 	}
-	if (sight.FromClient || !old) && clearness(sight.Reason) > clearness(node.FailureReason) {
-		node.FailureReason = sight.Reason
+	if (observation.FromClient || !staleGeneration) && reasonSpecificity(observation.Reason) > reasonSpecificity(node.FailureReason) {
+		node.FailureReason = observation.Reason
 	}
 }
 
-// clearness says how much a reason tells of why a node did not answer. Whoever asks several times may hear several.
-func clearness(reason snapshots.FailureReason) int {
+// reasonSpecificity ranks failure reasons by how well they explain why a node did not respond.
+// Repeated requests can fail for different reasons, and the highest rank is kept.
+func reasonSpecificity(reason snapshots.FailureReason) int {
 	switch reason {
 	case "":
 		return 0
 	case snapshots.Throttled:
 		return 1
-	case snapshots.Refused, snapshots.ShutDown: // its process has ended
+	case snapshots.Refused, snapshots.ShutDown: // the process has exited
 		return 3
 	}
 	return 2
 }
 
-// learn adds what one node found when it looked at the other.
-func (l *link) learn(sight *snapshots.Observation) {
+// applyObservation updates the link with an observation that its source made of its target.
+func (l *link) applyObservation(observation *snapshots.Observation) {
 	switch {
-	case sight.Reason == snapshots.TimedOut, sight.Reason == snapshots.Closed: // it connected, and got no answer: others see that as well
-	case sight.State == snapshots.Offline:
-		l.connects = No
-	case sight.Direct:
-		if sight.State.Lives() && l.connects == Unknown {
-			l.connects = Yes
+	// the connection succeeded, so the fault is in the target, not the link
+	case observation.Reason == snapshots.TimedOut, observation.Reason == snapshots.Closed:
+	case observation.State == snapshots.Offline:
+		l.canConnect = No
+	case observation.Direct:
+		if observation.State.Lives() && l.canConnect == Unknown {
+			l.canConnect = Yes
 		}
-	case sight.State == snapshots.Dead:
-		l.seen = No
-	case sight.State.Lives() && l.seen == Unknown:
-		l.seen = Yes
+	case observation.State == snapshots.Dead:
+		l.considersAlive = No
+	case observation.State.Lives() && l.considersAlive == Unknown:
+		l.considersAlive = Yes
 	}
 }
 
-// conclude says whether a node runs. One that does not answer may be dead, or behind a cut: only a refused connection, an orderly end, and a process that
-// takes connections without answering them tell. On a single machine no network can be cut.
-func (e *Evidence) conclude(node *Node, a *nodeSignals, local bool) {
-	unreached := slices.ContainsFunc(e.links, func(ways []link) bool { return ways[e.at(node.ID)].connects == No })
+// inferNodeLiveness decides whether a node is running. An unresponsive node may be dead or behind a
+// network partition. It counts as down only after a refused connection, a graceful shutdown, a
+// request that timed out on an open connection, or the loss of its storage, or if singleHost rules
+// out a network partition.
+func (e *Evidence) inferNodeLiveness(node *Node, signals *nodeSignals, singleHost bool) {
+	unreached := slices.ContainsFunc(e.links, func(outgoing []link) bool { return outgoing[e.nodeIndex(node.ID)].canConnect == No })
 	if unreached {
-		a.outside, a.vain = a.outside && !a.spoke, false // restatectl asked, or ran beside, a node that does not reach it
+		// restatectl queried, or ran next to, a node that cannot reach this one
+		signals.clientConnectFailed, signals.unreachableFromUnknownPeer = signals.clientConnectFailed && !signals.responded, false
 	}
-	lost := node.Storage == cluster.StorageDataLoss || node.Storage == cluster.StorageGone
-	dead := a.missed || lost
+	storageLost := node.Storage == cluster.StorageDataLoss || node.Storage == cluster.StorageGone
+	dead := signals.reportedDown || storageLost
 	live := e.Snapshot.Live.Node(node.ID)
 	if e.Observed && live != nil && live.State != "" && (live.Generation == 0 || live.Generation >= node.Generation.Generation) {
-		dead = live.State == snapshots.Dead // others still hear from it, though nobody can connect to it
+		// gossip may still arrive from a node that accepts no connections
+		dead = live.State == snapshots.Dead
 	}
-	ended := node.FailureReason == snapshots.Refused || node.FailureReason == snapshots.ShutDown || node.FailureReason == snapshots.TimedOut
+	provenDown := node.FailureReason == snapshots.Refused || node.FailureReason == snapshots.ShutDown ||
+		node.FailureReason == snapshots.TimedOut
 	switch {
 	case node.recentlyStarted:
 		node.UnexplainedFailure = node.UnexplainedFailure && node.Starting
-	case a.spoke:
-		node.Flaky, node.UnreachableFromClient = a.vain && a.met || a.outside && e.Snapshot.Manifest.SlowStore(), a.outside
-		e.flaky = e.flaky || a.vain && a.met
-	case dead && (lost || local || ended):
+	case signals.responded:
+		node.Flaky, node.UnreachableFromClient = signals.unreachableFromUnknownPeer && signals.reachedByUnknownPeer ||
+			signals.clientConnectFailed && e.Snapshot.Manifest.SlowStore(), signals.clientConnectFailed
+		e.hasFlakyNode = e.hasFlakyNode || signals.unreachableFromUnknownPeer && signals.reachedByUnknownPeer
+	case dead && (storageLost || singleHost || provenDown):
 		node.Runs = No
 	case dead:
 		node.Runs = Unknown
-	case !unreached && (a.outside || a.vain):
-		node.Flaky, node.UnreachableFromClient = a.vain || e.Snapshot.Manifest.SlowStore(), a.outside
+	case !unreached && (signals.clientConnectFailed || signals.unreachableFromUnknownPeer):
+		node.Flaky, node.UnreachableFromClient = signals.unreachableFromUnknownPeer || e.Snapshot.Manifest.SlowStore(), signals.clientConnectFailed
 	}
 }
 
-// markLossyNodes finds the nodes that run, and to which most connections end before the answer. Measured with Restate 1.8.1: that is all a node shows whose network
-// loses large packets, and it is no reserve.
-func (e *Evidence) markLossyNodes(accounts []nodeSignals) {
-	most := 1
+// markLossyNodes marks as flaky the running nodes to which the most peers' connections closed
+// before the response. Measured with Restate 1.8.1: this is the only symptom of a node whose
+// network drops large packets, and such a node adds no redundancy.
+func (e *Evidence) markLossyNodes(signals []nodeSignals) {
+	maxDropped := 1
 	for i := range e.NodeStates {
 		if e.NodeStates[i].Runs == Yes && !e.NodeStates[i].recentlyStarted {
-			most = max(most, len(accounts[i].dropped))
+			maxDropped = max(maxDropped, len(signals[i].droppedConnectionsFrom))
 		}
 	}
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		node.Flaky = node.Flaky || node.Runs == Yes && !node.recentlyStarted && len(accounts[i].dropped) == most
+		node.Flaky = node.Flaky || node.Runs == Yes && !node.recentlyStarted && len(signals[i].droppedConnectionsFrom) == maxDropped
 	}
 }
 
-// complete fills in what follows for the ways that nobody spoke of.
-func (e *Evidence) complete(accounts []nodeSignals, recent map[[2]int]bool) {
+// inferUnobservedLinks fills in the links for which the capture has no current, direct observation.
+func (e *Evidence) inferUnobservedLinks(signals []nodeSignals, failedDuringCapture map[[2]int]bool) {
 	for i := range e.links {
 		for j := range e.links {
-			way := &e.links[i][j]
+			forward := &e.links[i][j]
 			switch {
 			case i == j:
-				*way = link{Yes, Yes}
-			case (e.NodeStates[i].recentlyStarted || e.NodeStates[j].recentlyStarted) && !recent[[2]int{i, j}] && !recent[[2]int{j, i}]:
-				*way = link{Yes, Yes} // what was seen was before the start
-			case e.doubted[[2]int{i, j}]:
-				way.connects = min(way.connects, Unknown)
-			case accounts[i].asked && way.connects != No: // it was asked for those that it does not reach
-				way.connects = Yes
-			case way.connects == Unknown && accounts[j].vain && !accounts[j].met && e.NodeStates[j].Runs == Yes && accounts[i].met && !e.NodeStates[i].Flaky && way.seen != Yes:
-				way.connects = No // whoever printed the status is among those that it reached
+				*forward = link{Yes, Yes}
+			case (e.NodeStates[i].recentlyStarted || e.NodeStates[j].recentlyStarted) &&
+				!failedDuringCapture[[2]int{i, j}] && !failedDuringCapture[[2]int{j, i}]:
+				*forward = link{Yes, Yes} // the observations predate the node's start
+			case e.uncertainLinks[[2]int{i, j}]:
+				forward.canConnect = min(forward.canConnect, Unknown)
+			// the source listed all peers that it cannot reach
+			case signals[i].reportedPeers && forward.canConnect != No:
+				forward.canConnect = Yes
+			case forward.canConnect == Unknown && signals[j].unreachableFromUnknownPeer &&
+				!signals[j].reachedByUnknownPeer && e.NodeStates[j].Runs == Yes && signals[i].reachedByUnknownPeer &&
+				!e.NodeStates[i].Flaky && forward.considersAlive != Yes:
+				// the node that produced the status output is among the nodes that it reached
+				forward.canConnect = No
 			}
 		}
 	}
 }
 
-// propagateGossip takes over for nodes that nobody asked what those say that were: nodes that take each other for alive tell each other who else is. Of two nodes that
-// see nobody alive, neither is a witness against the other: both may be slow.
+// propagateGossip copies "dead" verdicts to nodes that were not queried, because nodes that
+// consider each other alive share their verdicts through gossip. If two nodes both see no live
+// peer, their verdicts on each other are discarded: both may merely be slow.
 func (e *Evidence) propagateGossip() {
-	blind := make([]bool, len(e.links))
-	for by, ways := range e.links {
-		blind[by] = !slices.ContainsFunc(slices.Delete(slices.Clone(ways), by, by+1), func(way link) bool { return way.seen == Yes })
+	seesNoPeer := make([]bool, len(e.links))
+	for observer, outgoing := range e.links {
+		seesNoPeer[observer] = !slices.ContainsFunc(slices.Delete(slices.Clone(outgoing), observer, observer+1),
+			func(forward link) bool { return forward.considersAlive == Yes })
 	}
-	var dead [][2]int // who takes whom for dead
-	for by, ways := range e.links {
-		for of := range ways {
-			if ways[of].seen == No && blind[by] && blind[of] {
-				ways[of].seen = Unknown
-			} else if ways[of].seen == No {
-				dead = append(dead, [2]int{by, of})
+	var dead [][2]int // pairs of an observer and a node that it considers dead
+	for observer, outgoing := range e.links {
+		for target := range outgoing {
+			if outgoing[target].considersAlive == No && seesNoPeer[observer] && seesNoPeer[target] {
+				outgoing[target].considersAlive = Unknown
+			} else if outgoing[target].considersAlive == No {
+				dead = append(dead, [2]int{observer, target})
 			}
 		}
 	}
-	for _, told := range dead {
-		for friend, way := range e.links[told[0]] {
-			other := &e.links[friend][told[1]]
-			if friend != told[1] && way.seen == Yes && *other == (link{Unknown, Unknown}) {
-				other.seen = No
+	for _, verdict := range dead {
+		for peer, forward := range e.links[verdict[0]] {
+			other := &e.links[peer][verdict[1]]
+			if peer != verdict[1] && forward.considersAlive == Yes && *other == (link{Unknown, Unknown}) {
+				other.considersAlive = No
 			}
 		}
 	}
 }
 
-// Others call a node dead whose clock is ahead, and its log server serves them all the same: up to safelyAhead for sure, and beyond mostAhead not. Measured with
-// Restate 1.8.1: 5 s ahead and 10 minutes behind did no harm, 8 s ahead stopped some partitions once another node was gone, and 40 s all.
+// Peers consider a node dead if its clock is ahead, but its log server keeps serving them: reliably
+// up to maxHarmlessClockLead, and not beyond maxTolerableClockLead. Measured with Restate 1.8.1: 5
+// s ahead and 10 minutes behind did no harm, 8 s ahead stopped some partitions once another node
+// was down, and 40 s ahead stopped all.
 const (
-	safelyAhead = 6 * time.Second
-	mostAhead   = 10 * time.Second
+	maxHarmlessClockLead  = 6 * time.Second
+	maxTolerableClockLead = 10 * time.Second
 )
 
-// compareClocks finds nodes that others reach and take for dead. It forgives those whose clocks are not far ahead, and doubts those of which nothing
-// tells how far.
-func (e *Evidence) compareClocks() {
+// detectClockSkew marks the nodes that peers can connect to but consider dead. Their links count as
+// working if the clock lead is harmless, and as Unknown if the lead is borderline or cannot be
+// estimated.
+func (e *Evidence) detectClockSkew() {
 	for i := range e.links {
-		e.NodeStates[i].ClockSkewed = e.misjudged(i)
+		e.NodeStates[i].ClockSkewed = e.showsClockSkew(i)
 	}
 	for i := range e.links {
 		if !e.NodeStates[i].ClockSkewed {
 			continue
 		}
-		ahead, known := e.ahead(e.NodeStates[i].ID)
+		ahead, known := e.estimateClockLead(e.NodeStates[i].ID)
 		if known && ahead >= time.Second {
 			e.NodeStates[i].Ahead = ahead
 		}
-		if ahead > mostAhead {
+		if ahead > maxTolerableClockLead {
 			continue
 		}
 		for j := range e.links {
 			for _, pair := range [][2]int{{j, i}, {i, j}} {
-				way := &e.links[pair[0]][pair[1]]
-				told := pair[1] == i && *way == link{Unknown, No} // nobody asked j: it is dead for those that were
-				if way.connects != Yes && !told || i == j {
+				forward := &e.links[pair[0]][pair[1]]
+				// j was not queried; its verdict was copied from peers
+				inferredFromGossip := pair[1] == i && *forward == link{Unknown, No}
+				if forward.canConnect != Yes && !inferredFromGossip || i == j {
 					continue
 				}
-				way.seen = Yes
-				if !known || ahead > safelyAhead {
-					way.connects, e.doubted[pair] = Unknown, true
+				forward.considersAlive = Yes
+				if !known || ahead > maxHarmlessClockLead {
+					forward.canConnect, e.uncertainLinks[pair] = Unknown, true
 				}
 			}
 		}
 	}
 }
 
-// discountIsolatedViews finds the nodes that take others for dead or are taken for it, so that nobody is left, while connections work both ways and no clock explains it.
-// Such a node may have stood still for a moment: that proves no cut.
+// discountIsolatedViews handles a node that gossip shows as isolated from every running peer,
+// although connections succeed in both directions and there is no sign of clock skew. A short
+// process pause looks the same, so its links are marked Unknown instead of broken.
 func (e *Evidence) discountIsolatedViews() {
 	for i := range e.links {
 		var connected []int
-		alone := !e.NodeStates[i].ClockSkewed
+		isolated := !e.NodeStates[i].ClockSkewed
 		for j := range e.links {
-			way, back := e.links[i][j], e.links[j][i]
-			alone = alone && (i == j || e.NodeStates[j].Runs != Yes || way.seen == No || back.seen == No)
-			if i != j && way.connects == Yes && back.connects == Yes && !e.NodeStates[j].ClockSkewed {
+			forward, reverse := e.links[i][j], e.links[j][i]
+			isolated = isolated && (i == j || e.NodeStates[j].Runs != Yes || forward.considersAlive == No || reverse.considersAlive == No)
+			if i != j && forward.canConnect == Yes && reverse.canConnect == Yes && !e.NodeStates[j].ClockSkewed {
 				connected = append(connected, j)
 			}
 		}
-		if !alone {
+		if !isolated {
 			continue
 		}
 		for _, j := range connected {
 			for _, pair := range [][2]int{{i, j}, {j, i}} {
-				e.links[pair[0]][pair[1]], e.doubted[pair] = link{Unknown, Yes}, true
+				e.links[pair[0]][pair[1]], e.uncertainLinks[pair] = link{Unknown, Yes}, true
 			}
 		}
 	}
 }
 
-// misjudged reports whether others reach a node, and all of them take it for dead, while it takes some of them for alive, or reaches them as well.
-// A node without the role admin says neither.
-func (e *Evidence) misjudged(i int) bool {
-	dead, mute := false, len(e.NodeStates[i].Roles) > 0 && !e.NodeStates[i].Has(cluster.RoleAdmin)
+// showsClockSkew reports whether all peers that can connect to node i consider it dead, while node
+// i considers one of them alive or can connect to it. The second condition is waived for a node
+// without the admin role, which does not report on its peers.
+func (e *Evidence) showsClockSkew(i int) bool {
+	dead, cannotReportPeers := false, len(e.NodeStates[i].Roles) > 0 && !e.NodeStates[i].Has(cluster.RoleAdmin)
 	for j := range e.links {
-		way, back := e.links[j][i], e.links[i][j]
-		if j != i && way == (link{Yes, Yes}) {
+		forward, reverse := e.links[j][i], e.links[i][j]
+		if j != i && forward == (link{Yes, Yes}) {
 			return false
 		}
-		dead = dead || way == link{connects: Yes, seen: No} && (back.seen == Yes || back.connects == Yes || mute)
+		dead = dead || forward == link{canConnect: Yes, considersAlive: No} &&
+			(reverse.considersAlive == Yes || reverse.canConnect == Yes || cannotReportPeers)
 	}
 	return dead
 }
 
-// ahead is how far the clock of a node is ahead of the others: by the times at which they told of their partitions, or else by its last request.
-func (e *Evidence) ahead(id cluster.NodeID) (by time.Duration, known bool) {
+// estimateClockLead returns how far the clock of a node is ahead of its peers. It compares the
+// timestamps of processor statuses or, failing that, of the last loglet requests. known is false if
+// either side has no timestamp.
+func (e *Evidence) estimateClockLead(id cluster.NodeID) (lead time.Duration, known bool) {
 	if e.Snapshot.Live == nil {
 		return 0, false
 	}
 	var own, others time.Time
-	see := func(node cluster.NodeID, at time.Time) {
+	record := func(node cluster.NodeID, at time.Time) {
 		latest := &others
 		if node == id {
 			latest = &own
@@ -365,11 +396,11 @@ func (e *Evidence) ahead(id cluster.NodeID) (by time.Duration, known bool) {
 		}
 	}
 	for i := range e.Snapshot.Live.Processors {
-		see(e.Snapshot.Live.Processors[i].Node.ID, e.Snapshot.Live.Processors[i].Reported)
+		record(e.Snapshot.Live.Processors[i].Node.ID, e.Snapshot.Live.Processors[i].Reported)
 	}
 	if own.IsZero() || others.IsZero() {
 		for i := range e.Snapshot.Live.Loglets {
-			see(e.Snapshot.Live.Loglets[i].Node.ID, e.Snapshot.Live.Loglets[i].LastRequest)
+			record(e.Snapshot.Live.Loglets[i].Node.ID, e.Snapshot.Live.Loglets[i].LastRequest)
 		}
 	}
 	if own.IsZero() || others.IsZero() {
@@ -378,51 +409,59 @@ func (e *Evidence) ahead(id cluster.NodeID) (by time.Duration, known bool) {
 	return own.Sub(others), true
 }
 
-// loopback reports whether an address leads to the machine that it is read on.
-func loopback(address string) bool {
+// isLoopback reports whether the host of the URL address is localhost or a loopback IP address.
+func isLoopback(address string) bool {
 	u, err := url.Parse(address)
 	return err == nil && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
 }
 
-// connect finds out which node can connect to which.
-func (e *Evidence) connect() {
-	e.connectivity, e.heardOnly = make([][]Tristate, len(e.links)), make([]bool, len(e.links))
-	cut := false
+// buildConnectivity computes the connectivity matrix and aliveByGossipOnly from the links.
+func (e *Evidence) buildConnectivity() {
+	e.connectivity, e.aliveByGossipOnly = make([][]Tristate, len(e.links)), make([]bool, len(e.links))
+	hasBrokenLink := false
 	for to := range e.links {
-		cut = cut || slices.ContainsFunc(e.links, func(ways []link) bool { return ways[to].connects == No })
-		e.heardOnly[to] = slices.ContainsFunc(e.links, func(ways []link) bool { return ways[to].connects == No && ways[to].seen != No })
+		hasBrokenLink = hasBrokenLink || slices.ContainsFunc(e.links, func(outgoing []link) bool { return outgoing[to].canConnect == No })
+		e.aliveByGossipOnly[to] = slices.ContainsFunc(e.links, func(outgoing []link) bool {
+			return outgoing[to].canConnect == No && outgoing[to].considersAlive != No
+		})
 	}
 	for from := range e.links {
 		e.connectivity[from] = make([]Tristate, len(e.links))
 		for to := range e.links {
-			e.connectivity[from][to] = e.connects(from, to)
-			if !cut && from != to && e.NodeStates[to].UnexplainedFailure { // nothing explains why a request to it failed
+			e.connectivity[from][to] = e.inferConnectivity(from, to)
+			// no broken link explains the failed request
+			if !hasBrokenLink && from != to && e.NodeStates[to].UnexplainedFailure {
 				e.connectivity[from][to] = min(e.connectivity[from][to], Unknown)
 			}
 		}
 	}
 }
 
-// connects says whether one node can connect to another. Most cuts go both ways.
-func (e *Evidence) connects(from, to int) Tristate {
-	way, back := e.links[from][to], e.links[to][from]
+// inferConnectivity reports whether node from can connect to node to. A link without observations
+// is assumed to be broken if the reverse link is, since most network faults are symmetric.
+func (e *Evidence) inferConnectivity(from, to int) Tristate {
+	forward, reverse := e.links[from][to], e.links[to][from]
 	switch {
 	case from == to:
 		return Yes
-	case way == link{Unknown, No} && back.seen == Yes && back.connects != No: // only one of them misses the other, and no connection failed
+	// only one side considers the other dead, and no connection failed
+	case forward == link{Unknown, No} && reverse.considersAlive == Yes && reverse.canConnect != No:
 		return Unknown
-	case way.connects == No, way.connects == Unknown && (back.connects == No || way.seen == No), way == link{Unknown, Unknown} && back == link{Unknown, No}:
+	case forward.canConnect == No, forward.canConnect == Unknown &&
+		(reverse.canConnect == No || forward.considersAlive == No), forward == link{Unknown, Unknown} && reverse == link{Unknown, No}:
 		return No
-	case (e.NodeStates[from].Runs == Unknown) != (e.NodeStates[to].Runs == Unknown): // if a silent node runs, it is behind a cut: others would have reached it
+	// if an unresponsive node runs at all, it is behind a network partition
+	case (e.NodeStates[from].Runs == Unknown) != (e.NodeStates[to].Runs == Unknown):
 		return No
-	case e.NodeStates[from].Flaky, e.NodeStates[to].Flaky, way.connects == Unknown && (e.heardOnly[to] || e.doubted[[2]int{from, to}]):
+	case e.NodeStates[from].Flaky, e.NodeStates[to].Flaky,
+		forward.canConnect == Unknown && (e.aliveByGossipOnly[to] || e.uncertainLinks[[2]int{from, to}]):
 		return Unknown
 	}
 	return Yes
 }
 
-// misses reports whether a node takes another one for dead.
-func (e *Evidence) misses(by, of cluster.NodeID) bool {
-	i, j := e.at(by), e.at(of)
-	return e.links != nil && i >= 0 && j >= 0 && e.links[i][j].seen == No
+// considersDead reports whether the failure detector of observer considers target dead.
+func (e *Evidence) considersDead(observer, target cluster.NodeID) bool {
+	i, j := e.nodeIndex(observer), e.nodeIndex(target)
+	return e.links != nil && i >= 0 && j >= 0 && e.links[i][j].considersAlive == No
 }

@@ -8,60 +8,65 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// starts is how long a copy may need to start. What keeps it from that for longer is the same for new copies on other nodes: there is no snapshot that it
-// can read.
-const starts = 10 * time.Second
+// replicaStartTimeout is how long a replica may take to start. A longer delay is attributed to the
+// lack of a readable snapshot, which would block new replicas on other nodes too.
+const replicaStartTimeout = 10 * time.Second
 
-// election is how long a partition can be without a leader while a new one is chosen. Those that had none for good had lost it 20 s before and more.
-const election = 10 * time.Second
+// leaderElectionTimeout is how long a partition may be leaderless during an election. In trials,
+// partitions that stayed leaderless had lost their leader at least 20 s earlier.
+const leaderElectionTimeout = 10 * time.Second
 
-// moving is how long ago the last record was applied if a partition answers requests now.
-const moving = 3 * time.Second
+// recentApplyWindow is how recently a partition must have applied a record to count as serving
+// requests now.
+const recentApplyWindow = 3 * time.Second
 
-func (e *Evidence) place(id cluster.PartitionID, log *logFacts) *PartitionState {
-	p, claims := &PartitionState{Leader: NoNode}, NoNode
-	restarted := false // the node that led it last
+func (e *Evidence) newPartitionState(id cluster.PartitionID, log *logState) *PartitionState {
+	p, epochLeader := &PartitionState{Leader: NoNode}, NoNode
+	restarted := false // whether the last leader has restarted since its election
 	if epoch := e.Snapshot.Epoch(id); epoch != nil {
 		p.Frozen, p.PlacementFrozen = epoch.LeadershipFreeze != nil, epoch.PlacementFreeze != nil
 		if epoch.Current != nil {
 			p.Replicas, p.Known = epoch.Current.ReplicaSet, true
 		}
 		if epoch.Leader != nil {
-			claims = epoch.Leader.Node.ID
-			restarted = e.Node(claims) != nil && e.Node(claims).Generation.Generation > epoch.Leader.Node.Generation
+			epochLeader = epoch.Leader.Node.ID
+			restarted = e.Node(epochLeader) != nil && e.Node(epochLeader).Generation.Generation > epoch.Leader.Node.Generation
 		}
 	}
-	said := e.Snapshot.Live.ProcessorsOf(id)
-	for i := range said {
-		p.told = append(p.told, said[i].Node.ID)
-		p.moves = p.moves || said[i].ReplayStatus == cluster.ReplayActive && said[i].Idle > 0 && said[i].Idle < moving
+	processors := e.Snapshot.Live.ProcessorsOf(id)
+	for i := range processors {
+		p.reportingNodes = append(p.reportingNodes, processors[i].Node.ID)
+		p.recentlyApplied = p.recentlyApplied ||
+			processors[i].ReplayStatus == cluster.ReplayActive && processors[i].Idle > 0 && processors[i].Idle < recentApplyWindow
 	}
-	if len(said) > 0 {
-		p.hear(e, id, said)
+	if len(processors) > 0 {
+		p.applyProcessorStatuses(e, id, processors)
 		stalled, _ := e.Snapshot.Live.Stalled(id, log.Log)
 		p.Stalled = p.Stalled || stalled != nil
 	}
-	if p.Frozen && restarted && p.Leader == NoNode && e.Observed { // nobody may choose a leader, not even the same one
+	// frozen elections prevent even the re-election of the same node
+	if p.Frozen && restarted && p.Leader == NoNode && e.Observed {
 		p.Stalled = true
 		return p
 	}
-	// A node that was not asked may lead what it writes for.
-	for _, id := range []cluster.NodeID{claims, log.tail().Sequencer.ID} {
-		if p.Leader == NoNode && id != NoNode && id != 0 && !e.told[id] {
+	// A node that was not queried may be the leader if the epoch metadata names it, or if it is the
+	// sequencer of the log.
+	for _, id := range []cluster.NodeID{epochLeader, log.tail().Sequencer.ID} {
+		if p.Leader == NoNode && id != NoNode && id != 0 && !e.reportedProcessors[id] {
 			p.Leader = id
 		}
 	}
 	return p
 }
 
-// hear takes over what the nodes said that run a partition.
-func (p *PartitionState) hear(e *Evidence, id cluster.PartitionID, said []snapshots.ProcessorStatus) {
+// applyProcessorStatuses updates p from the statuses that the partition's processors reported.
+func (p *PartitionState) applyProcessorStatuses(e *Evidence, id cluster.PartitionID, processors []snapshots.ProcessorStatus) {
 	p.Asked, p.CannotStart = true, true
 	newest := cluster.LeaderEpoch(0)
 	electing := false
-	for i := range said {
-		processor, node := &said[i], said[i].Node.ID
-		electing = electing || !p.Frozen && processor.Idle > 0 && processor.Idle < election
+	for i := range processors {
+		processor, node := &processors[i], processors[i].Node.ID
+		electing = electing || !p.Frozen && processor.Idle > 0 && processor.Idle < leaderElectionTimeout
 		if processor.Broken != "" || processor.ReplayStatus == cluster.ReplayStarting {
 			p.Starting = append(p.Starting, node)
 			if late, known := IsLate(e.Snapshot, id, node); late && known && !e.Snapshot.Live.IsClosed(node) {
@@ -70,35 +75,36 @@ func (p *PartitionState) hear(e *Evidence, id cluster.PartitionID, said []snapsh
 			continue
 		}
 		p.CannotStart = false
-		// Of two that think they lead, only the one with the newer epoch can write.
+		// If two processors claim leadership, only the one with the newer epoch can write.
 		if processor.Effective != cluster.Leader {
 			continue
 		}
-		p.dualLeaders = p.dualLeaders || p.Leader != NoNode && (e.misses(p.Leader, node) || e.misses(node, p.Leader))
+		p.dualLeaders = p.dualLeaders || p.Leader != NoNode && (e.considersDead(p.Leader, node) || e.considersDead(node, p.Leader))
 		if processor.LeaderEpoch >= newest {
 			p.Leader, newest = node, processor.LeaderEpoch
 		}
 	}
-	told := true
+	allReplicasReported := true
 	for _, replica := range p.Replicas {
-		if slices.Contains(p.told, replica) {
+		if slices.Contains(p.reportingNodes, replica) {
 			continue
 		}
-		told = false
+		allReplicasReported = false
 		if live := e.Snapshot.Live.Node(replica); live != nil && live.State == snapshots.Alive {
-			p.Asked = false // it may lead
+			p.Asked = false // the replica that did not report may be the leader
 		}
 	}
-	p.Stalled = p.Leader == NoNode && len(p.Replicas) > 0 && !p.CannotStart && !electing && told
+	p.Stalled = p.Leader == NoNode && len(p.Replicas) > 0 && !p.CannotStart && !electing && allReplicasReported
 }
 
-// IsLate says whether a copy of a partition that has no data yet had the time to start. known is false where nothing tells since when the node runs, or
-// since when it has the partition.
+// IsReplicaStartOverdue reports whether the replica of partition id on node, which has no data yet,
+// has had enough time to start. known is false if the result depends on the node's uptime or the
+// time of the placement and the capture lacks it.
 func IsLate(s *snapshots.Snapshot, id cluster.PartitionID, node cluster.NodeID) (late, known bool) {
 	uptime, placed := s.Observations.Uptime(node), time.Duration(0)
 	if epoch := s.Epoch(id); epoch != nil && epoch.Current != nil && !epoch.Current.ModifiedAt.IsZero() && !s.Live.At.IsZero() {
 		placed = max(s.Live.At.Sub(epoch.Current.ModifiedAt), 1)
 	}
-	early := uptime > 0 && uptime < starts || placed > 0 && placed < starts
+	early := uptime > 0 && uptime < replicaStartTimeout || placed > 0 && placed < replicaStartTimeout
 	return !early, early || uptime > 0 && placed > 0
 }

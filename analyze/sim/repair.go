@@ -8,45 +8,50 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// After are the same worlds after a repair.
-func (ws Scenarios) After(repair *Repair) Scenarios {
-	next := make(Scenarios, len(ws))
-	for i, w := range ws {
-		next[i] = w.after(repair)
+// AfterRepair returns copies of the scenarios in which repair has been carried out.
+func (ss Scenarios) After(repair *Repair) Scenarios {
+	next := make(Scenarios, len(ss))
+	for i, s := range ss {
+		next[i] = s.afterRepair(repair)
 	}
 	return next
 }
 
-func (w *Scenario) after(repair *Repair) *Scenario {
-	facts, next := *w.evidence, *w
-	next.evidence = &facts
-	next.runs = slices.Clone(w.runs)
-	next.unmodified = w.unmodified && !repair.Majority && len(repair.Nodes)+len(repair.Logs)+len(repair.Unfrozen) == 0 // a replication moves no leader
+func (s *Scenario) afterRepair(repair *Repair) *Scenario {
+	evidence, next := *s.evidence, *s
+	next.evidence = &evidence
+	next.running = slices.Clone(s.running)
+	// changing a replication setting moves no leader
+	next.unmodified = s.unmodified && !repair.Majority && len(repair.Nodes)+len(repair.Logs)+len(repair.Unfrozen) == 0
 	next.repair = *repair
 	if len(repair.Nodes) > 0 {
 		next.restoreNodes(repair.Nodes)
 	}
-	facts.waiting, facts.places = maps.Clone(w.evidence.waiting), maps.Clone(w.evidence.places)
-	maps.DeleteFunc(facts.waiting, func(id cluster.LogID, _ bool) bool {
-		placement := w.evidence.Tail(id).Placement
-		return slices.Contains(repair.Logs, id) || placement != nil && slices.ContainsFunc(placement.Nodeset, func(id cluster.NodeID) bool { return slices.Contains(repair.Nodes, id) })
+	evidence.sequencerInBackoff, evidence.partitionStates = maps.Clone(s.evidence.sequencerInBackoff), maps.Clone(s.evidence.partitionStates)
+	maps.DeleteFunc(evidence.sequencerInBackoff, func(id cluster.LogID, _ bool) bool {
+		placement := s.evidence.Tail(id).Placement
+		return slices.Contains(repair.Logs, id) ||
+			placement != nil && slices.ContainsFunc(placement.Nodeset, func(id cluster.NodeID) bool {
+				return slices.Contains(repair.Nodes, id)
+			})
 	})
-	for i := range w.evidence.EffectivePartitions {
-		partition := &w.evidence.EffectivePartitions[i]
-		facts.places[partition.ID] = w.partitionAfterRepair(partition, repair)
+	for i := range s.evidence.EffectivePartitions {
+		partition := &s.evidence.EffectivePartitions[i]
+		evidence.partitionStates[partition.ID] = s.partitionAfterRepair(partition, repair)
 	}
-	next.split()
+	next.computeComponents()
 	return &next
 }
 
-// restoreNodes lets nodes run as they do when nothing is wrong with them.
-func (w *Scenario) restoreNodes(ids []cluster.NodeID) {
-	nodes, index := slices.Clone(w.evidence.NodeStates), maps.Clone(w.evidence.index)
-	w.votes = slices.Clone(w.votes)
+// restoreNodes makes the given nodes running, healthy and fully connected, and adds those that are
+// not registered. It modifies s.evidence, which must be a private copy.
+func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
+	nodes, index := slices.Clone(s.evidence.NodeStates), maps.Clone(s.evidence.indexByID)
+	s.voting = slices.Clone(s.voting)
 	var entries []*snapshots.Node
 	for _, id := range ids {
 		entry := snapshots.Node{ID: id, Roles: []cluster.Role{cluster.RoleLogServer, cluster.RoleWorker}}
-		if known := w.evidence.EffectiveNodes.Get(id); known != nil && !known.Removed && !known.Unreadable {
+		if known := s.evidence.EffectiveNodes.Get(id); known != nil && !known.Removed && !known.Unreadable {
 			entry = *known
 		}
 		entry.Storage, entry.Worker = cluster.StorageReadWrite, cluster.WorkerActive
@@ -56,57 +61,62 @@ func (w *Scenario) restoreNodes(ids []cluster.NodeID) {
 			i = len(nodes)
 			index[id] = i
 			nodes = append(nodes, Node{})
-			w.runs = append(w.runs, false)
-			w.votes = append(w.votes, false)
+			s.running = append(s.running, false)
+			s.voting = append(s.voting, false)
 		}
 		votes := entry.IsMetadataMember() && entry.Has(cluster.RoleMetadataServer)
-		nodes[i] = Node{Node: &entry, Runs: Yes, Stores: true, Votes: answer(votes)}
-		w.runs[i] = true
-		w.votes[i] = votes
+		nodes[i] = Node{Node: &entry, Runs: Yes, Stores: true, Votes: tristateOf(votes)}
+		s.running[i] = true
+		s.voting[i] = votes
 	}
-	back := func(i int) bool { return slices.Contains(ids, nodes[i].ID) }
-	if w.reachable != nil {
-		w.reachable = joined(w.reachable, len(nodes), back, true)
-		w.evidence.links = joined(w.evidence.links, len(nodes), back, link{Yes, Yes})
-		if w.gossipOnly != nil {
-			w.gossipOnly = joined(w.gossipOnly, len(nodes), back, false)
+	isRestored := func(i int) bool { return slices.Contains(ids, nodes[i].ID) }
+	if s.reachable != nil {
+		s.reachable = resetLinks(s.reachable, len(nodes), isRestored, true)
+		s.evidence.links = resetLinks(s.evidence.links, len(nodes), isRestored, link{Yes, Yes})
+		if s.gossipOnly != nil {
+			s.gossipOnly = resetLinks(s.gossipOnly, len(nodes), isRestored, false)
 		}
 	}
-	w.evidence.NodeStates, w.evidence.index = nodes, index
-	w.evidence.EffectiveNodes, w.evidence.quorums = w.evidence.EffectiveNodes.With(entries...), make(map[*snapshots.Placement]*quorum)
+	s.evidence.NodeStates, s.evidence.indexByID = nodes, index
+	s.evidence.EffectiveNodes, s.evidence.quorums = s.evidence.EffectiveNodes.With(entries...), make(map[*snapshots.Placement]*nodesetQuorum)
 }
 
-// joined is a table of pairs in which the ways from and to some nodes are new.
-func joined[T any](pairs [][]T, nodes int, renewed func(int) bool, way T) [][]T {
+// resetLinks returns a copy of matrix, grown to the given number of nodes, in which the rows and
+// columns of the nodes selected by isReset are set to value.
+func resetLinks[T any](matrix [][]T, nodes int, isReset func(int) bool, value T) [][]T {
 	table := make([][]T, nodes)
 	for i := range table {
-		table[i] = slices.Repeat([]T{way}, nodes)
+		table[i] = slices.Repeat([]T{value}, nodes)
 		for j := range table {
-			if !renewed(i) && !renewed(j) {
-				table[i][j] = pairs[i][j]
+			if !isReset(i) && !isReset(j) {
+				table[i][j] = matrix[i][j]
 			}
 		}
 	}
 	return table
 }
 
-// partitionAfterRepair is where a partition runs after a repair, without what it waited for.
-func (w *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *Repair) *PartitionState {
-	at := *w.evidence.Place(partition.ID)
-	if w.PartitionAvailable(partition.ID) != No { // behind a cut: who missed it did not see it
-		at.Stalled, at.CannotStart = false, false
+// partitionAfterRepair returns the state of partition after repair, with the stalls and start
+// failures cleared that the repair resolves.
+func (s *Scenario) partitionAfterRepair(partition *snapshots.Partition, repair *Repair) *PartitionState {
+	state := *s.evidence.Place(partition.ID)
+	// the failure was reported from the other side of a network partition
+	if s.PartitionAvailable(partition.ID) != No {
+		state.Stalled, state.CannotStart = false, false
 	}
-	at.Stalled = at.Stalled && w.LogWritable(partition.Log) != No // else for its log
-	leads := slices.ContainsFunc(w.sides, func(s component) bool { return s.has(w.evidence.at(at.Leader)) })
+	// a stall caused by an unwritable log ends with the log's repair
+	state.Stalled = state.Stalled && s.LogWritable(partition.Log) != No
+	leads := slices.ContainsFunc(s.components, func(c component) bool { return c.contains(s.evidence.nodeIndex(state.Leader)) })
 	if slices.Contains(repair.Unfrozen, partition.ID) {
-		at.Stalled = at.Stalled && (leads || !at.Frozen)
-		at.Frozen, at.PlacementFrozen = false, false
+		state.Stalled = state.Stalled && (leads || !state.Frozen)
+		state.Frozen, state.PlacementFrozen = false, false
 	}
-	for _, id := range slices.Concat([]cluster.NodeID{at.Leader}, at.Replicas) {
-		if slices.Contains(repair.Nodes, id) && (!leads || id == at.Leader) && w.evidence.Snapshot.ReadsSchema(w.evidence.release) {
-			at.Leader, at.CannotStart = id, false // its copy was ready, or somebody would have missed it
+	for _, id := range slices.Concat([]cluster.NodeID{state.Leader}, state.Replicas) {
+		if slices.Contains(repair.Nodes, id) && (!leads || id == state.Leader) && s.evidence.Snapshot.ReadsSchema(s.evidence.release) {
+			// the replica is assumed to have been ready before its node failed
+			state.Leader, state.CannotStart = id, false
 			break
 		}
 	}
-	return &at
+	return &state
 }

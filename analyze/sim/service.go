@@ -7,201 +7,231 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// stores reports whether a side's log server takes and gives records, for a node that has to connect to it. Nobody in particular does from -1.
-func (w *Scenario) stores(s *component, from int, member cluster.Member) bool {
-	i := w.evidence.at(member.Node)
-	return s.has(i) && w.evidence.NodeStates[i].Stores && (from < 0 || w.reaches(from, i))
+// logServerResponds reports whether member is a working log server in component c that the node at
+// index from can connect to. A from of -1 skips the connectivity check.
+func (s *Scenario) logServerResponds(c *component, from int, member cluster.Member) bool {
+	i := s.evidence.nodeIndex(member.Node)
+	return c.contains(i) && s.evidence.NodeStates[i].Stores && (from < 0 || s.canConnect(from, i))
 }
 
-func (w *Scenario) writable(s *component, from int, quorum *quorum) bool {
-	return quorum.WriteQuorum(func(m cluster.Member) bool { return m.State.AcceptsWrites(w.evidence.release) && w.stores(s, from, m) })
+func (s *Scenario) hasWriteQuorumIn(c *component, from int, quorum *nodesetQuorum) bool {
+	return quorum.WriteQuorum(func(m cluster.Member) bool {
+		return m.State.AcceptsWrites(s.evidence.release) && s.logServerResponds(c, from, m)
+	})
 }
 
-// sealable also counts a log server that others take for dead because of its clock. Measured with Restate 1.8.1: ten minutes ahead, it sealed its segments.
-func (w *Scenario) sealable(s *component, from int, quorum *quorum) bool {
+// hasFMajorityIn reports whether the log servers that respond in component c form an f-majority,
+// which sealing requires. A log server that peers consider dead because of clock skew counts too:
+// with Restate 1.8.1, one that was ten minutes ahead still sealed its segments.
+func (s *Scenario) hasFMajorityIn(c *component, from int, quorum *nodesetQuorum) bool {
 	return quorum.FMajority(func(m cluster.Member) bool {
-		i := w.evidence.at(m.Node)
-		misjudged := i >= 0 && w.runs[i] && w.evidence.NodeStates[i].ClockSkewed && w.evidence.NodeStates[i].Stores && (from < 0 || w.reaches(from, i))
-		return m.State.MayAnswer() && (misjudged || w.stores(s, from, m))
+		i := s.evidence.nodeIndex(m.Node)
+		skewedButResponsive := i >= 0 && s.running[i] && s.evidence.NodeStates[i].ClockSkewed &&
+			s.evidence.NodeStates[i].Stores && (from < 0 || s.canConnect(from, i))
+		return m.State.MayAnswer() && (skewedButResponsive || s.logServerResponds(c, from, m))
 	}).Passed()
 }
 
-// takes says whether a side takes records for a log: in its open segment, or in a new one that the next write makes.
-func (w *Scenario) takes(s *component, log *logFacts) Tristate {
+// logWritableIn reports whether component c can append to log, either in the open segment or in a
+// new segment that the next append triggers.
+func (s *Scenario) logWritableIn(c *component, log *logState) Tristate {
 	tail := log.tail()
-	extended := min(s.majority, s.places)
+	canExtend := min(c.metadataQuorum, c.canPlaceSegment)
 	switch tail.Kind {
 	case snapshots.SealMarker:
 		if log.Seal != nil && log.Seal.Permanent {
 			return No
 		}
-		return extended
-	case snapshots.Local, snapshots.InMemory: // one node has it, and nothing says which
-		if slices.Contains(w.runs, false) {
+		return canExtend
+	// the segment is on one node, which the metadata does not name
+	case snapshots.Local, snapshots.InMemory:
+		if slices.Contains(s.running, false) {
 			return Unknown
 		}
 		return Yes
 	}
-	quorum := w.evidence.quorum(tail.Placement)
-	sealing := slices.ContainsFunc(log.sealed, func(id cluster.NodeID) bool { return s.has(w.evidence.at(id)) }) // its sequencer gives up then
+	quorum := s.evidence.quorumOf(tail.Placement)
+	// the sequencer gives up once a log server has sealed
+	sealing := slices.ContainsFunc(log.sealedOn, func(id cluster.NodeID) bool { return c.contains(s.evidence.nodeIndex(id)) })
 	switch {
-	case quorum == nil, w.evidence.waiting[log.ID] && w.evidence.flaky: // or its log servers answered at different times
+	// or the backoff is an artifact of log servers that responded at different times
+	case quorum == nil, s.evidence.sequencerInBackoff[log.ID] && s.evidence.hasFlakyNode:
 		return Unknown
-	case w.evidence.waiting[log.ID]:
+	case s.evidence.sequencerInBackoff[log.ID]:
 		return No
-	case !sealing && w.writable(s, w.writer(s, tail), quorum):
+	case !sealing && s.hasWriteQuorumIn(c, s.sequencerIndex(c, tail), quorum):
 		return Yes
-	case sealing && w.sealable(s, -1, quorum), quorum.moves && w.seals(s, tail):
-		return extended
+	case sealing && s.hasFMajorityIn(c, -1, quorum), quorum.needsNewNodeset && s.canSealTail(c, tail):
+		return canExtend
 	}
 	return No
 }
 
-// writer is the sequencer of a segment; -1 if another node of the side will write.
-func (w *Scenario) writer(s *component, tail *snapshots.Segment) int {
-	if i := w.evidence.at(tail.Sequencer.ID); s.has(i) {
+// sequencerIndex returns the node index of the sequencer of tail, or -1 if the sequencer is outside
+// component c, where another node would take over.
+func (s *Scenario) sequencerIndex(c *component, tail *snapshots.Segment) int {
+	if i := s.evidence.nodeIndex(tail.Sequencer.ID); c.contains(i) {
 		return i
 	}
 	return -1
 }
 
-// seals says whether a side can seal the open segment of a log, if it is of a kind that has to be.
-func (w *Scenario) seals(s *component, tail *snapshots.Segment) bool {
-	quorum := w.evidence.quorum(tail.Placement)
-	return quorum == nil || w.sealable(s, w.writer(s, tail), quorum)
+// canSealTail reports whether component c can seal the open segment tail. It returns true for a
+// segment without a usable nodeset.
+func (s *Scenario) canSealTail(c *component, tail *snapshots.Segment) bool {
+	quorum := s.evidence.quorumOf(tail.Placement)
+	return quorum == nil || s.hasFMajorityIn(c, s.sequencerIndex(c, tail), quorum)
 }
 
-// partition says whether a partition answers on one side. The rule was measured on running clusters of Restate 1.8. With a metadata majority the cluster
-// controller replaces dead replicas. The new one leads, which seals the log: one that can be written and not sealed then stops. Without one nothing moves, and a
-// partition goes on while its leader lives and is the sequencer of its log.
-func (w *Scenario) partition(s *component, partition *snapshots.Partition) Tristate {
-	log, at := w.evidence.log(partition.Log), w.evidence.Place(partition.ID)
+// partitionAvailableIn reports whether partition serves requests in component c, by rules measured
+// on Restate 1.8 clusters. With a metadata quorum, the cluster controller replaces dead replicas
+// and the new leader seals the log, so a log that is writable but not sealable stops. Without a
+// quorum nothing moves, and the partition stays available while its leader runs and is the
+// sequencer of its log.
+func (s *Scenario) partitionAvailableIn(c *component, partition *snapshots.Partition) Tristate {
+	log, state := s.evidence.logState(partition.Log), s.evidence.Place(partition.ID)
 	tail := log.tail()
-	leader, writer := w.evidence.at(at.Leader), w.evidence.at(tail.Sequencer.ID)
-	if w.toldBy(s, at) {
-		if at.CannotStart || at.Stalled || w.evidence.waiting[log.ID] && !w.evidence.flaky {
+	leader, sequencer := s.evidence.nodeIndex(state.Leader), s.evidence.nodeIndex(tail.Sequencer.ID)
+	if s.isReportedFrom(c, state) {
+		if state.CannotStart || state.Stalled || s.evidence.sequencerInBackoff[log.ID] && !s.evidence.hasFlakyNode {
 			return No
 		}
-		if w.unmodified && at.dualLeaders {
+		if s.unmodified && state.dualLeaders {
 			return Unknown
 		}
-		if at.moves && w.unmodified && s.serves {
+		if state.recentlyApplied && s.unmodified && c.hasIngress {
 			return Yes
 		}
 	}
-	takes := w.takes(s, log)
-	if takes == No || !s.serves {
+	writable := s.logWritableIn(c, log)
+	if writable == No || !c.hasIngress {
 		return No
 	}
-	leads := answer(s.has(leader) && !w.evidence.NodeStates[leader].Starting)
-	if at.Leader == NoNode && !at.Asked {
-		leads = Unknown
+	leaderAlive := tristateOf(c.contains(leader) && !s.evidence.NodeStates[leader].Starting)
+	if state.Leader == NoNode && !state.Asked {
+		leaderAlive = Unknown
 	}
-	stays := min(takes, leads)
-	if leads == Yes && tail.Placement != nil && writer != leader && len(w.evidence.members) > 0 {
-		stays = No
+	withoutFailover := min(writable, leaderAlive)
+	if leaderAlive == Yes && tail.Placement != nil && sequencer != leader && len(s.evidence.metadataMembers) > 0 {
+		withoutFailover = No
 	}
-	if w.contested(at) {
-		stays = Unknown
+	if s.hasContestedLeadership(state) {
+		withoutFailover = Unknown
 	}
-	moved := w.availableAfterFailover(s, partition, at, takes, leads, w.seals(s, tail))
+	withFailover := s.availableAfterFailover(c, partition, state, writable, leaderAlive, s.canSealTail(c, tail))
 	switch {
-	case s.majority == Yes:
-		return moved
-	case s.majority == No || stays == moved:
-		return stays
+	case c.metadataQuorum == Yes:
+		return withFailover
+	case c.metadataQuorum == No || withoutFailover == withFailover:
+		return withoutFailover
 	}
 	return Unknown
 }
 
-// contested reports whether a partition runs on an admin with a wrong clock. That takes itself for alive, and elects other leaders than the rest. Measured with
-// Restate 1.8.1: they changed every second, so the capture does not tell who leads when a node stops.
-func (w *Scenario) contested(at *PartitionState) bool {
+// hasContestedLeadership reports whether a partition has a replica on an admin node with clock
+// skew. That node considers itself alive and elects different leaders than the other admin nodes.
+// Measured with Restate 1.8.1: leaders changed every second, so the capture does not show who leads
+// when a node fails.
+func (s *Scenario) hasContestedLeadership(state *PartitionState) bool {
 	elects := func(id cluster.NodeID) bool {
-		node := w.evidence.Node(id)
+		node := s.evidence.Node(id)
 		return node != nil && node.ClockSkewed && node.Has(cluster.RoleAdmin)
 	}
-	return slices.ContainsFunc(at.Replicas, elects) || slices.ContainsFunc(at.told, elects)
+	return slices.ContainsFunc(state.Replicas, elects) || slices.ContainsFunc(state.reportingNodes, elects)
 }
 
-// toldBy reports whether nodes of a side said how a partition is.
-func (w *Scenario) toldBy(s *component, at *PartitionState) bool {
-	return len(at.told) == 0 || slices.ContainsFunc(at.told, func(id cluster.NodeID) bool { return s.has(w.evidence.at(id)) })
+// isReportedFrom reports whether the partition's observed state applies to component c: a node of c
+// reported it, or no node did.
+func (s *Scenario) isReportedFrom(c *component, state *PartitionState) bool {
+	return len(state.reportingNodes) == 0 ||
+		slices.ContainsFunc(state.reportingNodes, func(id cluster.NodeID) bool { return c.contains(s.evidence.nodeIndex(id)) })
 }
 
-// availableAfterFailover says whether a partition answers on one side once the cluster controller has done what it can.
-func (w *Scenario) availableAfterFailover(s *component, partition *snapshots.Partition, at *PartitionState, takes, leads Tristate, seals bool) Tristate {
-	log := w.evidence.log(partition.Log)
-	leader, writer := w.evidence.at(at.Leader), w.evidence.at(log.tail().Sequencer.ID)
+// availableAfterFailover reports whether partition serves requests in component c once the cluster
+// controller has finished moving leaders and replicas.
+func (s *Scenario) availableAfterFailover(
+	c *component, partition *snapshots.Partition, state *PartitionState, writable, leaderAlive Tristate, canSeal bool,
+) Tristate {
+	log := s.evidence.logState(partition.Log)
+	leader, sequencer := s.evidence.nodeIndex(state.Leader), s.evidence.nodeIndex(log.tail().Sequencer.ID)
 	ready := 0
 	starting := 0
 	dead := 0
-	barred := 0 // replicas
-	for _, id := range at.Replicas {
+	withoutMetadata := 0 // replicas that cannot reach the metadata store
+	for _, id := range state.Replicas {
 		switch {
-		case !s.has(w.evidence.at(id)):
+		case !c.contains(s.evidence.nodeIndex(id)):
 			dead++
-		case slices.Contains(at.Starting, id), w.evidence.Node(id).Starting:
+		case slices.Contains(state.Starting, id), s.evidence.Node(id).Starting:
 			starting++
-		case w.evidence.Node(id).NoStore:
-			barred++
+		case s.evidence.Node(id).NoStore:
+			withoutMetadata++
 		default:
 			ready++
 		}
 	}
-	gone := writer >= 0 && !s.has(writer) // the sequencer; one that left the cluster long ago was replaced
-	apart := s.has(leader) && s.has(writer) && !w.reaches(leader, writer)
-	stays := dead == 0 || !s.elects || at.PlacementFrozen || !s.replaces // nobody replaces replicas, and the log stays where it is
+	// a sequencer that is no longer registered has already been replaced
+	sequencerDown := sequencer >= 0 && !c.contains(sequencer)
+	sequencerUnreachable := c.contains(leader) && c.contains(sequencer) && !s.canConnect(leader, sequencer)
+	// no replica is replaced, so the log is not reconfigured
+	replicasStay := dead == 0 || !c.hasController || state.PlacementFrozen || !c.canPlaceReplicas
 	switch {
-	case !seals && (gone || apart): // nobody can write to the log any more, nor begin a new segment
+	// the log can be neither written nor extended with a new segment
+	case !canSeal && (sequencerDown || sequencerUnreachable):
 		return No
-	case !seals && dead > 0 && ready > 0 && w.failoverRace && s.elects && !s.replaces && !at.PlacementFrozen && !at.Frozen:
-		return min(takes, Unknown)
-	case leads == Yes && (seals || stays):
-		return takes
-	case leads == No && ready > 0 && s.elects && !at.Frozen && !s.replaces && !gone:
-		return takes // another replica leads, and the log stays where it is
-	case !seals && leads == Yes && w.mayKeepLeader(s, log):
+	case !canSeal && dead > 0 && ready > 0 && s.failoverRace && c.hasController && !c.canPlaceReplicas &&
+		!state.PlacementFrozen && !state.Frozen:
+		return min(writable, Unknown)
+	case leaderAlive == Yes && (canSeal || replicasStay):
+		return writable
+	case leaderAlive == No && ready > 0 && c.hasController && !state.Frozen && !c.canPlaceReplicas && !sequencerDown:
+		return writable // another replica takes over without reconfiguring the log
+	case !canSeal && leaderAlive == Yes && s.mayKeepLeader(c, log):
 		return Unknown
-	case !seals && leads != Unknown:
+	case !canSeal && leaderAlive != Unknown:
 		return No
-	case !s.elects || at.Frozen:
-		return min(takes, leads)
+	case !c.hasController || state.Frozen:
+		return min(writable, leaderAlive)
 	case ready > 0:
-		return takes
-	case barred > 0: // they are alive and cannot lead, and nobody replaces them
+		return writable
+	// these replicas cannot lead, and are not replaced because they are alive
+	case withoutMetadata > 0:
 		return No
-	case !at.Known || !seals:
+	case !state.Known || !canSeal:
 		return Unknown
-	case len(at.Late) > 0 && w.evidence.TrimPoint(partition.Log) > 0, starting == 0 && (at.PlacementFrozen || !s.replaces):
+	case len(state.Late) > 0 && s.evidence.TrimPoint(partition.Log) > 0, starting == 0 && (state.PlacementFrozen || !c.canPlaceReplicas):
 		return No
 	}
-	return min(takes, w.evidence.startable(partition), w.readable(s, partition))
+	return min(writable, s.evidence.canBootstrap(partition), s.logReadableIn(c, partition))
 }
 
-// mayKeepLeader reports whether a new replica may never take over, so that a log that cannot be sealed goes on. That was seen with Restate 1.8.1 behind a cut
-// link, and where records have a single copy.
-func (w *Scenario) mayKeepLeader(s *component, log *logFacts) bool {
-	return log.tail().Placement.Replication.Copies() == 1 || w.reachable != nil && len(w.withoutEnds(s)) > 0
+// mayKeepLeader reports whether a new replica may never take over leadership, so that an unsealable
+// log stays in use. This was observed with Restate 1.8.1 behind a broken link, and with logs that
+// keep a single copy of each record.
+func (s *Scenario) mayKeepLeader(c *component, log *logState) bool {
+	return log.tail().Placement.Replication.Copies() == 1 || s.reachable != nil && len(s.withoutEachBrokenEndpoint(c)) > 0
 }
 
-// readable says whether a new replica gets all records that no snapshot has. Dead nodes may have the only copies of some. On a running
-// cluster with some hundred records that stopped a partition in one of two trials. The more records there are, the surer it is.
-func (w *Scenario) readable(s *component, partition *snapshots.Partition) Tristate {
-	for _, placement := range w.evidence.unarchived(partition.ID, w.evidence.log(partition.Log)) {
-		if quorum := w.evidence.quorum(placement); quorum != nil && !w.sealable(s, -1, quorum) {
+// logReadableIn reports whether a new replica in component c can read all records that no snapshot
+// covers. Dead nodes may hold the only copies of some records. With a few hundred records, this
+// stopped a partition in one of two trials; more records make it more likely.
+func (s *Scenario) logReadableIn(c *component, partition *snapshots.Partition) Tristate {
+	for _, placement := range s.evidence.unarchivedPlacements(partition.ID, s.evidence.logState(partition.Log)) {
+		if quorum := s.evidence.quorumOf(placement); quorum != nil && !s.hasFMajorityIn(c, -1, quorum) {
 			return No
 		}
 	}
 	return Yes
 }
 
-// Storing are the members of a segment's nodeset that take its records now, for the side that they can serve best.
-func (w *Scenario) Storing(placement *snapshots.Placement) (nodes []cluster.NodeID) {
-	for i := range w.sides {
+// WritableMembers returns the members of placement's nodeset that currently accept records, in the
+// component that has the most of them.
+func (s *Scenario) Storing(placement *snapshots.Placement) (nodes []cluster.NodeID) {
+	for i := range s.components {
 		var here []cluster.NodeID
-		for _, member := range w.evidence.EffectiveNodes.Members(placement.Nodeset) {
-			if member.Class == cluster.Active && member.State.AcceptsWrites(w.evidence.release) && w.stores(&w.sides[i], -1, member) {
+		for _, member := range s.evidence.EffectiveNodes.Members(placement.Nodeset) {
+			if member.Class == cluster.Active && member.State.AcceptsWrites(s.evidence.release) &&
+				s.logServerResponds(&s.components[i], -1, member) {
 				here = append(here, member.Node)
 			}
 		}

@@ -7,22 +7,24 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// parted reports whether two nodes run, and one of them cannot connect to the other. unknown adds the ways that nobody tried, if others failed there.
-func (e *Evidence) parted(i, j int, unknown bool) bool {
+// isLinkBroken reports whether nodes i and j are both running and not flaky, and one cannot connect
+// to the other. With includeUnknown, a link in an unknown state counts as broken.
+func (e *Evidence) isLinkBroken(i, j int, includeUnknown bool) bool {
 	if i == j || e.NodeStates[i].Runs != Yes || e.NodeStates[j].Runs != Yes || e.NodeStates[i].Flaky || e.NodeStates[j].Flaky {
 		return false
 	}
-	way := min(e.connectivity[i][j], e.connectivity[j][i])
-	return way == No || unknown && way == Unknown
+	connectivity := min(e.connectivity[i][j], e.connectivity[j][i])
+	return connectivity == No || includeUnknown && connectivity == Unknown
 }
 
-// Groups are the nodes that run, parted by cuts of the network. The largest group comes first. Without a cut there is one.
+// ConnectedGroups returns the running nodes, grouped by the network partitions between them,
+// largest group first. Without a network partition there is one group.
 func (e *Evidence) Groups() (groups [][]cluster.NodeID) {
 	runs := make([]bool, len(e.links))
 	for i := range runs {
 		runs[i] = e.NodeStates[i].Runs == Yes
 	}
-	for _, in := range components(runs, func(i, j int) bool { return e.connectivity[i][j] != No || e.connectivity[j][i] != No }) {
+	for _, in := range connectedComponents(runs, func(i, j int) bool { return e.connectivity[i][j] != No || e.connectivity[j][i] != No }) {
 		var group []cluster.NodeID
 		for i := range in {
 			if in[i] {
@@ -35,26 +37,26 @@ func (e *Evidence) Groups() (groups [][]cluster.NodeID) {
 	return groups
 }
 
-// Misses are the nodes that run, and that cannot connect to one that runs as well, or the other way round. It is empty for a node if the other ends of these
-// cuts miss more nodes: the fault is there.
-func (e *Evidence) Misses(id cluster.NodeID) (missed []cluster.NodeID) {
-	count := func(i int) (missed int) {
+// UnreachablePeers returns the running nodes that have a broken link to or from the running node
+// id. Peers with more broken links than id are omitted, because the fault is attributed to them.
+func (e *Evidence) Misses(id cluster.NodeID) (peers []cluster.NodeID) {
+	count := func(i int) (peers int) {
 		for j := range e.links {
-			if e.parted(i, j, e.heardOnly[i]) {
-				missed++
+			if e.isLinkBroken(i, j, e.aliveByGossipOnly[i]) {
+				peers++
 			}
 		}
-		return missed
+		return peers
 	}
-	i := e.at(id)
+	i := e.nodeIndex(id)
 	if i < 0 || i >= len(e.links) {
 		return nil
 	}
 	own := count(i)
 	for j := range e.links {
-		if e.parted(i, j, false) && own >= count(j) {
-			missed = append(missed, e.NodeStates[j].ID)
+		if e.isLinkBroken(i, j, false) && own >= count(j) {
+			peers = append(peers, e.NodeStates[j].ID)
 		}
 	}
-	return missed
+	return peers
 }

@@ -7,250 +7,281 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A Scenario is one cluster that agrees with the evidence. In it, everything is known about who runs and who reaches whom.
+// A Scenario is one state of the cluster that fits the evidence, in which every node is either up
+// or down and every link either works or is broken.
 type Scenario struct {
-	evidence    *Evidence
-	runs, votes []bool
-	// reachable says whether one node can connect to another; nil where all can.
+	evidence        *Evidence
+	running, voting []bool
+	// reachable[i][j] is whether node i can connect to node j. It is nil if all links work.
 	reachable [][]bool
-	// gossipOnly says whether two nodes take each other for alive though neither can connect to the other: small messages pass.
+	// gossipOnly[i][j] is true if nodes i and j consider each other alive although neither can
+	// connect to the other, because only small messages get through.
 	gossipOnly [][]bool
-	sides      []component
-	// unmodified is true if no node and no leader was changed: what nodes said of their partitions holds.
-	unmodified           bool
-	metadataUnresponsive bool // the metadata store did not answer, though enough of its members run
-	inferredVoters       int  // members of the metadata store that must live, since it answered, and that the nodes take for dead
-	// failoverRace is true if several nodes stopped at once. The cluster controller notices one after the other, and may give partitions new replicas while it takes
-	// enough workers for alive. Measured with Restate 1.8.1: two trials of one cluster stopped different partitions.
+	components []component
+	// unmodified is true if no simulated failure or repair has changed nodes or leaders, so that
+	// the reported partition states still apply.
+	unmodified bool
+	// the metadata store did not respond although a quorum of its members runs
+	metadataUnresponsive bool
+	// inferredVoters counts the metadata servers that peers consider dead but that must be running,
+	// because the metadata store responded.
+	inferredVoters int
+	// failoverRace is set when several nodes fail together and the outcome depends on the order of
+	// detection. All failures together leave too few workers for a new replica set, but the cluster
+	// controller may reassign replicas after detecting only the first. Observed on Restate 1.8.1:
+	// two runs of the same failure left different partitions unavailable.
 	failoverRace bool
 	repair       Repair
 }
 
-// A component is a set of nodes that take each other for alive, be it through others. Without a cut there is one.
+// A component is a set of running nodes that consider each other alive, directly or through others.
+// Without a network partition there is one component.
 type component struct {
-	in       []bool
-	votes    int         // for one member of the metadata store
-	majority Tristate    // they can change metadata
-	elects   bool        // some node chooses leaders and replicas
-	serves   bool        // some node accepts requests
-	places   Tristate    // a new log segment finds enough log servers
-	replaces bool        // a new replica set finds enough workers
-	rest     []component // see withoutEnds
+	members          []bool
+	voters           int         // most votes that one metadata server can collect
+	metadataQuorum   Tristate    // whether the component can commit metadata changes
+	hasController    bool        // an admin node can elect leaders and assign replicas
+	hasIngress       bool        // some node accepts client requests
+	canPlaceSegment  Tristate    // there are enough log servers for a new segment
+	canPlaceReplicas bool        // there are enough workers for a new replica set
+	withoutEndpoints []component // cached result of withoutEachBrokenEndpoint
 }
 
-// hear finds nodes that see each other alive, though no way leads from one side to the other: large messages are lost, and small ones pass.
-func (w *Scenario) hear() (found bool) {
-	w.gossipOnly = make([][]bool, len(w.reachable))
-	for i := range w.reachable {
-		w.gossipOnly[i] = make([]bool, len(w.reachable))
-		for j := range w.reachable {
-			firm := w.runs[i] && w.runs[j] && !w.evidence.NodeStates[i].Flaky && !w.evidence.NodeStates[j].Flaky
-			alive := w.evidence.links[i][j].seen == Yes && w.evidence.links[j][i].seen != No || w.evidence.links[j][i].seen == Yes && w.evidence.links[i][j].seen != No
-			if firm && alive && !slices.ContainsFunc(w.sides, func(s component) bool { return s.in[i] && s.in[j] }) {
-				w.gossipOnly[i][j], found = true, true
+// markGossipOnlyLinks marks the pairs of nodes that consider each other alive although they are in
+// different components, as happens if the network drops only large messages. It reports whether
+// there is such a pair.
+func (s *Scenario) markGossipOnlyLinks() (found bool) {
+	s.gossipOnly = make([][]bool, len(s.reachable))
+	for i := range s.reachable {
+		s.gossipOnly[i] = make([]bool, len(s.reachable))
+		for j := range s.reachable {
+			bothStable := s.running[i] && s.running[j] && !s.evidence.NodeStates[i].Flaky && !s.evidence.NodeStates[j].Flaky
+			alive := s.evidence.links[i][j].considersAlive == Yes && s.evidence.links[j][i].considersAlive != No ||
+				s.evidence.links[j][i].considersAlive == Yes && s.evidence.links[i][j].considersAlive != No
+			if bothStable && alive && !slices.ContainsFunc(s.components, func(c component) bool { return c.members[i] && c.members[j] }) {
+				s.gossipOnly[i][j], found = true, true
 			}
 		}
 	}
 	return found
 }
 
-// Without is the same world after some nodes stopped.
-func (w *Scenario) Without(ids ...cluster.NodeID) *Scenario {
-	next := *w
-	next.runs = slices.Clone(w.runs)
-	running := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return w.evidence.at(id) < 0 || !w.runs[w.evidence.at(id)] })
+// without returns a copy of the scenario in which the given nodes have failed.
+func (s *Scenario) without(ids ...cluster.NodeID) *Scenario {
+	next := *s
+	next.running = slices.Clone(s.running)
+	running := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool {
+		return s.evidence.nodeIndex(id) < 0 || !s.running[s.evidence.nodeIndex(id)]
+	})
 	for _, id := range ids {
-		if i := w.evidence.at(id); i >= 0 {
-			next.runs[i], next.unmodified = false, false
-			if w.votes[i] { // it may be one of these
+		if i := s.evidence.nodeIndex(id); i >= 0 {
+			next.running[i], next.unmodified = false, false
+			if s.voting[i] { // the failed node may be one of the inferred voters
 				next.inferredVoters = max(next.inferredVoters-1, 0)
 			}
 		}
 	}
-	next.split()
-	if len(running) > 1 && !next.replaces() && w.replaces() {
-		next.failoverRace = len(running) > mostOrdered || slices.ContainsFunc(running, func(id cluster.NodeID) bool { return w.Without(id).replaces() })
+	next.computeComponents()
+	if len(running) > 1 && !next.anyComponentCanPlaceReplicas() && s.anyComponentCanPlaceReplicas() {
+		next.failoverRace = len(running) > maxFailureOrderings ||
+			slices.ContainsFunc(running, func(id cluster.NodeID) bool { return s.without(id).anyComponentCanPlaceReplicas() })
 	}
 	return &next
 }
 
-// mostOrdered bounds of how many nodes each is tried as the one whose death is noticed first.
-const mostOrdered = 8
+// maxFailureOrderings is the largest number of simultaneous failures for which each node is tried
+// as the first one detected. Beyond it, a failover race is assumed.
+const maxFailureOrderings = 8
 
-func (w *Scenario) replaces() bool {
-	return slices.ContainsFunc(w.sides, func(s component) bool { return s.replaces })
+func (s *Scenario) anyComponentCanPlaceReplicas() bool {
+	return slices.ContainsFunc(s.components, func(c component) bool { return c.canPlaceReplicas })
 }
 
-// reaches reports whether a node can connect to another one.
-func (w *Scenario) reaches(from, to int) bool { return w.reachable == nil || w.reachable[from][to] }
+// canConnect reports whether the node at index from can connect to the node at index to.
+func (s *Scenario) canConnect(from, to int) bool { return s.reachable == nil || s.reachable[from][to] }
 
-// mutuallyAlive reports whether two nodes take each other for alive by themselves.
-func (w *Scenario) mutuallyAlive(a, b int) bool {
-	return w.reachable == nil ||
-		w.evidence.links[a][b].seen != No && w.evidence.links[b][a].seen != No && (w.reachable[a][b] || w.reachable[b][a] || w.gossipOnly != nil && w.gossipOnly[a][b])
+// mutuallyAlive reports whether the nodes at indexes a and b consider each other alive without
+// relying on gossip through a third node.
+func (s *Scenario) mutuallyAlive(a, b int) bool {
+	return s.reachable == nil ||
+		s.evidence.links[a][b].considersAlive != No && s.evidence.links[b][a].considersAlive != No &&
+			(s.reachable[a][b] || s.reachable[b][a] || s.gossipOnly != nil && s.gossipOnly[a][b])
 }
 
-// split finds the sides.
-func (w *Scenario) split() {
-	w.sides = nil
-	if w.reachable == nil {
-		w.sides = []component{w.judge(w.runs)}
+// computeComponents divides the running nodes into components.
+func (s *Scenario) computeComponents() {
+	s.components = nil
+	if s.reachable == nil {
+		s.components = []component{s.newComponent(s.running)}
 		return
 	}
-	for _, in := range components(w.runs, w.mutuallyAlive) {
-		w.sides = append(w.sides, w.judge(in))
+	for _, nodeMask := range connectedComponents(s.running, s.mutuallyAlive) {
+		s.components = append(s.components, s.newComponent(nodeMask))
 	}
 }
 
-// judge says what some nodes can do together.
-func (w *Scenario) judge(in []bool) component {
-	s := component{in: in, votes: w.count(in)}
-	s.majority = w.majority(&s)
-	s.elects = w.some(in, cluster.RoleAdmin)
-	all := slices.Repeat([]bool{true}, len(in))
-	s.serves = w.some(in, cluster.RoleHTTPIngress) || !w.some(all, cluster.RoleHTTPIngress) || !w.evidence.release.AtLeast(1, 5, 0)
-	s.places = w.placeable(in)
-	workers := w.candidates(in, w.evidence.EffectiveNodes.TakesPartitions(), -1)
-	s.replaces = w.repair.PartitionReplication || len(workers) > 0
-	if !w.repair.PartitionReplication && w.evidence.Snapshot.Partitions != nil && w.evidence.Snapshot.Partitions.Replication.Copies() > 0 {
-		s.replaces = cluster.SelectReplicas(workers, w.evidence.Snapshot.Partitions.Replication).Possible()
+// newComponent computes the capabilities of the component that consists of the nodes in nodeMask.
+func (s *Scenario) newComponent(nodeMask []bool) component {
+	c := component{members: nodeMask, voters: s.countVoters(nodeMask)}
+	c.metadataQuorum = s.hasMetadataQuorumIn(&c)
+	c.hasController = s.anyHasRole(nodeMask, cluster.RoleAdmin)
+	all := slices.Repeat([]bool{true}, len(nodeMask))
+	c.hasIngress = s.anyHasRole(nodeMask, cluster.RoleHTTPIngress) || !s.anyHasRole(all, cluster.RoleHTTPIngress) ||
+		!s.evidence.release.AtLeast(1, 5, 0)
+	c.canPlaceSegment = s.canSelectNodeset(nodeMask)
+	workers := s.placementCandidates(nodeMask, s.evidence.EffectiveNodes.TakesPartitions(), -1)
+	c.canPlaceReplicas = s.repair.PartitionReplication || len(workers) > 0
+	if !s.repair.PartitionReplication && s.evidence.Snapshot.Partitions != nil && s.evidence.Snapshot.Partitions.Replication.Copies() > 0 {
+		c.canPlaceReplicas = cluster.SelectReplicas(workers, s.evidence.Snapshot.Partitions.Replication).Possible()
 	}
-	return s
+	return c
 }
 
-// mostEnds bounds how many nodes of a side may miss another one. Behind more cuts, nobody can tell where leaders move to.
-const mostEnds = 8
+// maxBrokenLinkEndpoints limits how many nodes of a component may have a broken link. With more,
+// the model does not predict where leaders move.
+const maxBrokenLinkEndpoints = 8
 
-// withoutEnds is what is left of a side without each of the nodes that cannot connect to another one, or that another one cannot connect to.
-func (w *Scenario) withoutEnds(s *component) []component {
-	if s.rest != nil {
-		return s.rest
+// withoutEachBrokenEndpoint returns, for each node of c that has a broken link within c, the
+// component that remains without that node. It stops after maxBrokenLinkEndpoints+1 results.
+func (s *Scenario) withoutEachBrokenEndpoint(c *component) []component {
+	if c.withoutEndpoints != nil {
+		return c.withoutEndpoints
 	}
-	cut := func(a int) bool {
-		for b := range s.in {
-			if s.in[a] && s.in[b] && !(w.reachable[a][b] && w.reachable[b][a]) {
+	hasBrokenLink := func(a int) bool {
+		for b := range c.members {
+			if c.members[a] && c.members[b] && !(s.reachable[a][b] && s.reachable[b][a]) {
 				return true
 			}
 		}
 		return false
 	}
-	s.rest = []component{}
-	for end := range s.in {
-		if cut(end) && len(s.rest) <= mostEnds {
-			in := slices.Clone(s.in)
-			in[end] = false
-			s.rest = append(s.rest, w.judge(in))
+	c.withoutEndpoints = []component{}
+	for end := range c.members {
+		if hasBrokenLink(end) && len(c.withoutEndpoints) <= maxBrokenLinkEndpoints {
+			nodeMask := slices.Clone(c.members)
+			nodeMask[end] = false
+			c.withoutEndpoints = append(c.withoutEndpoints, s.newComponent(nodeMask))
 		}
 	}
-	return s.rest
+	return c.withoutEndpoints
 }
 
-func (w *Scenario) some(in []bool, role cluster.Role) bool {
-	for i := range in {
-		if in[i] && w.evidence.NodeStates[i].Has(role) {
+func (s *Scenario) anyHasRole(nodeMask []bool, role cluster.Role) bool {
+	for i := range nodeMask {
+		if nodeMask[i] && s.evidence.NodeStates[i].Has(role) {
 			return true
 		}
 	}
 	return false
 }
 
-// candidates are the wanted nodes of a side that a node can connect to. Nobody in particular connects from -1.
-func (w *Scenario) candidates(in []bool, want func(*snapshots.Node) bool, from int) (members []cluster.Member) {
-	for i := range in {
-		if in[i] && want(w.evidence.NodeStates[i].Node) && (from < 0 || w.reaches(from, i)) {
-			members = append(members, w.evidence.EffectiveNodes.Member(w.evidence.NodeStates[i].ID))
+// placementCandidates returns the nodes in nodeMask that satisfy want and that the node at index
+// from can connect to. A from of -1 skips the connectivity check.
+func (s *Scenario) placementCandidates(nodeMask []bool, want func(*snapshots.Node) bool, from int) (members []cluster.Member) {
+	for i := range nodeMask {
+		if nodeMask[i] && want(s.evidence.NodeStates[i].Node) && (from < 0 || s.canConnect(from, i)) {
+			members = append(members, s.evidence.EffectiveNodes.Member(s.evidence.NodeStates[i].ID))
 		}
 	}
 	return members
 }
 
-// placeable says whether some node of a side reaches enough log servers for a new segment.
-func (w *Scenario) placeable(in []bool) Tristate {
-	if w.repair.LogReplication {
+// canSelectNodeset reports whether some node in nodeMask can reach enough log servers for a new
+// segment.
+func (s *Scenario) canSelectNodeset(nodeMask []bool) Tristate {
+	if s.repair.LogReplication {
 		return Yes
 	}
-	if w.evidence.Snapshot.Logs == nil || w.evidence.Snapshot.Logs.DefaultProvider == nil { // only the store has it
+	// cached metadata does not include the default provider
+	if s.evidence.Snapshot.Logs == nil || s.evidence.Snapshot.Logs.DefaultProvider == nil {
 		return Unknown
 	}
-	provider := w.evidence.Snapshot.Logs.DefaultProvider
+	provider := s.evidence.Snapshot.Logs.DefaultProvider
 	if provider.Kind != snapshots.Replicated {
 		return Yes
 	}
 	possible := func(from int) bool {
-		servers := w.candidates(in, (*snapshots.Node).IsNodesetCandidate, from)
+		servers := s.placementCandidates(nodeMask, (*snapshots.Node).IsNodesetCandidate, from)
 		return cluster.SelectNodeset(servers, provider.Replication, int(provider.TargetNodesetSize)).Possible()
 	}
-	if w.reachable == nil {
-		return answer(possible(-1))
+	if s.reachable == nil {
+		return tristateOf(possible(-1))
 	}
-	for from := range in {
-		if in[from] && possible(from) {
+	for from := range nodeMask {
+		if nodeMask[from] && possible(from) {
 			return Yes
 		}
 	}
 	return No
 }
 
-// has reports whether a node is on this side. It may have the index -1.
-func (s *component) has(node int) bool { return node >= 0 && s.in[node] }
+// contains reports whether the node at the given index belongs to the component. It returns false
+// for the index -1.
+func (c *component) contains(node int) bool { return node >= 0 && c.members[node] }
 
-// A Repair is what is put right in a question.
+// A Repair lists the faults to assume fixed in a simulation. The zero value fixes nothing.
 type Repair struct {
-	// Nodes run again, with their data and their place in the cluster, and reach all others. They may be dead, emptied, draining, removed or unknown.
+	// Nodes are assumed to run again, with their data and cluster membership, and to reach all
+	// peers. They may currently be dead, wiped, draining, removed or unregistered.
 	Nodes []cluster.NodeID
-	// Logs get a new segment, and need not wait for their next attempt.
+	// Logs are assumed to get a new segment, which ends their sequencer's backoff.
 	Logs []cluster.LogID
-	// Majority says that the metadata store has one.
+	// MetadataQuorum assumes that the metadata store has a quorum.
 	Majority bool
-	// LogReplication and PartitionReplication say that the nodes can hold what is configured.
+	// LogReplication and PartitionReplication assume that there are enough nodes for the configured
+	// replication of logs and of partitions.
 	LogReplication, PartitionReplication bool
-	// Unfrozen partitions get new leaders and new copies again.
+	// Unfrozen lists the partitions whose leadership and placement freezes are assumed to be
+	// lifted.
 	Unfrozen []cluster.PartitionID
 }
 
-// count counts the members of the metadata store that one of them on this side can work with. The store does not ask who is taken for alive.
-func (w *Scenario) count(in []bool) (most int) {
-	for i := range in {
-		if !in[i] || !w.votes[i] && w.reachable != nil {
+// countVoters returns the most votes that one metadata server in nodeMask can collect. Raft uses
+// direct connections and ignores the verdicts of the failure detector.
+func (s *Scenario) countVoters(nodeMask []bool) (maxVoters int) {
+	for i := range nodeMask {
+		if !nodeMask[i] || !s.voting[i] && s.reachable != nil {
 			continue
 		}
 		votes := 0
-		for j := range in {
-			if w.runs[j] && w.votes[j] && (i == j || w.reaches(i, j) && w.reaches(j, i) || in[j] && w.mutuallyAlive(i, j)) {
+		for j := range nodeMask {
+			if s.running[j] && s.voting[j] && (i == j || s.canConnect(i, j) && s.canConnect(j, i) || nodeMask[j] && s.mutuallyAlive(i, j)) {
 				votes++
 			}
 		}
-		most = max(most, votes)
-		if w.reachable == nil { // it is the same for all
+		maxVoters = max(maxVoters, votes)
+		if s.reachable == nil { // in a fully connected cluster, all servers get the same count
 			break
 		}
 	}
-	return most + w.inferredVoters
+	return maxVoters + s.inferredVoters
 }
 
-// majority says whether a side can change metadata. Nodes whose entry cannot be read may be members as well.
-func (w *Scenario) majority(s *component) Tristate {
-	entries, listed := w.evidence.EffectiveNodes.Unreadable()
+// hasMetadataQuorumIn reports whether component c can commit metadata changes. Nodes whose
+// configuration entry is unreadable may be voters too; the result is Unknown if that matters.
+func (s *Scenario) hasMetadataQuorumIn(c *component) Tristate {
+	entries, listed := s.evidence.EffectiveNodes.Unreadable()
 	living := 0
 	for _, id := range entries {
-		if s.has(w.evidence.at(id)) {
+		if c.contains(s.evidence.nodeIndex(id)) {
 			living++
 		}
 	}
-	surely := s.votes > (len(w.evidence.members)+len(entries))/2
+	quorumOfAll := c.voters > (len(s.evidence.metadataMembers)+len(entries))/2
 	switch {
-	case w.repair.Majority:
+	case s.repair.Majority:
 		return Yes
-	case w.metadataUnresponsive:
+	case s.metadataUnresponsive:
 		return No
-	case !listed || surely != (s.votes+living > (len(w.evidence.members)+living)/2):
+	case !listed || quorumOfAll != (c.voters+living > (len(s.evidence.metadataMembers)+living)/2):
 		return Unknown
-	case len(w.evidence.members) == 0: // the metadata may be elsewhere, such as in etcd
-		return answer(!slices.ContainsFunc(w.evidence.NodeStates, func(n Node) bool { return n.Has(cluster.RoleMetadataServer) }))
+	// the metadata may be in an external store such as etcd
+	case len(s.evidence.metadataMembers) == 0:
+		return tristateOf(!slices.ContainsFunc(s.evidence.NodeStates, func(n Node) bool { return n.Has(cluster.RoleMetadataServer) }))
 	}
-	return answer(surely)
+	return tristateOf(quorumOfAll)
 }
 
 // Evidence returns the evidence that the scenario is based on. After a repair or the removal of
 // nodes, it is a modified copy of the captured evidence.
-func (w *Scenario) Evidence() *Evidence { return w.evidence }
+func (s *Scenario) Evidence() *Evidence { return s.evidence }

@@ -8,205 +8,223 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// Scenarios are the clusters that agree with the evidence. There is at least one.
+// Scenarios is a non-empty list of scenarios that fit the same evidence, the pessimistic one first.
 type Scenarios []*Scenario
 
-// Scenarios returns the two extremes: silent nodes are dead and doubtful links cut, or all of these work. What holds in both holds in all between them: that was
-// tried with every world of 99 measured clusters. If nothing is in doubt, there is one world.
+// Scenarios returns the pessimistic scenario, in which unresponsive nodes are down and uncertain
+// links are broken, and the optimistic one, in which all of them work. If nothing is uncertain, it
+// returns one scenario. A result that holds in both is assumed to hold in all scenarios between
+// them, which was checked exhaustively for 99 measured clusters.
 func (e *Evidence) Scenarios() Scenarios {
-	doubt := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.Runs == Unknown || n.Votes == Unknown }) ||
-		slices.ContainsFunc(e.connectivity, func(ways []Tristate) bool { return slices.Contains(ways, Unknown) })
-	worst := e.world(Yes)
-	if !doubt {
-		return Scenarios{worst}
+	uncertain := slices.ContainsFunc(e.NodeStates, func(n Node) bool { return n.Runs == Unknown || n.Votes == Unknown }) ||
+		slices.ContainsFunc(e.connectivity, func(outgoing []Tristate) bool { return slices.Contains(outgoing, Unknown) })
+	pessimistic := e.newScenario(Yes)
+	if !uncertain {
+		return Scenarios{pessimistic}
 	}
-	return Scenarios{worst, e.world(Unknown)}
+	return Scenarios{pessimistic, e.newScenario(Unknown)}
 }
 
-// world is the one in which nodes run, and ways lead somewhere, if that is at least this sure.
-func (e *Evidence) world(sure Tristate) *Scenario {
-	w := &Scenario{evidence: e, runs: make([]bool, len(e.NodeStates)), votes: make([]bool, len(e.NodeStates)), unmodified: true}
+// newScenario builds the scenario in which a node runs, and a link works, if its Tristate is at
+// least threshold: Yes gives the pessimistic scenario and Unknown the optimistic one.
+func (e *Evidence) newScenario(threshold Tristate) *Scenario {
+	s := &Scenario{evidence: e, running: make([]bool, len(e.NodeStates)), voting: make([]bool, len(e.NodeStates)), unmodified: true}
 	for i := range e.NodeStates {
 		node := &e.NodeStates[i]
-		w.runs[i], w.votes[i] = node.Runs >= sure && !node.CrashLooping, node.Votes >= sure
+		s.running[i], s.voting[i] = node.Runs >= threshold && !node.CrashLooping, node.Votes >= threshold
 	}
-	whole := true
-	w.reachable = make([][]bool, len(e.connectivity))
+	fullyConnected := true
+	s.reachable = make([][]bool, len(e.connectivity))
 	for i := range e.connectivity {
-		w.reachable[i] = make([]bool, len(e.connectivity))
+		s.reachable[i] = make([]bool, len(e.connectivity))
 		for j := range e.connectivity {
-			w.reachable[i][j] = e.connectivity[i][j] >= sure
-			whole = whole && w.reachable[i][j] && e.links[i][j].seen != No
+			s.reachable[i][j] = e.connectivity[i][j] >= threshold
+			fullyConnected = fullyConnected && s.reachable[i][j] && e.links[i][j].considersAlive != No
 		}
 	}
-	if whole {
-		w.reachable = nil
+	if fullyConnected {
+		s.reachable = nil
 	}
-	w.split()
-	if w.reachable != nil && w.hear() {
-		w.split()
+	s.computeComponents()
+	if s.reachable != nil && s.markGossipOnlyLinks() {
+		s.computeComponents()
 	}
-	w.ask()
-	return w
+	s.reconcileWithMetadataStore()
+	return s
 }
 
-// ask holds the captured world against what the metadata store did when it was asked for its documents. If it answered, more of its members live than
-// nodes see. If it did not although enough of them live, something else is wrong with it; but behind a cut, others may have been asked than those.
-func (w *Scenario) ask() {
-	for i := range w.sides {
-		if w.evidence.Snapshot.Manifest.MetadataStoreUnresponsive() && w.reachable == nil && w.sides[i].majority == Yes {
-			w.metadataUnresponsive = true
+// reconcileWithMetadataStore corrects the scenario by how the metadata store behaved during the
+// capture. If the store responded, it has a quorum even if gossip shows too few members. If it did
+// not respond although a quorum runs, it is marked unresponsive, except during a network partition,
+// where the request may have gone to the minority.
+func (s *Scenario) reconcileWithMetadataStore() {
+	for i := range s.components {
+		if s.evidence.Snapshot.Manifest.MetadataStoreUnresponsive() && s.reachable == nil && s.components[i].metadataQuorum == Yes {
+			s.metadataUnresponsive = true
 		}
 	}
-	if w.evidence.Snapshot.Manifest.StoreAnswered() && w.HasMetadataQuorum() != Yes {
+	if s.evidence.Snapshot.Manifest.StoreAnswered() && s.HasMetadataQuorum() != Yes {
 		votes := 0
-		for i := range w.sides {
-			votes = max(votes, w.sides[i].votes)
+		for i := range s.components {
+			votes = max(votes, s.components[i].voters)
 		}
-		w.inferredVoters = max(cluster.Majority(len(w.evidence.members))-votes, 0)
+		s.inferredVoters = max(cluster.Majority(len(s.evidence.metadataMembers))-votes, 0)
 	}
-	if w.metadataUnresponsive || w.inferredVoters > 0 {
-		w.split()
+	if s.metadataUnresponsive || s.inferredVoters > 0 {
+		s.computeComponents()
 	}
 }
 
-// Unanimous is the answer that all worlds give; Unknown if they give different ones.
-func (ws Scenarios) Unanimous(ask func(*Scenario) Tristate) Tristate {
-	first := ask(ws[0])
-	for _, w := range ws[1:] {
-		if ask(w) != first {
+// Unanimous returns the result of query if it is the same in all scenarios, and otherwise Unknown.
+func (ss Scenarios) Unanimous(query func(*Scenario) Tristate) Tristate {
+	first := query(ss[0])
+	for _, s := range ss[1:] {
+		if query(s) != first {
 			return Unknown
 		}
 	}
 	return first
 }
 
-// Worst is the worst answer that a world gives.
-func (ws Scenarios) Worst(ask func(*Scenario) Tristate) Tristate {
+// Worst returns the lowest result of query over all scenarios.
+func (ss Scenarios) Worst(query func(*Scenario) Tristate) Tristate {
 	worst := Yes
-	for _, w := range ws {
-		worst = min(worst, ask(w))
+	for _, s := range ss {
+		worst = min(worst, query(s))
 	}
 	return worst
 }
 
-// Without are the same worlds after some nodes stopped.
-func (ws Scenarios) Without(ids ...cluster.NodeID) Scenarios {
+// Without returns the scenarios that result if the given nodes fail at the same time. The receiver
+// is not modified.
+func (ss Scenarios) Without(ids ...cluster.NodeID) Scenarios {
 	if len(ids) == 0 {
-		return ws
+		return ss
 	}
-	next := make(Scenarios, len(ws))
-	for i, w := range ws {
-		next[i] = w.Without(ids...)
-	}
-	return next
-}
-
-// Removing are the same worlds after some nodes have left the cluster and its metadata store.
-func (ws Scenarios) Removing(ids ...cluster.NodeID) Scenarios {
-	next := make(Scenarios, len(ws))
-	for i, w := range ws {
-		facts, rest := *w.evidence, *w
-		facts.members = slices.DeleteFunc(slices.Clone(w.evidence.members), func(id cluster.NodeID) bool { return slices.Contains(ids, id) })
-		rest.evidence = &facts
-		next[i] = rest.Without(ids...)
+	next := make(Scenarios, len(ss))
+	for i, s := range ss {
+		next[i] = s.without(ids...)
 	}
 	return next
 }
 
-// HasNetworkPartition reports whether some nodes that run do not take each other for alive.
-func (ws Scenarios) HasNetworkPartition() bool {
-	return slices.ContainsFunc(ws, func(w *Scenario) bool { return len(w.sides) > 1 })
+// AfterRemoval returns the scenarios that result if the given nodes are removed from the cluster
+// and from the membership of its metadata store.
+func (ss Scenarios) Removing(ids ...cluster.NodeID) Scenarios {
+	next := make(Scenarios, len(ss))
+	for i, s := range ss {
+		evidence, rest := *s.evidence, *s
+		evidence.metadataMembers = slices.DeleteFunc(slices.Clone(s.evidence.metadataMembers), func(id cluster.NodeID) bool {
+			return slices.Contains(ids, id)
+		})
+		rest.evidence = &evidence
+		next[i] = rest.without(ids...)
+	}
+	return next
 }
 
-// anywhere is the answer of the side that gives the best one: leaders and sequencers move there.
-func (w *Scenario) anywhere(ask func(*component) Tristate) Tristate {
+// HasNetworkPartition reports whether the running nodes form more than one component in some
+// scenario.
+func (ss Scenarios) HasNetworkPartition() bool {
+	return slices.ContainsFunc(ss, func(s *Scenario) bool { return len(s.components) > 1 })
+}
+
+// bestComponentResult returns the highest result of query over all components, because leaders and
+// sequencers move to the component in which they can work.
+func (s *Scenario) bestComponentResult(query func(*component) Tristate) Tristate {
 	best := No
-	for i := range w.sides {
-		best = max(best, ask(&w.sides[i]))
+	for i := range s.components {
+		best = max(best, query(&s.components[i]))
 	}
 	return best
 }
 
-// HasMetadataQuorum says whether the metadata of the cluster can be changed.
-func (w *Scenario) HasMetadataQuorum() Tristate {
-	return w.anywhere(func(s *component) Tristate { return s.majority })
+// HasMetadataQuorum reports whether some component can commit metadata changes.
+func (s *Scenario) HasMetadataQuorum() Tristate {
+	return s.bestComponentResult(func(c *component) Tristate { return c.metadataQuorum })
 }
 
-// CanPlaceSegment says whether a new log segment finds enough log servers.
-func (w *Scenario) CanPlaceSegment() Tristate {
-	return w.anywhere(func(s *component) Tristate { return s.places })
+// CanPlaceSegment reports whether some component has enough log servers for a new log segment.
+func (s *Scenario) CanPlaceSegment() Tristate {
+	return s.bestComponentResult(func(c *component) Tristate { return c.canPlaceSegment })
 }
 
-// CanPlaceReplicas says whether a new replica set finds enough workers.
-func (w *Scenario) CanPlaceReplicas() Tristate { return answer(w.replaces()) }
+// CanPlaceReplicas reports whether some component has enough workers for a new replica set.
+func (s *Scenario) CanPlaceReplicas() Tristate { return tristateOf(s.anyComponentCanPlaceReplicas()) }
 
-// HasIngress says whether some node accepts requests.
-func (w *Scenario) HasIngress() Tristate {
-	return w.anywhere(func(s *component) Tristate { return answer(s.serves) })
+// HasIngress reports whether some node accepts client requests.
+func (s *Scenario) HasIngress() Tristate {
+	return s.bestComponentResult(func(c *component) Tristate { return tristateOf(c.hasIngress) })
 }
 
-// LogWritable says whether a log takes records.
-func (w *Scenario) LogWritable(id cluster.LogID) Tristate {
-	log := w.evidence.log(id)
-	return w.anywhere(func(s *component) Tristate { return w.takes(s, log) })
+// LogWritable reports whether the log accepts appends in some component.
+func (s *Scenario) LogWritable(id cluster.LogID) Tristate {
+	log := s.evidence.logState(id)
+	return s.bestComponentResult(func(c *component) Tristate { return s.logWritableIn(c, log) })
 }
 
-// PartitionAvailable says whether a partition answers requests. It is unknown for one that the partition table does not have.
-func (w *Scenario) PartitionAvailable(id cluster.PartitionID) Tristate {
-	i, known := slices.BinarySearchFunc(w.evidence.EffectivePartitions, id, func(p snapshots.Partition, id cluster.PartitionID) int { return cmp.Compare(p.ID, id) })
+// PartitionAvailable reports whether the partition serves requests in some component. It returns
+// Unknown for a partition that is not in the partition table.
+func (s *Scenario) PartitionAvailable(id cluster.PartitionID) Tristate {
+	i, known := slices.BinarySearchFunc(s.evidence.EffectivePartitions, id,
+		func(p snapshots.Partition, id cluster.PartitionID) int { return cmp.Compare(p.ID, id) })
 	if !known {
 		return Unknown
 	}
-	return w.anywhere(func(s *component) Tristate {
-		found := w.partition(s, &w.evidence.EffectivePartitions[i])
-		if w.unmodified || w.reachable == nil || w.placementIndependent(s, &w.evidence.EffectivePartitions[i], found) {
+	return s.bestComponentResult(func(c *component) Tristate {
+		found := s.partitionAvailableIn(c, &s.evidence.EffectivePartitions[i])
+		if s.unmodified || s.reachable == nil || s.isPlacementIndependent(c, &s.evidence.EffectivePartitions[i], found) {
 			return found
 		}
 		return Unknown
 	})
 }
 
-// placementIndependent reports whether an answer for a changed cluster holds wherever leaders and sequencers move to. Where nodes of a side cannot connect to each other, that
-// decides: the same has to hold if all could, and without any of them.
-func (w *Scenario) placementIndependent(s *component, partition *snapshots.Partition, found Tristate) bool {
-	rest := w.withoutEnds(s)
+// isPlacementIndependent reports whether the availability result found holds wherever leaders and
+// sequencers move within component c. If c has broken links, the result must be the same with all
+// links working, and without each endpoint of a broken link.
+func (s *Scenario) isPlacementIndependent(c *component, partition *snapshots.Partition, found Tristate) bool {
+	rest := s.withoutEachBrokenEndpoint(c)
 	if len(rest) == 0 {
 		return true
 	}
-	whole := *w
-	whole.reachable = nil
-	return len(rest) <= mostEnds && whole.partition(s, partition) == found &&
-		!slices.ContainsFunc(rest, func(s component) bool { return w.partition(&s, partition) != found })
+	fullyConnected := *s
+	fullyConnected.reachable = nil
+	return len(rest) <= maxBrokenLinkEndpoints && fullyConnected.partitionAvailableIn(c, partition) == found &&
+		!slices.ContainsFunc(rest, func(c component) bool { return s.partitionAvailableIn(&c, partition) != found })
 }
 
-// HasWriteQuorum and Seals say whether the log servers of a segment that answer take its records, and whether they can seal it.
-func (w *Scenario) HasWriteQuorum(placement *snapshots.Placement) Tristate {
-	return w.enough(placement, w.writable)
+// HasWriteQuorum reports whether, in some component, the writable members of placement's nodeset
+// satisfy its replication property. It returns Unknown if placement is nil or incomplete.
+func (s *Scenario) HasWriteQuorum(placement *snapshots.Placement) Tristate {
+	return s.checkQuorum(placement, s.hasWriteQuorumIn)
 }
 
-// CanSeal is described with Writes.
-func (w *Scenario) CanSeal(placement *snapshots.Placement) Tristate {
-	return w.enough(placement, w.sealable)
+// CanSeal reports whether, in some component, the responsive members of placement's nodeset form an
+// f-majority, which sealing requires. It returns Unknown if placement is nil or incomplete.
+func (s *Scenario) CanSeal(placement *snapshots.Placement) Tristate {
+	return s.checkQuorum(placement, s.hasFMajorityIn)
 }
 
-func (w *Scenario) enough(placement *snapshots.Placement, are func(s *component, from int, quorum *quorum) bool) Tristate {
-	quorum := w.evidence.quorum(placement)
+func (s *Scenario) checkQuorum(placement *snapshots.Placement, holds func(c *component, from int, quorum *nodesetQuorum) bool) Tristate {
+	quorum := s.evidence.quorumOf(placement)
 	if quorum == nil {
 		return Unknown
 	}
-	return w.anywhere(func(s *component) Tristate { return answer(are(s, -1, quorum)) })
+	return s.bestComponentResult(func(c *component) Tristate { return tristateOf(holds(c, -1, quorum)) })
 }
 
-// Readable says whether a new replica of a partition gets all records that no snapshot has.
-func (w *Scenario) Readable(partition *snapshots.Partition) Tristate {
-	return w.anywhere(func(s *component) Tristate { return w.readable(s, partition) })
+// CanReplayLog reports whether a new replica of partition could read all records that no snapshot
+// covers.
+func (s *Scenario) Readable(partition *snapshots.Partition) Tristate {
+	return s.bestComponentResult(func(c *component) Tristate { return s.logReadableIn(c, partition) })
 }
 
-// Votes counts the members of the metadata store that can work together, and all members.
-func (w *Scenario) Votes() (alive, members int) {
-	for i := range w.sides {
-		alive = max(alive, w.sides[i].votes)
+// MetadataVoters returns the largest number of metadata servers that can work together, and the
+// total number of members.
+func (s *Scenario) Votes() (alive, members int) {
+	for i := range s.components {
+		alive = max(alive, s.components[i].voters)
 	}
-	return alive, len(w.evidence.members)
+	return alive, len(s.evidence.metadataMembers)
 }
