@@ -6,7 +6,8 @@ import (
 	"restate-lint/golden/goldentest"
 )
 
-// The reports on the captures of the repository. "go test ./golden -update" accepts them as they are.
-func TestCapturesGiveTheAcceptedReports(t *testing.T) {
+// The reports of the repository's test captures must match their goldens. "go test ./golden
+// -update" rewrites the goldens.
+func TestCaptures_MatchGoldens(t *testing.T) {
 	goldentest.Run(t, "../snapshots/testdata/captures/...")
 }

@@ -17,21 +17,25 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A Difference is what happened since a report was accepted.
+// A Difference describes how the current report of a capture differs from its golden.
 type Difference struct {
-	Accepted *Golden `json:"-"` // nil if there is none
+	Accepted *Golden `json:"-"` // nil if the capture has no golden
 	Current  *Golden `json:"-"`
 	*statediff.Difference
-	// Added are facts of which the accepted report says nothing, by entity and name, sorted: less was captured then, or an older program made it.
-	Added []string `json:"added,omitempty"`
+	// AddedFacts lists the facts that the current report has and the golden lacks, as sorted
+	// "entity: name" strings. The golden came from a less complete capture or an older version of
+	// restate-lint. Added facts do not count as changes.
+	AddedFacts []string `json:"added,omitempty"`
 
-	part Part
+	filter ChangeFilter
 }
 
-// Cluster is the key of all that happened to the cluster. Findings have their fingerprints as keys.
-const Cluster = "cluster"
+// ClusterKey is the key by which Difference.Accept refers to all changes to the cluster's state.
+// The key of a changed finding is its fingerprint.
+const ClusterKey = "cluster"
 
-// Compare says how the current report differs from the accepted one, which may be nil: then all findings are new.
+// Compare returns the differences between the accepted golden and the current report. If accepted
+// is nil, all findings are new.
 func Compare(accepted, current *Golden) *Difference {
 	before := &statediff.State{}
 	if accepted != nil {
@@ -39,27 +43,30 @@ func Compare(accepted, current *Golden) *Difference {
 	}
 	d := &Difference{Accepted: accepted, Current: current, Difference: statediff.Compare(before, current.State)}
 	for name, facts := range current.Facts {
-		for fact, value := range facts { // no golden has empty ones
-			if _, known := before.Facts[name][fact]; !known && value.Text != "" && accepted != nil && !before.Lacks(name) { // an entity that came since is an event
-				d.Added = append(d.Added, name.String()+": "+fact)
+		for fact, value := range facts { // goldens omit facts with empty values
+			// a newly created entity is reported as an event instead
+			if _, known := before.Facts[name][fact]; !known && value.Text != "" && accepted != nil && !before.Lacks(name) {
+				d.AddedFacts = append(d.AddedFacts, name.String()+": "+fact)
 			}
 		}
 	}
-	slices.SortFunc(d.Added, natural)
+	slices.SortFunc(d.AddedFacts, compareNatural)
 	return d
 }
 
-// Any reports whether the current report is not as accepted. Less that was captured is a difference as well.
-func (d *Difference) Any() bool {
+// HasChanges reports whether the current report differs from the golden, or there is no golden.
+// Data that is missing from the current capture counts as a change.
+func (d *Difference) HasChanges() bool {
 	return d.Accepted == nil || d.Headline != "" || len(d.Events)+len(d.Findings)+len(d.Unseen) > 0
 }
 
-// Summary says in a line what is different.
+// Summary returns a one-line description of the difference.
 func (d *Difference) Summary() string {
 	if d.Accepted == nil {
 		var s analyze.Summary
 		s.Add(&analyze.Result{Findings: d.Current.Findings})
-		text := "new report: " + wording.Count(s.Error, "error") + ", " + wording.Count(s.Warning, "warning") + ", " + wording.Count(s.Note, "note")
+		text := "new report: " + wording.Count(s.Error, "error") + ", " + wording.Count(s.Warning, "warning") + ", " +
+			wording.Count(s.Note, "note")
 		if s.Suppressed > 0 {
 			text += fmt.Sprintf(" (%d suppressed)", s.Suppressed)
 		}
@@ -81,22 +88,28 @@ func (d *Difference) Summary() string {
 	return text
 }
 
-// A Part is a part of a difference that can be looked at or accepted by itself.
-type Part string
+// A ChangeFilter restricts a Difference to regressions or to improvements, so that they can be
+// checked or accepted separately.
+type ChangeFilter string
 
-// The parts of a difference. The zero value stands for all of it.
+// Change filters. The zero value keeps all changes.
 const (
-	OnlyNew  Part = "new"  // findings that are new or graver, and what happened to a cluster that got worse
-	OnlyGone Part = "gone" // findings that are gone or milder
+	// new or more severe findings, and cluster events if health got worse
+	OnlyNew  ChangeFilter = "new"
+	OnlyGone ChangeFilter = "gone" // resolved or less severe findings
 )
 
-var partsOf = map[Part][]statediff.ChangeKind{OnlyNew: {statediff.New, statediff.Graver}, OnlyGone: {statediff.Gone, statediff.Milder}}
+var changeKindsByFilter = map[ChangeFilter][]statediff.ChangeKind{
+	OnlyNew:  {statediff.New, statediff.Graver},
+	OnlyGone: {statediff.Gone, statediff.Milder},
+}
 
-// Only drops all changes but those of one part.
-func (d *Difference) Only(part Part) {
-	if kinds := partsOf[part]; kinds != nil {
-		d.part = part
-		if part == OnlyGone || !d.worse() {
+// ApplyFilter removes the changes that filter does not select. An empty or unknown filter removes
+// nothing.
+func (d *Difference) ApplyFilter(filter ChangeFilter) {
+	if kinds := changeKindsByFilter[filter]; kinds != nil {
+		d.filter = filter
+		if filter == OnlyGone || !d.clusterGotWorse() {
 			d.Headline = ""
 			d.Events = []statediff.Event{}
 			d.Unseen = []string{}
@@ -105,8 +118,9 @@ func (d *Difference) Only(part Part) {
 	}
 }
 
-// worse reports whether the cluster got worse. Another cluster counts as worse, and so does one of which less was captured: it may be.
-func (d *Difference) worse() bool {
+// clusterGotWorse reports whether availability or data safety deteriorated. A different cluster, or
+// a less complete capture, also counts as worse, because deterioration cannot be ruled out.
+func (d *Difference) clusterGotWorse() bool {
 	badness := map[string]int{
 		string(health.Degraded): 1, string(health.Outage): 2,
 		string(health.AtRisk): 1, string(health.Lost): 2,
@@ -116,18 +130,23 @@ func (d *Difference) worse() bool {
 	})
 }
 
-// IsNewError reports whether a change is an error that the accepted report does not have. Who accepts it should have seen it.
+// IsNewError reports whether c is an unsuppressed error finding that is new or was less severe in
+// the golden. The commands require such a change to be accepted explicitly. It returns false if
+// there is no golden.
 func (d *Difference) IsNewError(c statediff.FindingChange) bool {
-	return d.Accepted != nil && (c.Kind == statediff.New || c.Kind == statediff.Graver) && c.Severity == lint.Error && c.Finding.Suppressed == nil
+	return d.Accepted != nil && (c.Kind == statediff.New || c.Kind == statediff.Graver) && c.Severity == lint.Error &&
+		c.Finding.Suppressed == nil
 }
 
-// Next is the accepted report with those changes that are taken over, by their keys. Without an accepted report, it is the current one.
-func (d *Difference) Next(take func(key string) bool) *Golden {
+// Accept returns a new golden: the accepted one with the changes applied for which isAccepted
+// returns true. The key is ClusterKey or a finding's fingerprint. If there is no accepted golden,
+// Accept returns the current report.
+func (d *Difference) Accept(isAccepted func(key string) bool) *Golden {
 	if d.Accepted == nil {
 		return d.Current
 	}
 	next := &Golden{d.Current.Capture, &statediff.State{Facts: d.Accepted.Facts}}
-	if happened := len(d.Events)+len(d.Unseen) > 0; happened && take(Cluster) || !happened && d.part == "" {
+	if clusterChanged := len(d.Events)+len(d.Unseen) > 0; clusterChanged && isAccepted(ClusterKey) || !clusterChanged && d.filter == "" {
 		next.Facts = d.Current.Facts
 	}
 	findings := make(map[string]lint.Finding)
@@ -135,14 +154,15 @@ func (d *Difference) Next(take func(key string) bool) *Golden {
 		findings[f.Fingerprint] = f
 	}
 	for _, f := range d.Current.Findings {
-		if accepted, ok := findings[f.Fingerprint]; ok { // the wording may be another one
+		// a reworded title is not a change, so always update it
+		if accepted, ok := findings[f.Fingerprint]; ok {
 			accepted.Title = f.Title
 			findings[f.Fingerprint] = accepted
 		}
 	}
 	for _, c := range d.Findings {
 		switch {
-		case !take(c.Fingerprint):
+		case !isAccepted(c.Fingerprint):
 		case c.Kind == statediff.Gone || c.Kind == statediff.Unseen:
 			delete(findings, c.Fingerprint)
 		default:
@@ -153,79 +173,83 @@ func (d *Difference) Next(take func(key string) bool) *Golden {
 	return next
 }
 
-// A State says how a capture stands to its golden.
-type State string
+// A VerdictState is the outcome of comparing a capture's report with its golden.
+type VerdictState string
 
-// The states of a verdict.
+// Values of VerdictState.
 const (
-	Accepted   State = "accepted"   // the report is the accepted one
-	Different  State = "different"  // it is another one
-	Missing    State = "missing"    // there is no golden
-	Unreadable State = "unreadable" // the capture or its golden cannot be read
+	Matching   VerdictState = "accepted"   // the report matches the golden
+	Different  VerdictState = "different"  // the report differs from the golden
+	Missing    VerdictState = "missing"    // the capture has no golden
+	Unreadable VerdictState = "unreadable" // the capture or its golden cannot be read
 )
 
 // A Verdict is the result of comparing the report of one capture with its golden.
 type Verdict struct {
 	Capture string `json:"snapshot"`
-	// Golden is the path of the golden in its store, with forward slashes.
-	Golden string `json:"golden"`
-	State  State  `json:"state"`
-	// Problem says why the state is Missing or Unreadable.
+	// Golden is the path of the golden relative to its store, with forward slashes.
+	Golden string       `json:"golden"`
+	State  VerdictState `json:"state"`
+	// Problem explains the states Missing and Unreadable.
 	Problem string `json:"problem,omitempty"`
-	// Difference is nil if there is nothing to compare, and nothing to accept.
+	// Difference is nil if no comparison was possible and the report must not replace the golden.
 	*Difference
-	// Err is why the golden could not be read.
+	// Err is the error from reading the golden, or nil.
 	Err error `json:"-"`
 }
 
-// Unjudged is the verdict on a capture that has no report to compare.
-func Unjudged(name, problem string) *Verdict {
-	return &Verdict{Capture: name, Golden: File(name), State: Unreadable, Problem: problem}
+// UnreadableVerdict returns the verdict for a capture whose report could not be produced. problem
+// is the reason.
+func UnreadableVerdict(name, problem string) *Verdict {
+	return &Verdict{Capture: name, Golden: RelativePath(name), State: Unreadable, Problem: problem}
 }
 
-// Judge compares a part of a report with its Baseline. It writes nothing.
-func (s Store) Judge(current *Golden, part Part) *Verdict {
+// CompareWithBaseline compares current with the golden that Baseline selects, keeping the changes
+// that filter selects. It does not modify the store. If the golden is missing or has merge conflict
+// markers, the verdict's Difference treats the whole report as new, unless filter is OnlyGone.
+func (s Store) CompareWithBaseline(current *Golden, filter ChangeFilter) *Verdict {
 	accepted, err := s.Baseline(current)
-	v := &Verdict{Capture: current.Capture, Golden: File(current.Capture), State: Accepted, Err: err}
+	v := &Verdict{Capture: current.Capture, Golden: RelativePath(current.Capture), State: Matching, Err: err}
 	switch {
 	case err == nil:
-		v.Golden, v.Difference = File(accepted.Capture), Compare(accepted, current)
-		v.Only(part)
-		if v.Any() {
+		v.Golden, v.Difference = RelativePath(accepted.Capture), Compare(accepted, current)
+		v.ApplyFilter(filter)
+		if v.HasChanges() {
 			v.State = Different
 		}
 		return v
 	case errors.Is(err, fs.ErrNotExist):
 		v.State, v.Problem = Missing, "no golden"
 	default:
-		v.State, v.Problem = Unreadable, "the golden cannot be read: "+errors.Unwrap(err).Error() // without the place of the store
+		// unwrap to omit the store's path
+		v.State, v.Problem = Unreadable, "the golden cannot be read: "+errors.Unwrap(err).Error()
 	}
-	if (v.State == Missing || errors.Is(err, ErrConflict)) && part != OnlyGone {
+	if (v.State == Missing || errors.Is(err, ErrConflict)) && filter != OnlyGone {
 		v.Difference = Compare(nil, current)
 	}
 	return v
 }
 
-// A Summary counts verdicts by state.
-type Summary map[State]int
+// VerdictCounts holds the number of verdicts in each state.
+type VerdictCounts map[VerdictState]int
 
-// Summarize counts verdicts.
-func Summarize(verdicts []*Verdict) Summary {
-	s := Summary{Accepted: 0, Different: 0, Missing: 0, Unreadable: 0}
+// CountVerdicts counts verdicts by state. The result has an entry for every state.
+func CountVerdicts(verdicts []*Verdict) VerdictCounts {
+	s := VerdictCounts{Matching: 0, Different: 0, Missing: 0, Unreadable: 0}
 	for _, v := range verdicts {
 		s[v.State]++
 	}
 	return s
 }
 
-// String is the counts in one line: "3 captures: 1 as accepted, 2 different".
-func (s Summary) String() string {
+// String formats the counts in one line, such as "3 captures: 1 as accepted, 2 different".
+func (s VerdictCounts) String() string {
 	var parts []string
 	total := 0
 	for _, part := range []struct {
-		state State
+		state VerdictState
 		what  string
-	}{{Accepted, "as accepted"}, {Different, "different"}, {Missing, "without a golden"}, {Unreadable, "not compared"}} {
+	}{{Matching, "as accepted"}, {Different, "different"}, {Missing, "without a golden"}, {Unreadable, "not compared"}} {
 		if n := s[part.state]; n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, part.what))
 			total += n
@@ -237,13 +261,14 @@ func (s Summary) String() string {
 	return wording.Count(total, "capture") + ": " + strings.Join(parts, ", ")
 }
 
-// JSON writes verdicts for machines, with orphaned goldens and remarks on the configuration.
-func JSON(w io.Writer, verdicts []*Verdict, orphaned []string, remarks []analyze.Remark) error {
+// WriteJSON writes the JSON output of "golden check" to w: the verdicts, the names of orphaned
+// goldens, the remarks about configuration files, and the counts by state.
+func WriteJSON(w io.Writer, verdicts []*Verdict, orphaned []string, remarks []analyze.Remark) error {
 	return format.EncodeJSON(w, struct {
 		SchemaVersion int              `json:"schema_version"`
 		Captures      []*Verdict       `json:"snapshots"`
 		Orphaned      []string         `json:"orphaned"`
 		Remarks       []analyze.Remark `json:"remarks,omitempty"`
-		Summary       Summary          `json:"summary"`
-	}{analyze.SchemaVersion, append([]*Verdict{}, verdicts...), append([]string{}, orphaned...), remarks, Summarize(verdicts)})
+		Summary       VerdictCounts    `json:"summary"`
+	}{analyze.SchemaVersion, append([]*Verdict{}, verdicts...), append([]string{}, orphaned...), remarks, CountVerdicts(verdicts)})
 }

@@ -11,8 +11,8 @@ import (
 	"restate-lint/golden"
 )
 
-func TestWhatIsNoGoldenIsNamedAsSuch(t *testing.T) {
-	good := string(example().Encode())
+func TestDecode_RejectsInvalidGoldens(t *testing.T) {
+	good := string(exampleGolden().Encode())
 	with := func(old, replacement string) string {
 		if !strings.Contains(good, old) {
 			t.Fatalf("the example has no %s", old)
@@ -32,8 +32,10 @@ func TestWhatIsNoGoldenIsNamedAsSuch(t *testing.T) {
 		{"a capture", `{"version": 3, "logs": []}`, analyze.ErrNotReport, "it has no schema_version"},
 		{"a report on nothing", `{"schema_version": 1, "snapshots": []}`, nil, "a report on 0 captures"},
 		{"a newer schema", with(`"schema_version": 1`, `"schema_version": 2, "more": true`), nil, "schema_version 2 is not known"},
-		{"git's conflict", with(`    "node N2"`, "<<<<<<< HEAD\n    \"node N2\""), golden.ErrConflict, "line 6: holds merge-conflict markers"},
-		{"the rest of a conflict", with(`    "node N2"`, "=======\r\n    \"node N2\""), golden.ErrConflict, "line 6: holds merge-conflict markers"},
+		{"git's conflict", with(`    "node N2"`, "<<<<<<< HEAD\n    \"node N2\""), golden.ErrConflict,
+			"line 6: holds merge-conflict markers"},
+		{"the rest of a conflict", with(`    "node N2"`, "=======\r\n    \"node N2\""), golden.ErrConflict,
+			"line 6: holds merge-conflict markers"},
 		{"an unknown severity", with(`"warning"`, `"fatal"`), analyze.ErrNotReport, `"fatal" is not a severity`},
 		{"no severity", with(`"severity": "warning",`, ``), analyze.ErrNotReport, "has no severity"},
 		{"a fingerprint of nothing", with(`finds@log/2`, `log/2`), analyze.ErrNotReport, `"log/2" is not the fingerprint of a finding`},
@@ -51,8 +53,8 @@ func TestWhatIsNoGoldenIsNamedAsSuch(t *testing.T) {
 	}
 }
 
-func TestALayoutedGoldenIsTheSame(t *testing.T) {
-	want := example().Encode()
+func TestDecode_IgnoresWhitespace(t *testing.T) {
+	want := exampleGolden().Encode()
 	var pretty bytes.Buffer
 	if err := json.Indent(&pretty, want, "", "\t"); err != nil {
 		t.Fatal(err)
@@ -65,14 +67,14 @@ func TestALayoutedGoldenIsTheSame(t *testing.T) {
 		if err != nil {
 			t.Fatal(name, err)
 		}
-		if golden.Compare(example(), g).Any() || !bytes.Equal(g.Encode(), want) {
-			t.Errorf("%s: %s", name, unified(example(), g))
+		if golden.Compare(exampleGolden(), g).HasChanges() || !bytes.Equal(g.Encode(), want) {
+			t.Errorf("%s: %s", name, unifiedDiff(exampleGolden(), g))
 		}
 	}
 }
 
 func FuzzDecode(f *testing.F) {
-	good := example().Encode()
+	good := exampleGolden().Encode()
 	f.Add(good)
 	f.Add(good[:len(good)-20])
 	f.Add(bytes.Replace(good, []byte("log/10"), []byte("log/2"), 1))
@@ -87,7 +89,7 @@ func FuzzDecode(f *testing.F) {
 		if err != nil {
 			t.Fatalf("what was read cannot be read again: %v\n%s", err, g.Encode())
 		}
-		if d := golden.Compare(g, again); d.Any() || !bytes.Equal(g.Encode(), again.Encode()) {
+		if d := golden.Compare(g, again); d.HasChanges() || !bytes.Equal(g.Encode(), again.Encode()) {
 			t.Fatal(d.Summary())
 		}
 	})

@@ -10,14 +10,14 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// What removing a node changed.
+// This example compares the reports of a cluster before and after a node was removed.
 func ExampleCompare() {
 	report := func(step string) *golden.Golden {
 		snapshot, err := load.Open("../snapshots/testdata/captures/removed-node-1.7.12/" + step)
 		if err != nil {
 			log.Fatal(err)
 		}
-		return golden.Of(analyze.Check(snapshot, rules.All(), analyze.Options{}))
+		return golden.FromResult(analyze.Check(snapshot, rules.All(), analyze.Options{}))
 	}
 	difference := golden.Compare(report("3-disabled"), report("4-tombstone"))
 	for _, event := range difference.Events {

@@ -1,8 +1,10 @@
-// Package golden keeps accepted reports of clusters and says what happened to a cluster since.
+// Package golden stores accepted reports of clusters (golden files) and compares later reports with
+// them. It backs the golden commands and package goldentest.
 //
-// A golden is a saved report on one capture, cut down to what lasts. It says shortly how the cluster is, an entity on a line,
-// and what is wrong with it. It has nothing that changes by itself, and nothing of rules that found nothing. So neither another
-// capture of the same cluster nor a new rule that finds nothing changes a golden.
+// A golden is the report of one capture, reduced to its stable parts: one line of facts per entity,
+// such as a node or a log, and one line per finding. It omits values that change during normal
+// operation, and rules without findings. Therefore neither capturing the same cluster again nor
+// adding a rule that finds nothing changes a golden.
 package golden
 
 import (
@@ -20,72 +22,81 @@ import (
 	"restate-lint/rules"
 )
 
-// A Golden is the accepted report of one capture, or one that could be.
+// A Golden is the stable part of one capture's report: either an accepted golden file, or a current
+// report in the same form.
 type Golden struct {
 	Capture string
 	*statediff.State
 }
 
-// Of returns what a golden keeps of a result. Suppressed findings are kept too, marked as suppressed.
-func Of(result *analyze.Result) *Golden {
-	g := &Golden{valid(string(result.Name)), statediff.StateOf(result).Lasting()}
+// FromResult reduces a check result to a Golden. Suppressed findings are kept, marked as
+// suppressed.
+func FromResult(result *analyze.Result) *Golden {
+	g := &Golden{toValidUTF8(string(result.Name)), statediff.StateOf(result).Lasting()}
 	g.Findings = slices.Clone(g.Findings)
 	for i := range g.Findings {
 		f := &g.Findings[i]
-		f.Fingerprint, f.Title = valid(f.Fingerprint), valid(f.Title)
+		f.Fingerprint, f.Title = toValidUTF8(f.Fingerprint), toValidUTF8(f.Title)
 	}
 	return g
 }
 
-// valid replaces what is not UTF-8: no file could hold it.
-func valid(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
+// toValidUTF8 replaces invalid UTF-8, which a JSON file cannot represent, with U+FFFD.
+func toValidUTF8(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
 
-// ErrConflict says that git could not merge a golden.
+// ErrConflict is wrapped by the error for a golden that contains git merge conflict markers.
 var ErrConflict = safefile.ErrConflict
 
-// Encode returns the golden as a saved report, with an entity or a finding on each line. Equal goldens have equal bytes, and no character could harm a terminal.
+// Encode returns the golden as a JSON report with one entity or finding per line. The encoding is
+// deterministic, and escapes terminal control characters.
 func (g *Golden) Encode() []byte {
 	var entities, findings []string
-	for _, name := range slices.SortedFunc(maps.Keys(g.Facts), func(a, b analyze.Entity) int { return natural(a.String(), b.String()) }) {
+	for _, name := range slices.SortedFunc(maps.Keys(g.Facts), func(a, b analyze.Entity) int {
+		return compareNatural(a.String(), b.String())
+	}) {
 		var facts []string
 		for _, fact := range slices.Sorted(maps.Keys(g.Facts[name])) {
 			if value := g.Facts[name][fact].Text; value != "" {
-				facts = append(facts, encode(fact)+": "+encode(value))
+				facts = append(facts, quoteJSON(fact)+": "+quoteJSON(value))
 			}
 		}
-		entities = append(entities, encode(name.String())+": {"+strings.Join(facts, ", ")+"}")
+		entities = append(entities, quoteJSON(name.String())+": {"+strings.Join(facts, ", ")+"}")
 	}
-	for _, f := range slices.SortedFunc(slices.Values(g.Findings), func(a, b lint.Finding) int { return natural(a.Fingerprint, b.Fingerprint) }) {
+	for _, f := range slices.SortedFunc(slices.Values(g.Findings), func(a, b lint.Finding) int {
+		return compareNatural(a.Fingerprint, b.Fingerprint)
+	}) {
 		suppressed := ""
 		if f.Suppressed != nil {
-			suppressed = `"suppressed": {"by": ` + encode(string(f.Suppressed.By)) + "}, "
+			suppressed = `"suppressed": {"by": ` + quoteJSON(string(f.Suppressed.By)) + "}, "
 		}
-		findings = append(findings, fmt.Sprintf(`{"severity": "%v", %s"fingerprint": %s, "title": %s}`, f.Severity, suppressed, encode(f.Fingerprint), encode(f.Title)))
+		findings = append(findings, fmt.Sprintf(`{"severity": "%v", %s"fingerprint": %s, "title": %s}`, f.Severity,
+			suppressed, quoteJSON(f.Fingerprint), quoteJSON(f.Title)))
 	}
-	return fmt.Appendf(nil, layout, analyze.SchemaVersion, encode(g.Capture), lines(entities), lines(findings))
+	return fmt.Appendf(nil, goldenFileFormat, analyze.SchemaVersion, quoteJSON(g.Capture), joinJSONLines(entities), joinJSONLines(findings))
 }
 
-const layout = `{"schema_version": %d, "snapshots": [{
+const goldenFileFormat = `{"schema_version": %d, "snapshots": [{
   "name": %s,
   "facts": {%s},
   "findings": [%s]
 }]}
 `
 
-func lines(list []string) string {
+func joinJSONLines(list []string) string {
 	if len(list) == 0 {
 		return ""
 	}
 	return "\n    " + strings.Join(list, ",\n    ") + "\n  "
 }
 
-func encode(text string) string {
-	quoted, _ := format.MarshalJSON(text, "", "") // no text is refused
+func quoteJSON(text string) string {
+	quoted, _ := format.MarshalJSON(text, "", "") // marshaling a string cannot fail
 	return string(quoted)
 }
 
-// natural orders names as people count: "partition 2" before "partition 10", and "log/2/…" before "log/10/…".
-func natural(a, b string) int {
+// compareNatural compares strings with runs of digits in numeric order: "partition 2" sorts before
+// "partition 10".
+func compareNatural(a, b string) int {
 	digits := func(text string) int { return len(text) - len(strings.TrimLeft(text, "0123456789")) }
 	for x, y := a, b; x != "" && y != ""; x, y = x[1:], y[1:] {
 		if order := cmp.Or(digits(x)-digits(y), cmp.Compare(x[0], y[0])); order != 0 {
@@ -95,10 +106,11 @@ func natural(a, b string) int {
 	return cmp.Or(len(a)-len(b), strings.Compare(a, b))
 }
 
-// Decode reads any saved report on one capture as a golden, in any layout and order.
+// Decode parses a JSON report of exactly one capture as a golden, regardless of whitespace and
+// order. The error wraps ErrConflict if text contains merge conflict markers.
 func Decode(text []byte) (*Golden, error) {
-	text = safefile.Plain(text)
-	if line := safefile.ConflictLine(text); line > 0 {
+	text = safefile.TrimBOM(text)
+	if line := safefile.FindConflictMarker(text); line > 0 {
 		return nil, fmt.Errorf("line %d: %w", line, ErrConflict)
 	}
 	report, err := analyze.DecodeReport(text, rules.All())

@@ -17,8 +17,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// captures are those of the repository.
-func captures(t *testing.T) []load.Capture {
+// findTestCaptures returns all test captures of the repository.
+func findTestCaptures(t *testing.T) []load.Capture {
 	t.Helper()
 	found, err := load.Find("../snapshots/testdata/captures/...")
 	if err != nil {
@@ -27,13 +27,13 @@ func captures(t *testing.T) []load.Capture {
 	return found
 }
 
-// reportOn is the report on a capture, in canonical form.
-func reportOn(t *testing.T, capture load.Capture) *golden.Golden {
+// goldenOf checks a capture with all rules and returns the result as a golden.
+func goldenOf(t *testing.T, capture load.Capture) *golden.Golden {
 	t.Helper()
-	return golden.Of(check(t, capture))
+	return golden.FromResult(checkCapture(t, capture))
 }
 
-func check(t *testing.T, capture load.Capture) *analyze.Result {
+func checkCapture(t *testing.T, capture load.Capture) *analyze.Result {
 	t.Helper()
 	snapshot, err := capture.Read()
 	if err != nil {
@@ -48,7 +48,7 @@ func check(t *testing.T, capture load.Capture) *analyze.Result {
 	return result
 }
 
-func TestLayoutAndOrderOfACaptureDoNotMatter(t *testing.T) {
+func TestFromResult_IgnoresDocumentLayoutAndOrder(t *testing.T) {
 	for _, variant := range []struct {
 		name    string
 		rewrite func(document []byte) []byte
@@ -68,13 +68,14 @@ func TestLayoutAndOrderOfACaptureDoNotMatter(t *testing.T) {
 			return b.Bytes()
 		}},
 		{"CRLF", func(document []byte) []byte { return bytes.ReplaceAll(document, []byte("\n"), []byte("\r\n")) }},
-		{"keys sorted", func(document []byte) []byte { return rewritten(document, "  ", func(any) {}) }},
-		{"logs, nodes and partitions the other way round", func(document []byte) []byte { return rewritten(document, "", reverseEntries) }},
+		{"keys sorted", func(document []byte) []byte { return rewriteJSON(document, "  ", func(any) {}) }},
+		{"logs, nodes and partitions the other way round",
+			func(document []byte) []byte { return rewriteJSON(document, "", reverseEntries) }},
 	} {
 		t.Run(variant.name, func(t *testing.T) {
 			changed := 0
-			for _, capture := range captures(t) {
-				want := reportOn(t, capture).Encode()
+			for _, capture := range findTestCaptures(t) {
+				want := goldenOf(t, capture).Encode()
 				files := fstest.MapFS{}
 				for _, name := range capture.Files {
 					text, err := fs.ReadFile(capture.FS, name)
@@ -91,8 +92,8 @@ func TestLayoutAndOrderOfACaptureDoNotMatter(t *testing.T) {
 					files[name] = &fstest.MapFile{Data: rewritten}
 				}
 				capture.FS = files
-				if got := reportOn(t, capture).Encode(); !bytes.Equal(got, want) {
-					t.Errorf("%s: the golden is another one:\n%s", capture.Name, diff(t, want, got))
+				if got := goldenOf(t, capture).Encode(); !bytes.Equal(got, want) {
+					t.Errorf("%s: the golden is another one:\n%s", capture.Name, diffEncoded(t, want, got))
 				}
 			}
 			if changed == 0 {
@@ -102,18 +103,19 @@ func TestLayoutAndOrderOfACaptureDoNotMatter(t *testing.T) {
 	}
 }
 
-func diff(t *testing.T, want, got []byte) string {
+func diffEncoded(t *testing.T, want, got []byte) string {
 	t.Helper()
 	a, errA := golden.Decode(want)
 	b, errB := golden.Decode(got)
 	if errA != nil || errB != nil {
 		t.Fatal(errA, errB)
 	}
-	return unified(a, b)
+	return unifiedDiff(a, b)
 }
 
-// rewritten decodes a document, changes it, and writes it with sorted keys. What is not JSON stays as it is.
-func rewritten(document []byte, indent string, change func(any)) []byte {
+// rewriteJSON decodes a document, applies change, and encodes it with sorted keys. Invalid JSON is
+// returned unchanged.
+func rewriteJSON(document []byte, indent string, change func(any)) []byte {
 	decoder := json.NewDecoder(bytes.NewReader(document))
 	decoder.UseNumber()
 	var value any
@@ -131,7 +133,8 @@ func rewritten(document []byte, indent string, change func(any)) []byte {
 	return b.Bytes()
 }
 
-// reverseEntries turns the lists round whose order means nothing.
+// reverseEntries reverses the lists of logs, nodes and partitions in a decoded document. Their
+// order is not significant.
 func reverseEntries(value any) {
 	document, _ := value.(map[string]any)
 	for _, name := range []string{"logs", "nodes", "partitions"} {
@@ -142,7 +145,7 @@ func reverseEntries(value any) {
 	}
 }
 
-func TestPlacesInASourceAreLeftOut(t *testing.T) {
+func TestFromResult_OmitsSourcePositions(t *testing.T) {
 	base := analyze.Result{
 		Name:      "dump",
 		Documents: []analyze.Document{{Kind: "bifrost_config", Version: 3}},
@@ -158,12 +161,12 @@ func TestPlacesInASourceAreLeftOut(t *testing.T) {
 	moved.Gaps = []analyze.Gap{{Kind: "bifrost_config", Source: "b.json", Reason: "log entry 14 (byte 7): not a pair"}}
 	moved.Findings = []lint.Finding{base.Findings[0]}
 	moved.Findings[0].At = text.Position{File: "b.json", Line: 30, Column: 40, Pointer: "/logs/7"}
-	if d := golden.Compare(golden.Of(&base), golden.Of(&moved)); d.Any() {
+	if d := golden.Compare(golden.FromResult(&base), golden.FromResult(&moved)); d.HasChanges() {
 		t.Error(d.Summary())
 	}
 }
 
-func TestHostileTextIsEscapedAndSurvivesTheFile(t *testing.T) {
+func TestStore_RoundTripsHostileText(t *testing.T) {
 	const hostile = "\x1b[2J\u202e\xff\xfe\u2028\"<script>\u0085\n<<<<<<< HEAD\n=======\n"
 	result := &analyze.Result{
 		Name:        hostile,
@@ -172,10 +175,14 @@ func TestHostileTextIsEscapedAndSurvivesTheFile(t *testing.T) {
 		Outcomes:    []analyze.Outcome{{Rule: "r", State: analyze.Found}},
 		Findings: []lint.Finding{{
 			Rule: "r", Severity: lint.Note, Fingerprint: "r@node/" + hostile, Title: hostile,
-			Observed: hostile, Steps: []lint.Step{{Do: health.Verbatim(hostile), Command: health.Verbatim(hostile), Warning: health.Verbatim(hostile)}},
+			Observed: hostile, Steps: []lint.Step{{
+				Do:      health.Verbatim(hostile),
+				Command: health.Verbatim(hostile),
+				Warning: health.Verbatim(hostile),
+			}},
 		}},
 	}
-	current := golden.Of(result)
+	current := golden.FromResult(result)
 	store := golden.Store{Dir: t.TempDir()}
 	if err := store.Write(current); err != nil {
 		t.Fatal(err)
@@ -184,13 +191,13 @@ func TestHostileTextIsEscapedAndSurvivesTheFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := golden.Compare(accepted, current); d.Any() {
+	if d := golden.Compare(accepted, current); d.HasChanges() {
 		t.Errorf("a report is not what was written of it: %s", d.Summary())
 	}
-	other := golden.Of(&analyze.Result{Name: hostile})
-	verdict := store.Judge(other, "")
+	other := golden.FromResult(&analyze.Result{Name: hostile})
+	verdict := store.CompareWithBaseline(other, "")
 	var asJSON bytes.Buffer
-	if err := golden.JSON(&asJSON, []*golden.Verdict{verdict}, []string{hostile}, nil); err != nil {
+	if err := golden.WriteJSON(&asJSON, []*golden.Verdict{verdict}, []string{hostile}, nil); err != nil {
 		t.Fatal(err)
 	}
 	for name, text := range map[string]string{

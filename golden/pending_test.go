@@ -10,28 +10,28 @@ import (
 	"restate-lint/golden"
 )
 
-func TestWhatMustNotBeReplacedIsNotReviewed(t *testing.T) {
+func TestCompareWithBaseline_OffersToReplaceOnlyConflictedGoldens(t *testing.T) {
 	for text, want := range map[string]bool{"<<<<<<< HEAD\n": true, `{"schema_version": 2, "snapshot": "dump"}`: false, "[]": false} {
 		store := golden.Store{Dir: t.TempDir()}
 		if err := os.WriteFile(store.Path("dump"), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if verdict := store.Judge(example(), ""); (verdict.Difference != nil) != want {
+		if verdict := store.CompareWithBaseline(exampleGolden(), ""); (verdict.Difference != nil) != want {
 			t.Errorf("%s: may be replaced: %v", text, !want)
 		}
 	}
 }
 
-func TestPendingReportsLieBesideGoldens(t *testing.T) {
+func TestStore_PendingReportsShareDirectoryWithGoldens(t *testing.T) {
 	dir := t.TempDir()
 	accepted, pending := golden.Store{Dir: dir}, golden.Store{Dir: dir, Pending: true}
 	for _, name := range []string{"a", "b/c"} {
-		if err := accepted.Write(named(name)); err != nil {
+		if err := accepted.Write(goldenNamed(name)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	other := named("b/c")
-	other.Facts[entity("cluster")]["name"] = analyze.Value{Text: "other"}
+	other := goldenNamed("b/c")
+	other.Facts[parseEntity("cluster")]["name"] = analyze.Value{Text: "other"}
 	if err := pending.Write(other); err != nil {
 		t.Fatal(err)
 	}
@@ -53,15 +53,16 @@ func TestPendingReportsLieBesideGoldens(t *testing.T) {
 	if err := pending.Remove("b/c"); err != nil {
 		t.Errorf("removing what is not there: %v", err)
 	}
-	if files := tree(t, dir); len(files) != 2 {
+	if files := listFiles(t, dir); len(files) != 2 {
 		t.Error(files)
 	}
 }
 
-// A report from elsewhere cannot replace the golden of another capture than its file is named after.
-func TestAPendingReportIsOnTheCaptureOfItsName(t *testing.T) {
+// The capture name inside a pending report is ignored, so an untrusted report cannot replace the
+// golden of a different capture.
+func TestStoreRead_TakesCaptureNameFromFileName(t *testing.T) {
 	pending := golden.Store{Dir: t.TempDir(), Pending: true}
-	if err := os.WriteFile(pending.Path("other"), example().Encode(), 0o600); err != nil {
+	if err := os.WriteFile(pending.Path("other"), exampleGolden().Encode(), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if g, err := pending.Read("other"); err != nil || g.Capture != "other" {
@@ -69,10 +70,10 @@ func TestAPendingReportIsOnTheCaptureOfItsName(t *testing.T) {
 	}
 }
 
-func TestNothingIsRemovedThroughALink(t *testing.T) {
+func TestStoreRemove_DoesNotFollowSymlinks(t *testing.T) {
 	outside := t.TempDir()
 	victim := filepath.Join(outside, "dump.golden.json")
-	if err := os.WriteFile(victim, example().Encode(), 0o600); err != nil {
+	if err := os.WriteFile(victim, exampleGolden().Encode(), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	store := golden.Store{Dir: t.TempDir()}

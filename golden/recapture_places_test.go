@@ -20,35 +20,37 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// What a capture is kept in does not matter either: an archive of any kind, or standard input.
-func TestWhereACaptureIsKeptChangesNoGolden(t *testing.T) {
+// The golden must not depend on the archive format, or on whether the archive is a file or standard
+// input.
+func TestFromResult_IgnoresArchiveFormat(t *testing.T) {
 	dir := t.TempDir()
-	for i, capture := range captures(t) {
-		want := reportOn(t, capture)
-		again := recaptured(t, capture, rand.New(rand.NewPCG(7, uint64(i))))
+	for i, capture := range findTestCaptures(t) {
+		want := goldenOf(t, capture)
+		again := simulateRecapture(t, capture, rand.New(rand.NewPCG(7, uint64(i))))
 		var archive bytes.Buffer
 		find := func() ([]load.Capture, error) { return load.FindWith(bytes.NewReader(archive.Bytes()), "-") }
-		kept := ".zip"
+		extension := ".zip"
 		if i%2 == 0 {
-			kept = ".tar.gz"
+			extension = ".tar.gz"
 			packTar(t, &archive, again)
 		} else {
 			packZip(t, &archive, again)
 		}
-		if i/2%2 == 0 { // the others come on standard input
-			file := filepath.Join(dir, "dump"+kept)
+		if i/2%2 == 0 { // the other half is read from standard input
+			file := filepath.Join(dir, "dump"+extension)
 			if err := os.WriteFile(file, archive.Bytes(), 0o600); err != nil {
 				t.Fatal(err)
 			}
 			find = func() ([]load.Capture, error) { return load.Find(file) }
 		}
-		sameGolden(t, capture.Name+" in "+kept, want, theOne(t, find))
+		assertSameGolden(t, capture.Name+" in "+extension, want, goldenOfSoleCapture(t, find))
 	}
 }
 
-// The documents of a cluster in one text, as one command after the other would print them.
-func TestDocumentsInOneTextGiveTheSameGolden(t *testing.T) {
-	for i, capture := range captures(t) {
+// Metadata documents concatenated into one stream, as consecutive restatectl commands print them,
+// must give the same golden as separate files.
+func TestFromResult_SameForConcatenatedDocuments(t *testing.T) {
+	for i, capture := range findTestCaptures(t) {
 		documents := fstest.MapFS{}
 		var text bytes.Buffer
 		var names []string
@@ -62,7 +64,7 @@ func TestDocumentsInOneTextGiveTheSameGolden(t *testing.T) {
 			}
 			alone := strings.HasPrefix(name, "metadata/pp_epoch_") || string(bytes.TrimSpace(document)) == "null"
 			if alone || len(bytes.TrimSpace(document)) == 0 {
-				continue // which of them it is, its name says
+				continue // this document can be identified only by its file name
 			}
 			documents[name] = &fstest.MapFile{Data: document}
 			names = append(names, name)
@@ -70,7 +72,7 @@ func TestDocumentsInOneTextGiveTheSameGolden(t *testing.T) {
 		random := rand.New(rand.NewPCG(9, uint64(i)))
 		random.Shuffle(len(names), func(i, k int) { names[i], names[k] = names[k], names[i] })
 		for _, name := range names {
-			text.Write(rearranged(documents[name].Data, random))
+			text.Write(shuffleJSON(documents[name].Data, random))
 			text.WriteByte('\n')
 		}
 		if len(documents) == 0 {
@@ -78,25 +80,25 @@ func TestDocumentsInOneTextGiveTheSameGolden(t *testing.T) {
 		}
 		together := load.Capture{Name: "dump", FS: documents, Files: slices.Sorted(maps.Keys(documents))}
 		found := func() ([]load.Capture, error) { return load.FindWith(bytes.NewReader(text.Bytes()), "-") }
-		sameGolden(t, capture.Name, reportOn(t, together), theOne(t, found))
+		assertSameGolden(t, capture.Name, goldenOf(t, together), goldenOfSoleCapture(t, found))
 	}
 }
 
-func theOne(t *testing.T, find func() ([]load.Capture, error)) *golden.Golden {
+func goldenOfSoleCapture(t *testing.T, find func() ([]load.Capture, error)) *golden.Golden {
 	t.Helper()
 	found, err := find()
 	if err != nil || len(found) != 1 {
 		t.Fatalf("%d captures, %v", len(found), err)
 	}
-	return reportOn(t, found[0])
+	return goldenOf(t, found[0])
 }
 
-// sameGolden fails where two reports differ in more than what the capture is called.
-func sameGolden(t *testing.T, what string, want, got *golden.Golden) {
+// assertSameGolden fails the test if two goldens differ in anything but the capture name.
+func assertSameGolden(t *testing.T, what string, want, got *golden.Golden) {
 	t.Helper()
 	got.Capture = want.Capture
 	if !bytes.Equal(want.Encode(), got.Encode()) {
-		t.Errorf("%s: the golden is another one:\n%s", what, unified(want, got))
+		t.Errorf("%s: the golden is another one:\n%s", what, unifiedDiff(want, got))
 	}
 }
 

@@ -19,12 +19,13 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// Capturing a cluster again gives its documents in another order, with their lists and keys in another order, and
-// another program may have laid them out. Whatever of that happens, nothing happened to the cluster, and no golden changes.
-func TestCapturingAgainChangesNoGolden(t *testing.T) {
-	all := captures(t)
-	picture := func(capture load.Capture) []byte { // has all that goldens have, and more
-		result := check(t, capture)
+// Capturing an unchanged cluster again can reorder files, lists and keys, and change whitespace.
+// None of that may change the golden.
+func TestFromResult_StableAcrossRecaptures(t *testing.T) {
+	all := findTestCaptures(t)
+	// the golden plus volatile facts and nodesets
+	encodeState := func(capture load.Capture) []byte {
+		result := checkCapture(t, capture)
 		g := &golden.Golden{Capture: string(result.Name), State: statediff.StateOf(result)}
 		nodesets := make(map[cluster.LogletID][]cluster.NodeID)
 		for id, log := range g.Chains {
@@ -38,10 +39,10 @@ func TestCapturingAgainChangesNoGolden(t *testing.T) {
 	}
 	want := make([][]byte, len(all))
 	for i, capture := range all {
-		want[i] = picture(capture)
-		for seed := range uint64(2) { // every capture at least so often
-			if got := picture(recaptured(t, capture, rand.New(rand.NewPCG(seed, uint64(i))))); !bytes.Equal(got, want[i]) {
-				t.Errorf("%s, seed %d: the golden is another one:\n%s", capture.Name, seed, diff(t, want[i], got))
+		want[i] = encodeState(capture)
+		for seed := range uint64(2) { // cover every capture, before the random sampling below
+			if got := encodeState(simulateRecapture(t, capture, rand.New(rand.NewPCG(seed, uint64(i))))); !bytes.Equal(got, want[i]) {
+				t.Errorf("%s, seed %d: the golden is another one:\n%s", capture.Name, seed, diffEncoded(t, want[i], got))
 			}
 		}
 	}
@@ -51,17 +52,19 @@ func TestCapturingAgainChangesNoGolden(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		i := rapid.IntRange(0, len(all)-1).Draw(rt, "capture")
 		seed := rapid.Uint64().Draw(rt, "seed")
-		if got := picture(recaptured(t, all[i], rand.New(rand.NewPCG(seed, 0)))); !bytes.Equal(got, want[i]) {
-			rt.Fatalf("%s: the golden is another one:\n%s", all[i].Name, diff(t, want[i], got))
+		if got := encodeState(simulateRecapture(t, all[i], rand.New(rand.NewPCG(seed, 0)))); !bytes.Equal(got, want[i]) {
+			rt.Fatalf("%s: the golden is another one:\n%s", all[i].Name, diffEncoded(t, want[i], got))
 		}
 	})
 }
 
-// told are files whose documents are told from their content alone.
-var told = []string{"nodes_config.json", "bifrost_config.json", "partition_table.json"}
+// selfIdentifyingFiles are the documents that the loader recognizes by content, whatever the file
+// name.
+var selfIdentifyingFiles = []string{"nodes_config.json", "bifrost_config.json", "partition_table.json"}
 
-// recaptured is a capture of the same cluster at the same moment that another program took.
-func recaptured(t *testing.T, capture load.Capture, random *rand.Rand) load.Capture {
+// simulateRecapture returns an equivalent capture with shuffled files, lists and keys, different
+// whitespace, and possibly renamed files.
+func simulateRecapture(t *testing.T, capture load.Capture, random *rand.Rand) load.Capture {
 	t.Helper()
 	files := fstest.MapFS{}
 	var names []string
@@ -72,9 +75,9 @@ func recaptured(t *testing.T, capture load.Capture, random *rand.Rand) load.Capt
 			t.Fatal(err)
 		}
 		if strings.HasSuffix(name, ".json") {
-			text = rearranged(text, random)
+			text = shuffleJSON(text, random)
 		}
-		if main := strings.TrimPrefix(name, "metadata/"); renamed && slices.Contains(told, main) && json.Valid(text) {
+		if main := strings.TrimPrefix(name, "metadata/"); renamed && slices.Contains(selfIdentifyingFiles, main) && json.Valid(text) {
 			name = fmt.Sprintf("metadata/%d.json", random.Uint32())
 		}
 		names = append(names, name)
@@ -88,9 +91,9 @@ func recaptured(t *testing.T, capture load.Capture, random *rand.Rand) load.Capt
 	return capture
 }
 
-// rearranged puts the keys of a document, and its lists without an order, into another order, and lays it out anew. What
-// is not JSON stays as it is.
-func rearranged(document []byte, random *rand.Rand) []byte {
+// shuffleJSON reorders the keys and unordered lists of a JSON document and randomizes its
+// whitespace. Invalid JSON is returned unchanged.
+func shuffleJSON(document []byte, random *rand.Rand) []byte {
 	decoder := json.NewDecoder(bytes.NewReader(document))
 	decoder.UseNumber()
 	var value any
@@ -101,7 +104,7 @@ func rearranged(document []byte, random *rand.Rand) []byte {
 		random.Shuffle(len(list), func(i, k int) { list[i], list[k] = list[k], list[i] })
 	}
 	switch value := value.(type) {
-	case []any: // the rows of a query
+	case []any: // rows of an SQL query result
 		shuffle(value)
 	case map[string]any:
 		for _, name := range []string{"logs", "nodes", "partitions"} {
@@ -110,31 +113,31 @@ func rearranged(document []byte, random *rand.Rand) []byte {
 			}
 		}
 	}
-	w := &layouter{random: random, loose: random.IntN(2) == 0}
-	w.value(value)
+	w := &randomJSONWriter{random: random, addWhitespace: random.IntN(2) == 0}
+	w.writeValue(value)
 	return w.text
 }
 
-// A layouter writes JSON with its keys in any order, compact or with space at random.
-type layouter struct {
-	random *rand.Rand
-	loose  bool
-	text   []byte
+// A randomJSONWriter encodes JSON with keys in random order and, optionally, random whitespace.
+type randomJSONWriter struct {
+	random        *rand.Rand
+	addWhitespace bool
+	text          []byte
 }
 
-func (w *layouter) space() {
-	if w.loose && w.random.IntN(3) == 0 {
+func (w *randomJSONWriter) writeSpace() {
+	if w.addWhitespace && w.random.IntN(3) == 0 {
 		w.text = append(w.text, []string{" ", "\n", "\t", "\r\n", "        "}[w.random.IntN(5)]...)
 	}
 }
 
-func (w *layouter) token(token string) {
-	w.space()
+func (w *randomJSONWriter) writeToken(token string) {
+	w.writeSpace()
 	w.text = append(w.text, token...)
-	w.space()
+	w.writeSpace()
 }
 
-func (w *layouter) value(value any) {
+func (w *randomJSONWriter) writeValue(value any) {
 	switch value := value.(type) {
 	case map[string]any:
 		keys := make([]string, 0, len(value))
@@ -143,34 +146,34 @@ func (w *layouter) value(value any) {
 		}
 		slices.Sort(keys)
 		w.random.Shuffle(len(keys), func(i, k int) { keys[i], keys[k] = keys[k], keys[i] })
-		w.token("{")
+		w.writeToken("{")
 		for i, key := range keys {
 			if i > 0 {
-				w.token(",")
+				w.writeToken(",")
 			}
-			w.leaf(key)
-			w.token(":")
-			w.value(value[key])
+			w.writeScalar(key)
+			w.writeToken(":")
+			w.writeValue(value[key])
 		}
-		w.token("}")
+		w.writeToken("}")
 	case []any:
-		w.token("[")
+		w.writeToken("[")
 		for i, entry := range value {
 			if i > 0 {
-				w.token(",")
+				w.writeToken(",")
 			}
-			w.value(entry)
+			w.writeValue(entry)
 		}
-		w.token("]")
+		w.writeToken("]")
 	default:
-		w.leaf(value)
+		w.writeScalar(value)
 	}
 }
 
-func (w *layouter) leaf(value any) {
+func (w *randomJSONWriter) writeScalar(value any) {
 	text, err := json.Marshal(value)
 	if err != nil {
-		panic(fmt.Sprint(err)) // it was decoded from JSON
+		panic(fmt.Sprint(err)) // unreachable: value was decoded from JSON
 	}
-	w.token(string(text))
+	w.writeToken(string(text))
 }

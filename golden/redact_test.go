@@ -16,8 +16,8 @@ import (
 	"restate-lint/golden"
 )
 
-// redactions are read from a file that has them.
-func redactions(t interface{ Fatal(...any) }, list ...golden.Redaction) golden.Redactions {
+// mustDecodeRedactions formats list as a redactions file and decodes it.
+func mustDecodeRedactions(t interface{ Fatal(...any) }, list ...golden.Redaction) golden.Redactions {
 	text := "redactions:\n"
 	for i := range list {
 		text += fmt.Sprintf("- {match: %q, placeholder: %q, reason: internal}\n", list[i].Match, list[i].Placeholder)
@@ -29,24 +29,26 @@ func redactions(t interface{ Fatal(...any) }, list ...golden.Redaction) golden.R
 	return r
 }
 
-func TestARedactionReplacesWhatItMatchesEverywhere(t *testing.T) {
+func TestRedactions_ReplaceMatchesEverywhere(t *testing.T) {
 	report := func() *golden.Golden {
-		g := example()
-		g.Facts[entity("node N2")]["name"] = analyze.Value{Text: "db1.acme.corp"}
+		g := exampleGolden()
+		g.Facts[parseEntity("node N2")]["name"] = analyze.Value{Text: "db1.acme.corp"}
 		g.Findings[0].Title = "node db1.acme.corp and db2.acme.corp"
 		g.Findings[1].Fingerprint = "finds@part/db1.acme.corp"
 		g.Findings = append(g.Findings, lint.Finding{Rule: "finds", Fingerprint: "finds@part/db2.acme.corp", Severity: 1})
 		return g
 	}
-	r := redactions(t, golden.Redaction{Match: `db\d+\.[a-z.]+`, Placeholder: "[node name]"}, golden.Redaction{Match: "emca", Placeholder: "[x]"})
+	r := mustDecodeRedactions(t, golden.Redaction{Match: `db\d+\.[a-z.]+`, Placeholder: "[node name]"},
+		golden.Redaction{Match: "emca", Placeholder: "[x]"})
 	before := report()
 	redacted := string(r.Apply(before).Encode())
-	for _, want := range []string{`"name": "[node name]"`, `"node [node name] and [node name]"`, `"finds@part/[node name]~a14f"`, `"finds@part/[node name]~b857"`, `"finds@log/10"`} {
+	for _, want := range []string{`"name": "[node name]"`, `"node [node name] and [node name]"`,
+		`"finds@part/[node name]~a14f"`, `"finds@part/[node name]~b857"`, `"finds@log/10"`} {
 		if !strings.Contains(redacted, want) {
 			t.Errorf("%s is not in\n%s", want, redacted)
 		}
 	}
-	if useless := r.Useless(); len(useless) != 1 || useless[0].Match != "emca" {
+	if useless := r.Unused(); len(useless) != 1 || useless[0].Match != "emca" {
 		t.Errorf("these match nothing: %v", useless)
 	}
 	if !bytes.Equal(before.Encode(), report().Encode()) {
@@ -57,21 +59,21 @@ func TestARedactionReplacesWhatItMatchesEverywhere(t *testing.T) {
 	}
 }
 
-func TestARedactionThatWasOfUseWhenAcceptedIsNotUseless(t *testing.T) {
-	r := redactions(t, golden.Redaction{Match: "acme", Placeholder: "[customer]"})
-	r.Apply(example())
-	if len(r.Useless()) != 1 {
+func TestRedactions_PlaceholderInGoldenCountsAsUse(t *testing.T) {
+	r := mustDecodeRedactions(t, golden.Redaction{Match: "acme", Placeholder: "[customer]"})
+	r.Apply(exampleGolden())
+	if len(r.Unused()) != 1 {
 		t.Error("a golden without the placeholder makes it useful")
 	}
-	accepted := example()
+	accepted := exampleGolden()
 	accepted.Findings[0].Title = "[customer] said so"
 	r.Apply(accepted)
-	if len(r.Useless()) != 0 {
-		t.Error(r.Useless())
+	if len(r.Unused()) != 0 {
+		t.Error(r.Unused())
 	}
 }
 
-func TestWrongRedactionsAreErrors(t *testing.T) {
+func TestDecodeRedactions_RejectsInvalidEntries(t *testing.T) {
 	for text, want := range map[string]string{
 		`[{match: x, placeholder: "[x]"}]`:                    `redaction 1: it has no reason`,
 		`[{match: x, placeholder: "[x]", reason: " "}]`:       `it has no reason`,
@@ -96,35 +98,36 @@ func TestWrongRedactionsAreErrors(t *testing.T) {
 			t.Errorf("no error for %.40q", text)
 		}
 	}
-	for _, text := range []string{"", "redactions: []", "redactions:\n# - {}\n", "redactions:\r\n- {match: 'a  b', placeholder: '[x y]', reason: r}\r\n"} {
+	for _, text := range []string{"", "redactions: []", "redactions:\n# - {}\n",
+		"redactions:\r\n- {match: 'a  b', placeholder: '[x y]', reason: r}\r\n"} {
 		if _, err := golden.DecodeRedactions([]byte(text)); err != nil {
 			t.Error(err)
 		}
 	}
 }
 
-func TestRedactionsAreThoseOfTheStore(t *testing.T) {
+func TestStoreReadRedactions(t *testing.T) {
 	store := golden.Store{Dir: t.TempDir()}
-	if r, err := store.Redactions(); r != nil || err != nil {
+	if r, err := store.ReadRedactions(); r != nil || err != nil {
 		t.Error(r, err)
 	}
 	path := filepath.Join(store.Dir, golden.RedactionsFile)
 	if err := os.WriteFile(path, []byte("redactions:\n  - {match: ^c$, placeholder: '[name]', reason: internal}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	r, err := store.Redactions()
-	if err != nil || r.Apply(example()).Facts[analyze.WholeCluster]["name"].Text != "[name]" {
+	r, err := store.ReadRedactions()
+	if err != nil || r.Apply(exampleGolden()).Facts[analyze.WholeCluster]["name"].Text != "[name]" {
 		t.Error(r, err)
 	}
 	if err := os.WriteFile(path, bytes.Repeat([]byte("["), 1<<16), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := store.Redactions(); err == nil || !strings.Contains(err.Error(), path+": is too large") {
+	if _, err := store.ReadRedactions(); err == nil || !strings.Contains(err.Error(), path+": is too large") {
 		t.Error(err)
 	}
 }
 
-func TestTheRedactionsThatTheReadmeShowsAreRead(t *testing.T) {
+func TestDecodeRedactions_AcceptsReadmeExample(t *testing.T) {
 	readme, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
@@ -138,14 +141,14 @@ func TestTheRedactionsThatTheReadmeShowsAreRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := example()
+	g := exampleGolden()
 	g.Findings[0].Title = "on db1.corp.example"
 	if title := r.Apply(g).Findings[0].Title; title != "on [host name]" {
 		t.Error(title)
 	}
 }
 
-func TestRedactionsAreKeptAsWritten(t *testing.T) {
+func TestDecodeRedactions_KeepsNumbersVerbatim(t *testing.T) {
 	r, err := golden.DecodeRedactions([]byte("redactions:\n- {match: 1_0, placeholder: 0012, reason: 1.10}\n"))
 	if err != nil {
 		t.Fatal(err)
@@ -155,31 +158,31 @@ func TestRedactionsAreKeptAsWritten(t *testing.T) {
 	}
 }
 
-// What was redacted once is not redacted again: a pending report is as it will be in the golden.
-func TestRedactingTwiceIsRedactingOnce(t *testing.T) {
+// Redaction must be idempotent, because a pending report is redacted again when it is accepted.
+func TestRedactions_ApplyIsIdempotent(t *testing.T) {
 	matches := rapid.SampledFrom([]string{"n", "e+", `\d`, "[a-z]+", `\w+`, ".+", "na", "g/4", `"`})
 	placeholders := rapid.SampledFrom([]string{"[name]", "[node name]", "[n]", "[entry 1]"})
 	rapid.Check(t, func(t *rapid.T) {
-		r := redactions(t, rapid.SliceOfN(rapid.Custom(func(t *rapid.T) golden.Redaction {
+		r := mustDecodeRedactions(t, rapid.SliceOfN(rapid.Custom(func(t *rapid.T) golden.Redaction {
 			return golden.Redaction{Match: matches.Draw(t, "match"), Placeholder: placeholders.Draw(t, "placeholder")}
 		}), 0, 3).Draw(t, "redactions")...)
-		report := goldens(t, "report")
+		report := drawGolden(t, "report")
 		once := r.Apply(report)
 		if twice := r.Apply(once); !bytes.Equal(twice.Encode(), once.Encode()) {
-			t.Fatal(unified(once, twice))
+			t.Fatal(unifiedDiff(once, twice))
 		}
 		if len(once.Findings) != len(report.Findings) {
 			t.Fatal("a finding was lost")
 		}
 		read, err := golden.Decode(once.Encode())
-		if err != nil || golden.Compare(read, once).Any() {
+		if err != nil || golden.Compare(read, once).HasChanges() {
 			t.Fatal(err)
 		}
 	})
 }
 
-// Whatever is redacted, a finding about one entity is not taken for one about another.
-func TestRedactedFindingsAreStillComparedByFingerprint(t *testing.T) {
+// Findings about different entities must keep different fingerprints after redaction.
+func TestRedactions_KeepFingerprintsDistinct(t *testing.T) {
 	with := func(entities ...string) *golden.Golden {
 		g := &golden.Golden{Capture: "s", State: &statediff.State{}}
 		for _, entity := range entities {
@@ -188,7 +191,7 @@ func TestRedactedFindingsAreStillComparedByFingerprint(t *testing.T) {
 		return g
 	}
 	for _, match := range []string{"acme-.*", "[a-z]+", ".+"} {
-		r := redactions(t, golden.Redaction{Match: match, Placeholder: "[node name]"})
+		r := mustDecodeRedactions(t, golden.Redaction{Match: match, Placeholder: "[node name]"})
 		before, after := r.Apply(with("acme-one", "acme-two")), r.Apply(with("acme-two", "acme-three"))
 		d := golden.Compare(before, after)
 		if len(d.Of(statediff.New)) != 1 || len(d.Of(statediff.Gone)) != 1 {
@@ -203,14 +206,14 @@ func TestRedactedFindingsAreStillComparedByFingerprint(t *testing.T) {
 func FuzzDecodeRedactions(f *testing.F) {
 	f.Add([]byte("redactions:\n  - match: 'n[0-9]+'\n    placeholder: '[node name]'\n    reason: internal\n"))
 	f.Add([]byte("redactions: []\n"))
-	f.Add([]byte("redactions: !00 00000")) // made the library panic
+	f.Add([]byte("redactions: !00 00000")) // once made the YAML library panic
 	f.Add([]byte("redactions: [&a {match: x}, *a]"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		r, err := golden.DecodeRedactions(text)
 		if err != nil {
 			return
 		}
-		once := r.Apply(example())
+		once := r.Apply(exampleGolden())
 		if _, err := golden.Decode(once.Encode()); err != nil {
 			t.Fatal(err)
 		}

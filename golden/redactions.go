@@ -17,36 +17,41 @@ import (
 	"restate-lint/golden/safefile"
 )
 
-// RedactionsFile has the redactions of a store. Goldens can only be compared with the redactions that they were made with.
+// RedactionsFile is the name of the file in a store that lists its redactions. Goldens are
+// comparable only under the redactions that they were written with.
 const RedactionsFile = "redactions.yaml"
 
-// A Redaction keeps something out of goldens that must not be committed, such as the names of nodes.
+// A Redaction replaces text that must not be committed, such as node names, with a placeholder in
+// goldens.
 type Redaction struct {
-	// Match is a regular expression for what is replaced, wherever it stands. Of a fingerprint, the part behind the @ is
-	// redacted, and gets a mark that is another one for another entity: "@part/[node name]~3f0c".
+	// Match is a regular expression that is applied to fact values, finding titles, and the part of
+	// a fingerprint after the "@". A redacted fingerprint gets a hash suffix that keeps different
+	// entities distinct: "@part/[node name]~3f0c".
 	Match string
-	// Placeholder stands there instead, and says what it was: "[node name]".
+	// Placeholder is the replacement text, such as "[node name]".
 	Placeholder string
 	Reason      string
 
-	match        *regexp.Regexp // matches placeholders as well, which stay
-	placeholders []string       // of all redactions
-	used         atomic.Bool
+	pattern         *regexp.Regexp // Match or any placeholder; placeholders are left intact
+	allPlaceholders []string       // placeholders of all redactions in the file
+	used            atomic.Bool
 }
 
-// UnmarshalYAML reads a redaction as it is written.
+// UnmarshalYAML decodes a redaction strictly, keeping values that look like numbers verbatim.
 func (r *Redaction) UnmarshalYAML(node ast.Node) error {
 	type plain Redaction
-	return yaml.NodeToValue(safefile.AsWritten(node), (*plain)(r), yaml.Strict())
+	return yaml.NodeToValue(safefile.NumbersAsStrings(node), (*plain)(r), yaml.Strict())
 }
 
-// Redactions are applied to every report before it is compared or written. Applying them twice changes nothing.
+// Redactions are applied to every report before it is compared or written. Applying them is
+// idempotent.
 type Redactions []*Redaction
 
-// marks match what stands behind an entity: what tells entities apart that were redacted, and findings about one entity.
-var marks = regexp.MustCompile(`(~[0-9a-f]{4})?(#\d+)?$`)
+// fingerprintSuffixPattern matches the optional suffixes of a fingerprint: the "~hash" of a
+// redacted entity, and the "#n" that distinguishes several findings about one entity.
+var fingerprintSuffixPattern = regexp.MustCompile(`(~[0-9a-f]{4})?(#\d+)?$`)
 
-// Apply returns a copy of the report with placeholders.
+// Apply returns g with all matches replaced by placeholders. It does not modify g.
 func (r Redactions) Apply(g *Golden) *Golden {
 	if len(r) == 0 {
 		return g
@@ -56,7 +61,7 @@ func (r Redactions) Apply(g *Golden) *Golden {
 		redacted.Facts[name] = make(analyze.Facts)
 		for fact, value := range facts {
 			if text := r.replace(value.Text); text != value.Text {
-				_ = value.UnmarshalText([]byte(text)) // as it will be read from the golden
+				_ = value.UnmarshalText([]byte(text)) // parse the value as Decode would
 			}
 			redacted.Facts[name][fact] = value
 		}
@@ -66,9 +71,9 @@ func (r Redactions) Apply(g *Golden) *Golden {
 		f := &redacted.Findings[i]
 		f.Title = r.replace(f.Title)
 		_, entity, _ := strings.Cut(f.Fingerprint, "@")
-		entity = marks.ReplaceAllString(entity, "")
-		if now := r.replace(entity); now != entity {
-			marked := fmt.Sprintf("%s@%s~%.2x", f.Rule, now, sha256.Sum256([]byte(f.Fingerprint)))
+		entity = fingerprintSuffixPattern.ReplaceAllString(entity, "")
+		if redactedEntity := r.replace(entity); redactedEntity != entity {
+			marked := fmt.Sprintf("%s@%s~%.2x", f.Rule, redactedEntity, sha256.Sum256([]byte(f.Fingerprint)))
 			f.Fingerprint = marked
 			for n := 2; taken[f.Fingerprint]; n++ {
 				f.Fingerprint = fmt.Sprintf("%s#%d", marked, n)
@@ -80,26 +85,28 @@ func (r Redactions) Apply(g *Golden) *Golden {
 }
 
 func (r Redactions) replace(text string) string {
-	for _, one := range r {
-		text = one.match.ReplaceAllStringFunc(text, func(found string) string {
-			if found != one.Placeholder && slices.Contains(one.placeholders, found) {
+	for _, redaction := range r {
+		text = redaction.pattern.ReplaceAllStringFunc(text, func(found string) string {
+			if found != redaction.Placeholder && slices.Contains(redaction.allPlaceholders, found) {
 				return found
 			}
-			one.used.Store(true)
-			return one.Placeholder
+			redaction.used.Store(true)
+			return redaction.Placeholder
 		})
 	}
 	return text
 }
 
-// Useless are the redactions that matched nothing in all reports so far.
-func (r Redactions) Useless() Redactions {
-	return slices.DeleteFunc(slices.Clone(r), func(one *Redaction) bool { return one.used.Load() })
+// Unused returns the redactions that have not matched in any call of Apply so far.
+func (r Redactions) Unused() Redactions {
+	return slices.DeleteFunc(slices.Clone(r), func(redaction *Redaction) bool { return redaction.used.Load() })
 }
 
-// Redactions reads the redactions of the store; none if it has no such file. The error says where.
-func (s Store) Redactions() (Redactions, error) {
-	text, err := s.read(RedactionsFile, 8<<10) // the library needs time that grows with the square of the size
+// ReadRedactions reads the store's RedactionsFile. It returns nil if the file does not exist.
+// Errors begin with the file's path.
+func (s Store) ReadRedactions() (Redactions, error) {
+	// YAML parsing time is quadratic in the file size
+	text, err := s.readFile(RedactionsFile, 8<<10)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -108,15 +115,16 @@ func (s Store) Redactions() (Redactions, error) {
 		r, err = DecodeRedactions(text)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", s.path(RedactionsFile), err)
+		return nil, fmt.Errorf("%s: %w", s.fullPath(RedactionsFile), err)
 	}
 	return r, nil
 }
 
-// DecodeRedactions reads the text of a RedactionsFile: "redactions:" and a list.
+// DecodeRedactions parses and validates the content of a RedactionsFile: a YAML mapping with the
+// key "redactions" and a list of Redaction entries.
 func DecodeRedactions(text []byte) (r Redactions, err error) {
 	defer func() {
-		if recover() != nil { // the library panics on some wrong files
+		if recover() != nil { // the YAML library panics on some malformed input
 			err = errors.New("cannot be read as YAML")
 		}
 	}()
@@ -125,20 +133,20 @@ func DecodeRedactions(text []byte) (r Redactions, err error) {
 		return nil, err
 	}
 	var placeholders, quoted []string
-	for i, one := range file.Redactions {
-		if err := one.check(); err != nil {
+	for i, redaction := range file.Redactions {
+		if err := redaction.validate(); err != nil {
 			return nil, fmt.Errorf("redaction %d: %w", i+1, err)
 		}
-		placeholders, quoted = append(placeholders, one.Placeholder), append(quoted, regexp.QuoteMeta(one.Placeholder))
+		placeholders, quoted = append(placeholders, redaction.Placeholder), append(quoted, regexp.QuoteMeta(redaction.Placeholder))
 	}
-	for _, one := range file.Redactions {
-		one.placeholders = placeholders
-		one.match = regexp.MustCompile(strings.Join(quoted, "|") + "|(?:" + one.Match + ")")
+	for _, redaction := range file.Redactions {
+		redaction.allPlaceholders = placeholders
+		redaction.pattern = regexp.MustCompile(strings.Join(quoted, "|") + "|(?:" + redaction.Match + ")")
 	}
 	return file.Redactions, nil
 }
 
-func (r *Redaction) check() error {
+func (r *Redaction) validate() error {
 	if r == nil {
 		return errors.New("it is empty")
 	}

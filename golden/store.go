@@ -18,67 +18,72 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A Store is a directory with a golden for each capture. Nothing outside of it is read or written, whatever links it holds.
+// A Store is a directory with one golden file per capture. It never reads or writes outside the
+// directory, even through symlinks.
 type Store struct {
 	Dir string
-	// Pending makes it a store of reports that wait to be accepted. They have other file names, and may lie beside goldens.
+	// Pending selects the reports that await review instead of the goldens. They have a different
+	// file suffix, so both kinds can share a directory.
 	Pending bool
 }
 
-// What the names of goldens, and of pending reports, end with.
+// File name suffixes of goldens and of pending reports.
 const (
-	Suffix        = ".golden.json"
-	PendingSuffix = ".golden.new"
+	FileSuffix        = ".golden.json"
+	pendingFileSuffix = ".golden.new"
 )
 
-// Path is where the golden of a capture is. The steps of the name become folders.
-func (s Store) Path(name string) string { return s.path(s.file(name)) }
+// Path returns the path of the golden for the named capture. Slashes in name become directory
+// separators.
+func (s Store) Path(name string) string { return s.fullPath(s.relativePath(name)) }
 
-func (s Store) path(file string) string { return filepath.Join(s.Dir, filepath.FromSlash(file)) }
+func (s Store) fullPath(file string) string { return filepath.Join(s.Dir, filepath.FromSlash(file)) }
 
-// File is the path of a capture's golden in a store, with forward slashes. Different names have different paths.
-func File(name string) string { return Store{}.file(name) }
+// RelativePath returns the slash-separated path of the named capture's golden within a store.
+// Unsafe characters are percent-encoded, and different names give different paths.
+func RelativePath(name string) string { return Store{}.relativePath(name) }
 
 func (s Store) suffix() string {
 	if s.Pending {
-		return PendingSuffix
+		return pendingFileSuffix
 	}
-	return Suffix
+	return FileSuffix
 }
 
-func (s Store) file(name string) string {
-	steps := strings.Split(name, "/")
-	for i, step := range steps {
-		steps[i] = unsafe.ReplaceAllStringFunc(step, func(text string) string {
+func (s Store) relativePath(name string) string {
+	segments := strings.Split(name, "/")
+	for i, segment := range segments {
+		segments[i] = unsafeFileNamePattern.ReplaceAllStringFunc(segment, func(text string) string {
 			return "%" + strings.ReplaceAll(fmt.Sprintf("% X", text), " ", "%")
 		})
-		if step == "" {
-			steps[i] = "%2F" // no other step has a slash
+		if segment == "" {
+			segments[i] = "%2F" // unambiguous, because no other segment contains a slash
 		}
 	}
-	return strings.Join(steps, "/") + s.suffix()
+	return strings.Join(segments, "/") + s.suffix()
 }
 
-// unsafe matches what could hide a file or lead elsewhere, and what some file system refuses. It is escaped as in a URL.
-var unsafe = regexp.MustCompile(`^\.|\.$| $|[%"*:<>?\\|\x{FFFD}]|[^\pL\pM\pN\pP\pS ]`)
+// unsafeFileNamePattern matches the characters to percent-encode in a file name: those that could
+// hide the file, escape the directory, or be rejected by some file system.
+var unsafeFileNamePattern = regexp.MustCompile(`^\.|\.$| $|[%"*:<>?\\|\x{FFFD}]|[^\pL\pM\pN\pP\pS ]`)
 
-// captureOf is the name that the method file made a path from.
-func (s Store) captureOf(file string) (name string, ok bool) {
-	steps := strings.Split(strings.TrimSuffix(file, s.suffix()), "/")
-	for i, step := range steps {
-		plain, err := url.PathUnescape(step)
+// captureNameOf is the inverse of relativePath. ok is false if no capture name maps to file.
+func (s Store) captureNameOf(file string) (name string, ok bool) {
+	segments := strings.Split(strings.TrimSuffix(file, s.suffix()), "/")
+	for i, segment := range segments {
+		plain, err := url.PathUnescape(segment)
 		if err != nil {
 			return "", false
 		}
-		steps[i] = strings.TrimPrefix(plain, "/")
+		segments[i] = strings.TrimPrefix(plain, "/")
 	}
-	name = strings.Join(steps, "/")
-	return name, s.file(name) == file
+	name = strings.Join(segments, "/")
+	return name, s.relativePath(name) == file
 }
 
-// Read returns the golden of a capture. The error wraps fs.ErrNotExist if there is none.
+// Read returns the golden of the named capture. The error wraps fs.ErrNotExist if there is none.
 func (s Store) Read(name string) (*Golden, error) {
-	text, err := s.read(s.file(name), 1<<30)
+	text, err := s.readFile(s.relativePath(name), 1<<30)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: no golden %s; accept its report with: restate-lint golden accept --dir %s CAPTURE: %w", name, s.Path(name), wording.ShellPath(s.Dir), err)
 	}
@@ -89,22 +94,25 @@ func (s Store) Read(name string) (*Golden, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.Path(name), err)
 	}
-	g.Capture = name // the file may have been renamed with its capture
+	g.Capture = name // the file name wins: the golden may have been renamed with its capture
 	return g, nil
 }
 
-// dated matches the date, and perhaps the time, in the name of a capture.
-var dated = regexp.MustCompile(`(19|20)\d\d([-_./]?)(0[1-9]|1[0-2])([-_./]?)(0[1-9]|[12]\d|3[01])([T_-]?[\d:.-]+Z?)?`)
+// datePattern matches a date, with an optional time, in a capture name.
+var datePattern = regexp.MustCompile(`(19|20)\d\d([-_./]?)(0[1-9]|1[0-2])([-_./]?)(0[1-9]|[12]\d|3[01])([T_-]?[\d:.-]+Z?)?`)
 
-// Baseline returns the golden that a report is to be compared with: that of its capture. For a capture with a date in its name
-// that has none, it is the newest one of the same cluster. The error wraps fs.ErrNotExist if there is none.
+// Baseline returns the golden to compare current with, normally the one with the same capture name.
+// If that does not exist and the name contains a date, Baseline falls back to the newest dated
+// golden of the same cluster. The error wraps fs.ErrNotExist if there is no baseline.
 func (s Store) Baseline(current *Golden) (*Golden, error) {
 	own, missing := s.Read(current.Capture)
-	if errors.Is(missing, fs.ErrNotExist) && dated.MatchString(current.Capture) {
-		names := s.Baselines()
+	if errors.Is(missing, fs.ErrNotExist) && datePattern.MatchString(current.Capture) {
+		names := s.BaselineNames()
 		for _, name := range names {
-			// While the metadata store is down, a capture may not say which cluster it is of.
-			if earlier, err := s.Read(name); err == nil && (earlier.sameCluster(current) || current.cluster() == "" && len(names) == 1) {
+			// A capture taken while the metadata store is down may not identify its cluster. Assume
+			// that it is the same cluster if the store knows only one.
+			if earlier, err := s.Read(name); err == nil &&
+				(earlier.isSameCluster(current) || current.clusterID() == "" && len(names) == 1) {
 				return earlier, nil
 			}
 		}
@@ -112,75 +120,81 @@ func (s Store) Baseline(current *Golden) (*Golden, error) {
 	return own, missing
 }
 
-// Baselines are the captures with the newest golden of each cluster, by the dates in their names: later captures are compared with them.
-func (s Store) Baselines() (names []string) {
-	all, _ := s.List() // what cannot be read is no baseline
-	all = slices.DeleteFunc(all, func(name string) bool { return !dated.MatchString(name) })
-	slices.SortStableFunc(all, func(a, b string) int { return strings.Compare(dated.FindString(b), dated.FindString(a)) })
+// BaselineNames returns the name of the newest golden of each cluster, judged by the date in the
+// name. Goldens without a date are ignored.
+func (s Store) BaselineNames() (names []string) {
+	all, _ := s.List() // an unreadable store has no baselines
+	all = slices.DeleteFunc(all, func(name string) bool { return !datePattern.MatchString(name) })
+	slices.SortStableFunc(all, func(a, b string) int { return strings.Compare(datePattern.FindString(b), datePattern.FindString(a)) })
 	known := map[string]bool{"": true}
 	for _, name := range all {
-		if g, err := s.Read(name); err == nil && !known[g.cluster()] {
-			known[g.cluster()] = true
+		if g, err := s.Read(name); err == nil && !known[g.clusterID()] {
+			known[g.clusterID()] = true
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-func (g *Golden) sameCluster(other *Golden) bool {
-	if a, b := g.fact("fingerprint"), other.fact("fingerprint"); a != "" && b != "" {
+func (g *Golden) isSameCluster(other *Golden) bool {
+	if a, b := g.clusterFact("fingerprint"), other.clusterFact("fingerprint"); a != "" && b != "" {
 		return a == b
 	}
-	return g.fact("name") != "" && g.fact("name") == other.fact("name")
+	return g.clusterFact("name") != "" && g.clusterFact("name") == other.clusterFact("name")
 }
 
-func (g *Golden) fact(name string) string { return g.Facts[analyze.WholeCluster][name].Text }
+func (g *Golden) clusterFact(name string) string { return g.Facts[analyze.WholeCluster][name].Text }
 
-// cluster tells clusters apart; empty if the report does not say which one it is about.
-func (g *Golden) cluster() string { return cmp.Or(g.fact("fingerprint"), g.fact("name")) }
+// clusterID returns the cluster's fingerprint, or else its name, or "" if the report has neither.
+func (g *Golden) clusterID() string {
+	return cmp.Or(g.clusterFact("fingerprint"), g.clusterFact("name"))
+}
 
-func (s Store) read(file string, most int64) (text []byte, err error) {
-	err = s.within(func(root *os.Root) error {
-		text, err = safefile.Read(root, file, most)
+func (s Store) readFile(file string, maxBytes int64) (text []byte, err error) {
+	err = s.withRoot(func(root *os.Root) error {
+		text, err = safefile.Read(root, file, maxBytes)
 		return err
 	})
 	return text, err
 }
 
-// within does something in the directory: the one that the paths of the goldens name, also where .. follows a link. The error names no path.
-func (s Store) within(do func(*os.Root) error) error {
+// withRoot calls do with the store's directory opened as an os.Root. It cleans Dir lexically, as
+// Path does, so that both agree when ".." follows a symlink. The returned error omits the path.
+func (s Store) withRoot(do func(*os.Root) error) error {
 	root, err := os.OpenRoot(filepath.Clean(s.Dir))
 	if err == nil {
 		err = cmp.Or(do(root), root.Close())
 	}
-	return safefile.Reason(err)
+	return safefile.StripPath(err)
 }
 
-// List returns the names of all captures that have a golden, sorted. A store that does not exist has none.
+// List returns the names of all captures that have a golden, in natural order. A store whose
+// directory does not exist is empty.
 func (s Store) List() (names []string, err error) {
-	at := "."
-	err = s.within(func(root *os.Root) error {
+	lastVisited := "."
+	err = s.withRoot(func(root *os.Root) error {
 		return fs.WalkDir(root.FS(), ".", func(file string, entry fs.DirEntry, err error) error {
-			if name, ok := s.captureOf(file); err == nil && ok && !entry.IsDir() {
+			if name, ok := s.captureNameOf(file); err == nil && ok && !entry.IsDir() {
 				names = append(names, name)
 			}
-			at = file
+			lastVisited = file
 			return err
 		})
 	})
-	if err != nil && (at != "." || !errors.Is(err, fs.ErrNotExist)) {
-		return nil, fmt.Errorf("%s: %w", s.path(at), err)
+	if err != nil && (lastVisited != "." || !errors.Is(err, fs.ErrNotExist)) {
+		return nil, fmt.Errorf("%s: %w", s.fullPath(lastVisited), err)
 	}
-	slices.SortFunc(names, natural)
+	slices.SortFunc(names, compareNatural)
 	return names, nil
 }
 
-// Write makes a golden the accepted one of its capture. If that fails, the one before stays as it is.
+// Write atomically saves g as the golden of its capture, creating directories as needed. On error,
+// the previous golden is unchanged.
 func (s Store) Write(g *Golden) error {
-	file := s.file(g.Capture)
-	err := os.MkdirAll(filepath.Clean(s.Dir), 0o777) //nolint:gosec // as the umask wants it; goldens are no secret
+	file := s.relativePath(g.Capture)
+	err := os.MkdirAll(filepath.Clean(s.Dir), 0o777) //nolint:gosec // goldens are not secret; the umask applies
 	if err == nil {
-		err = s.within(func(root *os.Root) error {
+		err = s.withRoot(func(root *os.Root) error {
 			if err := root.MkdirAll(path.Dir(file), 0o777); err != nil {
 				return err
 			}
@@ -188,16 +202,18 @@ func (s Store) Write(g *Golden) error {
 		})
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", s.path(file), safefile.Reason(err))
+		return fmt.Errorf("%s: %w", s.fullPath(file), safefile.StripPath(err))
 	}
 	return nil
 }
 
-// Remove removes the golden of a capture, if there is one, and the folders that are empty then.
+// Remove deletes the golden of the named capture, and any parent directories in the store that
+// become empty. A missing golden is not an error.
 func (s Store) Remove(name string) error {
-	err := s.within(func(root *os.Root) error {
-		err := root.Remove(s.file(name))
-		for folder := path.Dir(s.file(name)); err == nil && folder != "." && root.Remove(folder) == nil; { // which fails for one that is not empty
+	err := s.withRoot(func(root *os.Root) error {
+		err := root.Remove(s.relativePath(name))
+		// Remove fails on a directory that is not empty
+		for folder := path.Dir(s.relativePath(name)); err == nil && folder != "." && root.Remove(folder) == nil; {
 			folder = path.Dir(folder)
 		}
 		return err

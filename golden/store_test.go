@@ -15,8 +15,8 @@ import (
 	"restate-lint/golden"
 )
 
-// tree lists the files below a directory.
-func tree(t *testing.T, dir string) (files []string) {
+// listFiles returns the slash-separated relative paths of all files below dir.
+func listFiles(t *testing.T, dir string) (files []string) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() {
@@ -31,13 +31,13 @@ func tree(t *testing.T, dir string) (files []string) {
 	return files
 }
 
-func named(name string) *golden.Golden {
-	g := example()
+func goldenNamed(name string) *golden.Golden {
+	g := exampleGolden()
 	g.Capture = name
 	return g
 }
 
-func TestAGoldenHasTheNameOfItsCapture(t *testing.T) {
+func TestRelativePath_EscapesCaptureName(t *testing.T) {
 	for name, want := range map[string]string{
 		"dump":                     "dump.golden.json",
 		"removed-node/4-tombstone": "removed-node/4-tombstone.golden.json",
@@ -55,13 +55,13 @@ func TestAGoldenHasTheNameOfItsCapture(t *testing.T) {
 		"\xff":                     "%FF.golden.json",
 		"ends with. /x ":           "ends with.%20/x%20.golden.json",
 	} {
-		if got := golden.File(name); got != want {
+		if got := golden.RelativePath(name); got != want {
 			t.Errorf("the golden of %q is %q, want %q", name, got, want)
 		}
 	}
 }
 
-func TestNoNameLeadsOutOfTheStore(t *testing.T) {
+func TestRelativePath_IsLocalAndUnique(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		names := rapid.OneOf(
 			rapid.String(),
@@ -70,23 +70,23 @@ func TestNoNameLeadsOutOfTheStore(t *testing.T) {
 			rapid.Map(rapid.SliceOf(rapid.Byte()), func(b []byte) string { return string(b) }),
 		)
 		a, b := names.Draw(t, "a"), names.Draw(t, "b")
-		if !filepath.IsLocal(golden.File(a)) {
-			t.Fatalf("%q leads to %q", a, golden.File(a))
+		if !filepath.IsLocal(golden.RelativePath(a)) {
+			t.Fatalf("%q leads to %q", a, golden.RelativePath(a))
 		}
-		if (a == b) != (golden.File(a) == golden.File(b)) {
-			t.Fatalf("%q and %q are both %q", a, b, golden.File(a))
+		if (a == b) != (golden.RelativePath(a) == golden.RelativePath(b)) {
+			t.Fatalf("%q and %q are both %q", a, b, golden.RelativePath(a))
 		}
 	})
 }
 
-func TestWhatWasWrittenIsListedAndRead(t *testing.T) {
+func TestStore_WriteListRead(t *testing.T) {
 	store := golden.Store{Dir: filepath.Join(t.TempDir(), "not", "there", "yet")}
 	if names, err := store.List(); err != nil || len(names) != 0 {
 		t.Error(names, err)
 	}
 	want := []string{"..", "", "a/b", "a/c 2", "a/c 10", "dump", "größer"}
 	for _, name := range want {
-		if err := store.Write(named(name)); err != nil {
+		if err := store.Write(goldenNamed(name)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -98,16 +98,16 @@ func TestWhatWasWrittenIsListedAndRead(t *testing.T) {
 	}
 	for _, name := range want {
 		g, err := store.Read(name)
-		if err != nil || golden.Compare(named(name), g).Any() {
+		if err != nil || golden.Compare(goldenNamed(name), g).HasChanges() {
 			t.Error(g, err)
 		}
 	}
 }
 
-func TestAMissingGoldenSaysWhereItShouldBeAndWhatToRun(t *testing.T) {
+func TestStoreRead_MissingGoldenErrorNamesPathAndCommand(t *testing.T) {
 	dir := t.TempDir()
 	store := golden.Store{Dir: dir}
-	if err := store.Write(named("removed-node/4-tombstone")); err != nil {
+	if err := store.Write(goldenNamed("removed-node/4-tombstone")); err != nil {
 		t.Fatal(err)
 	}
 	_, err := store.Read("4-tombstone")
@@ -124,13 +124,14 @@ func TestAMissingGoldenSaysWhereItShouldBeAndWhatToRun(t *testing.T) {
 	}
 }
 
-func TestAnUnreadableGoldenIsNotAMissingOne(t *testing.T) {
+func TestCompareWithBaseline_DistinguishesUnreadableFromMissing(t *testing.T) {
 	store := golden.Store{Dir: t.TempDir()}
 	if err := os.WriteFile(store.Path("dump"), []byte("<<<<<<< HEAD\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	verdict := store.Judge(example(), "")
-	if verdict.State != golden.Unreadable || !errors.Is(verdict.Err, golden.ErrConflict) || !strings.HasPrefix(verdict.Err.Error(), store.Path("dump")) {
+	verdict := store.CompareWithBaseline(exampleGolden(), "")
+	if verdict.State != golden.Unreadable || !errors.Is(verdict.Err, golden.ErrConflict) ||
+		!strings.HasPrefix(verdict.Err.Error(), store.Path("dump")) {
 		t.Errorf("%+v", verdict)
 	}
 	if strings.Contains(verdict.Problem, store.Dir) {
@@ -138,40 +139,40 @@ func TestAnUnreadableGoldenIsNotAMissingOne(t *testing.T) {
 	}
 }
 
-func TestAWriteIsThereAsAWholeOrNotAtAll(t *testing.T) {
+func TestStoreWrite_IsAtomic(t *testing.T) {
 	store := golden.Store{Dir: t.TempDir()}
 	for _, name := range []string{"dump", "folder/dump"} {
-		if err := store.Write(named(name)); err != nil {
+		if err := store.Write(goldenNamed(name)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if files := tree(t, store.Dir); len(files) != 2 {
+	if files := listFiles(t, store.Dir); len(files) != 2 {
 		t.Errorf("more was written than the goldens: %q", files)
 	}
 
-	// A golden cannot replace a folder, nor stand below a file.
+	// Write must fail if the golden's path is a directory, or if its parent is a file.
 	if err := os.MkdirAll(filepath.Join(store.Path("taken"), "x"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(filepath.Join(store.Dir, "file"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	before := tree(t, store.Dir)
+	before := listFiles(t, store.Dir)
 	for _, name := range []string{"taken", "file/below"} {
-		if err := store.Write(named(name)); err == nil || !strings.HasPrefix(err.Error(), store.Path(name)) {
+		if err := store.Write(goldenNamed(name)); err == nil || !strings.HasPrefix(err.Error(), store.Path(name)) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if after := tree(t, store.Dir); !slices.Equal(after, before) {
+	if after := listFiles(t, store.Dir); !slices.Equal(after, before) {
 		t.Errorf("a failed write left something behind: %q", after)
 	}
 }
 
-func TestLinksLeadNowhereOutOfTheStore(t *testing.T) {
+func TestStore_DoesNotFollowSymlinksOutside(t *testing.T) {
 	outside := t.TempDir()
 	store := golden.Store{Dir: t.TempDir()}
 	secret := filepath.Join(outside, "dump.golden.json")
-	if err := os.WriteFile(secret, named("link/dump").Encode(), 0o600); err != nil {
+	if err := os.WriteFile(secret, goldenNamed("link/dump").Encode(), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Symlink(outside, filepath.Join(store.Dir, "link")); err != nil {
@@ -185,33 +186,34 @@ func TestLinksLeadNowhereOutOfTheStore(t *testing.T) {
 			t.Errorf("read %v", g)
 		}
 	}
-	if err := store.Write(named("link/dump")); err == nil {
+	if err := store.Write(goldenNamed("link/dump")); err == nil {
 		t.Error("wrote through a link")
 	}
-	if err := store.Write(named("dump")); err == nil {
+	if err := store.Write(goldenNamed("dump")); err == nil {
 		t.Error("replaced a link")
 	}
-	if text, err := os.ReadFile(secret); err != nil || !bytes.Equal(text, named("link/dump").Encode()) {
+	if text, err := os.ReadFile(secret); err != nil || !bytes.Equal(text, goldenNamed("link/dump").Encode()) {
 		t.Error("a file outside of the store was changed")
 	}
-	if files := tree(t, outside); len(files) != 1 {
+	if files := listFiles(t, outside); len(files) != 1 {
 		t.Error(files)
 	}
 }
 
-func TestWhatIsNoFileIsNotRead(t *testing.T) {
+func TestCompareWithBaseline_RejectsDirectory(t *testing.T) {
 	store := golden.Store{Dir: t.TempDir()}
 	if err := os.Mkdir(store.Path("folder"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if verdict := store.Judge(named("folder"), ""); verdict.State != golden.Unreadable || !strings.Contains(verdict.Problem, "is a directory") {
+	if verdict := store.CompareWithBaseline(goldenNamed("folder"), ""); verdict.State != golden.Unreadable ||
+		!strings.Contains(verdict.Problem, "is a directory") {
 		t.Errorf("%s %s", verdict.State, verdict.Problem)
 	}
 }
 
-func TestJudgingWritesNothing(t *testing.T) {
+func TestCompareWithBaseline_WritesNothing(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "goldens")
-	if verdict := (golden.Store{Dir: dir}).Judge(example(), ""); verdict.State != golden.Missing {
+	if verdict := (golden.Store{Dir: dir}).CompareWithBaseline(exampleGolden(), ""); verdict.State != golden.Missing {
 		t.Error(verdict)
 	}
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {

@@ -1,8 +1,9 @@
-// Package config reads the configuration of restate-lint: settings of rules, profiles, and findings that do not count,
-// each with a reason.
+// Package config parses the configuration file of restate-lint, which sets rule severities and
+// options, defines profiles, and suppresses findings. File.RuleSettings supplies the settings for
+// analyze.Check, and a Suppressor applies the suppressions to its results.
 //
-// A file is read strictly: everything without a meaning is an error with its place. Nothing in it is ever run, and it cannot
-// refer to other files.
+// Parsing is strict: unknown keys and invalid values are errors with a source position. A
+// configuration file cannot execute code or include other files.
 package config
 
 import (
@@ -29,80 +30,89 @@ import (
 	"restate-lint/rules/spelling"
 )
 
-// Starter is a file that changes nothing, to begin with: everything that can be said stands in it as a comment.
+// StarterFile is the configuration that "config init" writes. It changes no defaults, and shows
+// every setting as a commented-out example.
 //
 //go:embed starter.yaml
-var Starter []byte
+var StarterFile []byte
 
-// Version is the version of the file's form. Anything that an older program could not read raises it.
-const Version = 1
+// FormatVersion is the required value of the "version" key. It increases whenever older releases
+// could not read the new file format.
+const FormatVersion = 1
 
-// A File is a configuration, as it is written. The zero value changes nothing.
+// A File is a parsed configuration file. The zero value leaves all defaults unchanged.
 type File struct {
-	// Name is how messages call the file.
+	// Name identifies the file in messages.
 	Name    string `yaml:"-"`
 	Version int
-	// Profile is the name of the profile that applies where none is asked for; empty for none.
-	Profile Value[string]
-	// Rules are what the file says about rules, by their ids.
-	Rules map[string]Value[Rule]
-	// Profiles are those that the file adds to analyze.Profiles. No name is there twice.
-	Profiles []Value[analyze.Profile]
-	// The first suppression that matches a finding suppresses it.
-	Suppressions []Value[Suppression]
+	// Profile names the profile to use when the command line selects none. It may be empty.
+	Profile Located[string]
+	// Rules holds the per-rule settings, keyed by rule id.
+	Rules map[string]Located[RuleConfig]
+	// Profiles are user-defined profiles in addition to analyze.Profiles. All profile names are
+	// unique.
+	Profiles []Located[analyze.Profile]
+	// Suppressions are tried in order; the first unexpired entry that matches a finding suppresses
+	// it.
+	Suppressions []Located[Suppression]
 }
 
-// A Rule is what a file says about one rule.
-type Rule struct {
-	// Severity is "off" for a rule that is not to run, and empty where the file does not say it.
+// A RuleConfig overrides the severity and options of one rule.
+type RuleConfig struct {
+	// Severity is "error", "warning", "note", "off" to disable the rule, or empty for the rule's
+	// default.
 	Severity string
 	Options  map[string]int64
 }
 
-// UnmarshalYAML reads the long form, or a severity alone.
-func (r *Rule) UnmarshalYAML(node ast.Node) error {
-	type long Rule
+// UnmarshalYAML decodes either a mapping with severity and options, or a bare severity.
+func (r *RuleConfig) UnmarshalYAML(node ast.Node) error {
+	type long RuleConfig
 	if node.Type() == ast.MappingType {
 		return yaml.NodeToValue(node, (*long)(r), yaml.Strict())
 	}
 	return yaml.NodeToValue(node, &r.Severity)
 }
 
-// A Suppression is an entry that makes findings not count.
+// A Suppression excludes matching findings from the exit code. Suppressed findings remain in the
+// report, marked with the reason.
 type Suppression struct {
-	// Rule is a pattern of rule ids as for path.Match. It matches some rule.
+	// Rule is a path.Match pattern for rule ids. It must match at least one rule.
 	Rule string `json:"rule"`
-	// Entity is a pattern as for doublestar.Match of entities, the part of a fingerprint behind the @.
+	// Entity is a doublestar.Match pattern for the part of a fingerprint after the "@". A bare node
+	// id such as "N4" is short for "**/node/N4".
 	Entity string `json:"entity"`
-	// Capture is a pattern of the names of captures of the same kind; empty for all.
+	// Capture is a doublestar.Match pattern for capture names. Empty matches all captures.
 	Capture string `json:"snapshot,omitempty"`
 	Reason  string `json:"reason"`
 	Owner   string `json:"owner,omitempty"`
-	// Expires is the last day on which it holds, in UTC, such as 2027-01-31; empty for no end.
+	// Expires is the last UTC date on which the suppression applies, such as 2027-01-31. Empty
+	// means that it never expires.
 	Expires string `json:"expires,omitempty"`
 }
 
-// Parse reads a configuration. The error has a Problem for each thing that is wrong; the name is how the file is called in it.
+// Parse decodes and validates a configuration file. name identifies the file in messages. The error
+// wraps one *Problem per mistake.
 func Parse(name string, text []byte) (*File, error) {
 	f := &File{Name: name}
 	if err := decode(text, f); err != nil {
-		return nil, problemOf(name, err)
+		return nil, newDecodeProblem(name, err)
 	}
-	c := &checker{file: f}
-	if f.Version != Version {
-		c.wrong(Position{}, "the file must say \"version: %d\"", Version)
+	c := &validator{file: f}
+	if f.Version != FormatVersion {
+		c.addProblem(Position{}, "the file must say \"version: %d\"", FormatVersion)
 	}
 	for id, rule := range f.Rules {
-		c.rule(id, rule)
+		c.checkRule(id, rule)
 	}
 	for i := range f.Profiles {
-		c.profile(i)
+		c.checkProfile(i)
 	}
 	for i := range f.Suppressions {
-		c.suppression(&f.Suppressions[i])
+		c.checkSuppression(&f.Suppressions[i])
 	}
-	if f.Profile.Is != "" && f.FindProfile(f.Profile.Is) == nil {
-		c.oneOf(f.Profile.Position, f.Profile.Is, "a profile", f.ProfileNames())
+	if f.Profile.Value != "" && f.FindProfile(f.Profile.Value) == nil {
+		c.checkOneOf(f.Profile.Position, f.Profile.Value, "a profile", f.ProfileNames())
 	}
 	if len(c.problems) > 0 {
 		return nil, c.err()
@@ -110,105 +120,107 @@ func Parse(name string, text []byte) (*File, error) {
 	return f, nil
 }
 
-// A checker notes what is wrong with a file.
-type checker struct {
+// A validator collects the problems of a decoded configuration file.
+type validator struct {
 	file     *File
 	problems []*Problem
 }
 
-func (c *checker) wrong(at Position, message string, args ...any) {
-	c.problems = append(c.problems, &Problem{c.file.Name, at, fmt.Sprintf(message, args...)})
+func (c *validator) addProblem(pos Position, message string, args ...any) {
+	c.problems = append(c.problems, &Problem{c.file.Name, pos, fmt.Sprintf(message, args...)})
 }
 
-// err lists the problems in the order of the file.
-func (c *checker) err() error {
+// err returns the first maxReportedProblems problems, sorted by position, as one error.
+func (c *validator) err() error {
 	slices.SortFunc(c.problems, func(a, b *Problem) int {
 		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column), cmp.Compare(a.Message, b.Message))
 	})
-	problems := make([]error, min(len(c.problems), mostProblems))
+	problems := make([]error, min(len(c.problems), maxReportedProblems))
 	for i := range problems {
 		problems[i] = c.problems[i]
 	}
 	return errors.Join(problems...)
 }
 
-// oneOf reports a word that is not allowed. The kind says what the allowed words are, such as "a rule".
-func (c *checker) oneOf(at Position, word, kind string, words []string) {
-	if slices.Contains(words, word) {
+// checkOneOf adds a problem if value is not in allowed. kind describes the allowed values in the
+// message, such as "a severity".
+func (c *validator) checkOneOf(pos Position, value, kind string, allowed []string) {
+	if slices.Contains(allowed, value) {
 		return
 	}
-	hint := spelling.DidYouMean(word, words)
-	if hint == "" && len(words) > 0 && len(words) <= 12 {
-		hint = "; there are " + strings.Join(words, ", ")
+	hint := spelling.DidYouMean(value, allowed)
+	if hint == "" && len(allowed) > 0 && len(allowed) <= 12 {
+		hint = "; there are " + strings.Join(allowed, ", ")
 	}
-	c.wrong(at, "%q is not %s%s", word, kind, hint)
+	c.addProblem(pos, "%q is not %s%s", value, kind, hint)
 }
 
-func (c *checker) required(at Position, key, text string) {
+func (c *validator) checkRequired(pos Position, key, text string) {
 	if strings.TrimSpace(text) == "" {
-		c.wrong(at, "missing: %s", key)
+		c.addProblem(pos, "missing: %s", key)
 	}
 }
 
-const off = "off"
+const severityOff = "off"
 
-var severities = []string{"error", "warning", "note", off}
+var severityNames = []string{"error", "warning", "note", severityOff}
 
-func (c *checker) rule(id string, said Value[Rule]) {
+func (c *validator) checkRule(id string, entry Located[RuleConfig]) {
 	rule := rules.Find(id)
 	if rule == nil {
-		c.rulePattern(said.Position, id)
+		c.checkRulePattern(entry.Position, id)
 		return
 	}
-	if said.Is.Severity != "" {
-		c.oneOf(said.Position, said.Is.Severity, "a severity", severities)
+	if entry.Value.Severity != "" {
+		c.checkOneOf(entry.Position, entry.Value.Severity, "a severity", severityNames)
 	}
-	for name, value := range said.Is.Options {
+	for name, value := range entry.Value.Options {
 		if option := rule.Option(name); option == nil {
 			var names []string
 			for _, o := range rule.Options {
 				names = append(names, o.Name)
 			}
-			c.oneOf(said.Position, name, "an option of "+id, names)
+			c.checkOneOf(entry.Position, name, "an option of "+id, names)
 		} else if value < option.Min || value > option.Max {
-			c.wrong(said.Position, "%s must be from %d to %d", name, option.Min, option.Max)
+			c.addProblem(entry.Position, "%s must be from %d to %d", name, option.Min, option.Max)
 		}
 	}
 }
 
-// rulePattern reports a pattern of rule ids that matches no rule.
-func (c *checker) rulePattern(at Position, pattern string) {
+// checkRulePattern adds a problem if pattern is malformed or matches no rule id.
+func (c *validator) checkRulePattern(pos Position, pattern string) {
 	if _, err := rules.Matching(rules.All(), pattern); err != nil {
-		c.wrong(at, "%v", err)
+		c.addProblem(pos, "%v", err)
 	}
 }
 
-// profile checks a profile, and says what it leaves out.
-func (c *checker) profile(i int) {
-	at, p := c.file.Profiles[i].Position, &c.file.Profiles[i].Is
-	c.required(at, "name", p.Name)
-	c.required(at, "summary", p.Summary)
-	p.Summary = oneLine(p.Summary)
+// checkProfile validates the profile at index i and fills in its default thresholds.
+func (c *validator) checkProfile(i int) {
+	pos, p := c.file.Profiles[i].Position, &c.file.Profiles[i].Value
+	c.checkRequired(pos, "name", p.Name)
+	c.checkRequired(pos, "summary", p.Summary)
+	p.Summary = collapseWhitespace(p.Summary)
 	p.FailOn = cmp.Or(p.FailOn, "error")
 	p.Show = cmp.Or(p.Show, "note")
-	c.oneOf(at, p.FailOn, "a threshold", []string{"error", "warning", "note", "never"})
-	c.oneOf(at, p.Show, "a threshold", severities[:3])
+	c.checkOneOf(pos, p.FailOn, "a threshold", []string{"error", "warning", "note", "never"})
+	c.checkOneOf(pos, p.Show, "a threshold", severityNames[:3])
 	for _, pattern := range slices.Concat(p.Rules, p.Skip) {
-		c.rulePattern(at, pattern)
+		c.checkRulePattern(pos, pattern)
 	}
 	for _, kind := range p.Documents {
-		c.oneOf(at, string(kind), "a document", documents())
+		c.checkOneOf(pos, string(kind), "a document", requiredDocumentKinds())
 	}
 	if slices.Index(c.file.ProfileNames(), p.Name) < len(analyze.Profiles())+i {
-		c.wrong(at, "there is a profile %q already", p.Name)
+		c.addProblem(pos, "there is a profile %q already", p.Name)
 	}
 }
 
-// oneLine is a text that may have been written on several lines.
-func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
+// collapseWhitespace trims text and replaces each run of whitespace, including line breaks, with
+// one space.
+func collapseWhitespace(text string) string { return strings.Join(strings.Fields(text), " ") }
 
-// documents are the kinds that some rule needs.
-func documents() (kinds []string) {
+// requiredDocumentKinds returns the sorted document kinds that at least one rule requires.
+func requiredDocumentKinds() (kinds []string) {
 	for _, rule := range rules.All() {
 		for _, kind := range rule.Requires {
 			kinds = append(kinds, string(kind))
@@ -218,89 +230,98 @@ func documents() (kinds []string) {
 	return slices.Compact(kinds)
 }
 
-func (c *checker) suppression(said *Value[Suppression]) {
-	at, s := said.Position, &said.Is
-	c.required(at, "rule", s.Rule)
-	c.required(at, "entity", s.Entity)
-	c.required(at, "reason", s.Reason)
-	s.Reason, s.Owner = oneLine(s.Reason), oneLine(s.Owner)
+func (c *validator) checkSuppression(entry *Located[Suppression]) {
+	pos, s := entry.Position, &entry.Value
+	c.checkRequired(pos, "rule", s.Rule)
+	c.checkRequired(pos, "entity", s.Entity)
+	c.checkRequired(pos, "reason", s.Reason)
+	s.Reason, s.Owner = collapseWhitespace(s.Reason), collapseWhitespace(s.Owner)
 	if s.Rule != "" {
-		c.rulePattern(at, s.Rule)
+		c.checkRulePattern(pos, s.Rule)
 	}
 	for _, pattern := range []string{s.Entity, s.Capture} {
-		if err := validPattern(pattern); err != nil {
-			c.wrong(at, "%q is not a pattern: %v", pattern, err)
+		if err := validatePattern(pattern); err != nil {
+			c.addProblem(pos, "%q is not a pattern: %v", pattern, err)
 		}
 	}
 	if _, err := time.Parse(time.DateOnly, s.Expires); s.Expires != "" && err != nil {
-		c.wrong(at, "%q is not a day such as 2027-01-31", s.Expires)
+		c.addProblem(pos, "%q is not a day such as 2027-01-31", s.Expires)
 	}
 }
 
-// What a pattern may have at most: alternatives are tried one after the other.
+// Limits on glob patterns. They bound the matching time, because doublestar tries the alternatives
+// in braces one by one.
 const (
-	longestPattern   = 1000
-	mostAlternatives = 4 // pairs of braces
+	maxPatternBytes      = 1000
+	maxPatternBracePairs = 4
 )
 
-func validPattern(pattern string) error {
+func validatePattern(pattern string) error {
 	switch {
-	case len(pattern) > longestPattern:
-		return fmt.Errorf("it has more than %d bytes", longestPattern)
-	case strings.Count(pattern, "{") > mostAlternatives:
-		return fmt.Errorf("it has more than %d pairs of braces", mostAlternatives)
+	case len(pattern) > maxPatternBytes:
+		return fmt.Errorf("it has more than %d bytes", maxPatternBytes)
+	case strings.Count(pattern, "{") > maxPatternBracePairs:
+		return fmt.Errorf("it has more than %d pairs of braces", maxPatternBracePairs)
 	case !doublestar.ValidatePattern(pattern):
 		return errors.New("a bracket or brace is not closed, or a backslash is at the end")
 	}
 	return nil
 }
 
-// FindProfile returns the profile of a name, of the file or of analyze.Profiles, or nil.
+// FindProfile returns the user-defined or built-in profile with the given name, or nil.
 func (f *File) FindProfile(name string) *analyze.Profile {
-	if i := slices.IndexFunc(f.Profiles, func(p Value[analyze.Profile]) bool { return p.Is.Name == name }); i >= 0 {
-		return &f.Profiles[i].Is
+	if i := slices.IndexFunc(f.Profiles, func(p Located[analyze.Profile]) bool { return p.Value.Name == name }); i >= 0 {
+		return &f.Profiles[i].Value
 	}
 	return analyze.FindProfile(name)
 }
 
-// ProfileNames are the names of all profiles: those that there are anyway, then those of the file.
+// ProfileNames returns the names of the built-in profiles, followed by those that the file defines.
 func (f *File) ProfileNames() (names []string) {
 	for _, p := range analyze.Profiles() {
 		names = append(names, p.Name)
 	}
 	for _, p := range f.Profiles {
-		names = append(names, p.Is.Name)
+		names = append(names, p.Value.Name)
 	}
 	return names
 }
 
-// Settings are what the file says about rules that run, by their ids.
-func (f *File) Settings() map[string]lint.Settings {
+// RuleSettings returns the file's severity and option overrides, keyed by rule id, for use in
+// analyze.Options.
+func (f *File) RuleSettings() map[string]lint.Settings {
 	settings := make(map[string]lint.Settings)
 	for id, rule := range f.Rules {
-		severity, _ := lint.ParseSeverity(rule.Is.Severity) // 0 if the file does not say it
-		settings[id] = lint.Settings{Severity: severity, Options: rule.Is.Options}
+		// 0, the rule's default, if unset or "off"
+		severity, _ := lint.ParseSeverity(rule.Value.Severity)
+		settings[id] = lint.Settings{Severity: severity, Options: rule.Value.Options}
 	}
 	return settings
 }
 
-// Off reports whether the file switches a rule off.
-func (f *File) Off(id string) bool { return f.Rules[id].Is.Severity == off }
+// IsRuleDisabled reports whether the file sets the severity of the rule with this id to "off".
+func (f *File) IsRuleDisabled(id string) bool { return f.Rules[id].Value.Severity == severityOff }
 
-// Chosen are the rules that a profile chooses and the file does not switch off, sorted by id. The profile may be nil.
-func (f *File) Chosen(profile *analyze.Profile) []*lint.Rule {
-	return slices.DeleteFunc(rules.All(), func(rule *lint.Rule) bool { return f.Off(rule.ID) || profile != nil && !profile.Selects(rule) })
+// EnabledRules returns the rules that profile selects and the file does not disable, sorted by id.
+// A nil profile selects all rules.
+func (f *File) EnabledRules(profile *analyze.Profile) []*lint.Rule {
+	return slices.DeleteFunc(rules.All(), func(rule *lint.Rule) bool {
+		return f.IsRuleDisabled(rule.ID) || profile != nil && !profile.Selects(rule)
+	})
 }
 
-// FileName is how a configuration is called that is found by itself.
+// FileName is the name of the configuration file that Find searches for.
 const FileName = ".restate-lint.yaml"
 
-// misnamed is a common misspelling of FileName.
-const misnamed = ".restate-lint.yml"
+// misspelledFileName is a common misspelling of FileName, which Find reports as an error.
+const misspelledFileName = ".restate-lint.yml"
 
-// Find looks for a configuration in a directory, then in the one above it, and so on up to the root. It returns the path
-// of the first that there is; empty for none. Whatever else is called like one is an error: it is not to be overlooked. So
-// is a link, which may lead out of a capture.
+// Find searches dir and its ancestors for FileName, and returns the absolute path of the nearest
+// one, or "" if there is none.
+//
+// So that no configuration is silently ignored, it returns an error for a file named
+// .restate-lint.yml and for a FileName that is not a regular file. That includes symlinks, which
+// could point outside an untrusted capture.
 func Find(dir string) (string, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -320,27 +341,28 @@ func Find(dir string) (string, error) {
 		default:
 			return file, nil
 		}
-		if _, err := os.Lstat(filepath.Join(dir, misnamed)); err == nil {
-			return "", fmt.Errorf("%s: has to be called %s", filepath.Join(dir, misnamed), FileName)
+		if _, err := os.Lstat(filepath.Join(dir, misspelledFileName)); err == nil {
+			return "", fmt.Errorf("%s: has to be called %s", filepath.Join(dir, misspelledFileName), FileName)
 		}
-		above := filepath.Dir(dir)
-		if above == dir {
+		parent := filepath.Dir(dir)
+		if parent == dir {
 			return "", nil
 		}
-		dir = above
+		dir = parent
 	}
 }
 
-// Read reads the configuration at a path. The name is how messages call it.
+// Read reads and parses the configuration file at path. name identifies the file in messages.
+// Errors are as for Parse; an I/O error is returned as a *Problem too.
 func Read(path, name string) (*File, error) {
 	var text []byte
 	file, err := os.Open(path)
 	if err == nil {
-		defer func() { _ = file.Close() }() // only read from
-		text, err = io.ReadAll(io.LimitReader(file, mostBytes+1))
+		defer func() { _ = file.Close() }() // opened read-only
+		text, err = io.ReadAll(io.LimitReader(file, maxFileBytes+1))
 	}
 	if err != nil {
-		return nil, &Problem{File: name, Message: safefile.Reason(err).Error()}
+		return nil, &Problem{File: name, Message: safefile.StripPath(err).Error()}
 	}
 	return Parse(name, text)
 }

@@ -18,7 +18,7 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-const whole = `# everything that can be said
+const fullConfig = `# everything that can be said
 version: 1
 profile: nightly
 rules:
@@ -55,7 +55,7 @@ suppressions:
 `
 
 func TestParse(t *testing.T) {
-	file, err := config.Parse("f", []byte(whole))
+	file, err := config.Parse("f", []byte(fullConfig))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,52 +63,71 @@ func TestParse(t *testing.T) {
 	want := &config.File{
 		Name:    "f",
 		Version: 1,
-		Profile: config.Value[string]{Is: "nightly", Position: at(3, 10)},
-		Rules: map[string]config.Value[config.Rule]{
-			"ghost-node":               {Position: at(5, 15), Is: config.Rule{Severity: "off"}},
-			"deployment-address-local": {Position: at(6, 29), Is: config.Rule{Severity: "note"}},
-			"log-not-trimmed":          {Position: at(8, 5), Is: config.Rule{Severity: "error", Options: map[string]int64{"max-segments": 100}}},
-			"node-keeps-restarting":    {Position: at(11, 5), Is: config.Rule{Options: map[string]int64{"min-starts": 7, "times-others": 5}}},
+		Profile: config.Located[string]{Value: "nightly", Position: at(3, 10)},
+		Rules: map[string]config.Located[config.RuleConfig]{
+			"ghost-node":               {Position: at(5, 15), Value: config.RuleConfig{Severity: "off"}},
+			"deployment-address-local": {Position: at(6, 29), Value: config.RuleConfig{Severity: "note"}},
+			"log-not-trimmed": {
+				Position: at(8, 5),
+				Value:    config.RuleConfig{Severity: "error", Options: map[string]int64{"max-segments": 100}},
+			},
+			"node-keeps-restarting": {
+				Position: at(11, 5),
+				Value:    config.RuleConfig{Options: map[string]int64{"min-starts": 7, "times-others": 5}},
+			},
 		},
-		Profiles: []config.Value[analyze.Profile]{
-			{Position: at(15, 3), Is: analyze.Profile{Name: "nightly", Summary: "what the job looks at", Rules: []string{"*"}, Skip: []string{"node-keeps-restarting", "snapshot-*"},
-				Documents: []documents.Kind{documents.NodesConfig, documents.EpochMetadata}, FailOn: "never", Show: "warning", RequireComplete: true}},
-			{Position: at(23, 3), Is: analyze.Profile{Name: "plain", Summary: "everything", FailOn: "error", Show: "note"}},
+		Profiles: []config.Located[analyze.Profile]{
+			{Position: at(15, 3), Value: analyze.Profile{Name: "nightly", Summary: "what the job looks at",
+				Rules: []string{"*"}, Skip: []string{"node-keeps-restarting", "snapshot-*"},
+				Documents: []documents.Kind{documents.NodesConfig, documents.EpochMetadata}, FailOn: "never",
+				Show: "warning", RequireComplete: true}},
+			{Position: at(23, 3), Value: analyze.Profile{Name: "plain", Summary: "everything", FailOn: "error", Show: "note"}},
 		},
-		Suppressions: []config.Value[config.Suppression]{
-			{Position: at(26, 3), Is: config.Suppression{Rule: "nodeset-*", Entity: "log/*/segment/*/node/N4", Capture: "prod-*", Reason: "N4 was drained before", Owner: "storage", Expires: "2027-01-31"}},
-			{Position: at(34, 3), Is: config.Suppression{Rule: "*", Entity: "**/node/N5", Reason: "known"}},
+		Suppressions: []config.Located[config.Suppression]{
+			{
+				Position: at(26, 3),
+				Value: config.Suppression{
+					Rule:    "nodeset-*",
+					Entity:  "log/*/segment/*/node/N4",
+					Capture: "prod-*",
+					Reason:  "N4 was drained before",
+					Owner:   "storage",
+					Expires: "2027-01-31",
+				},
+			},
+			{Position: at(34, 3), Value: config.Suppression{Rule: "*", Entity: "**/node/N5", Reason: "known"}},
 		},
 	}
 	if !reflect.DeepEqual(file, want) {
 		t.Errorf("got  %+v\nwant %+v", file, want)
 	}
-	if file.FindProfile("nightly") != &file.Profiles[0].Is || file.FindProfile("ci") != analyze.FindProfile("ci") || file.FindProfile("none") != nil {
+	if file.FindProfile("nightly") != &file.Profiles[0].Value || file.FindProfile("ci") != analyze.FindProfile("ci") ||
+		file.FindProfile("none") != nil {
 		t.Error("a profile is not found, or one that is not there")
 	}
-	settings := file.Settings()
+	settings := file.RuleSettings()
 	if s := settings["node-keeps-restarting"]; s.Severity != 0 || s.Options["min-starts"] != 7 || s.Options["times-others"] != 5 {
 		t.Errorf("got %+v", s)
 	}
 	if s := settings["log-not-trimmed"]; s.Severity != lint.Error {
 		t.Errorf("got %+v", s)
 	}
-	if !file.Off("ghost-node") || file.Off("log-not-trimmed") || file.Off("trim-gap") {
+	if !file.IsRuleDisabled("ghost-node") || file.IsRuleDisabled("log-not-trimmed") || file.IsRuleDisabled("trim-gap") {
 		t.Error("the wrong rules are off")
 	}
 }
 
-// How lines end, and whether the file says in which order bytes come, changes nothing.
-func TestParseReadsEveryLayout(t *testing.T) {
-	want, err := config.Parse("f", []byte(whole))
+// Line endings, a byte order mark and a document end marker must not affect parsing.
+func TestParse_IgnoresLineEndingsAndBOM(t *testing.T) {
+	want, err := config.Parse("f", []byte(fullConfig))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, text := range map[string]string{
-		"CRLF":            strings.ReplaceAll(whole, "\n", "\r\n"),
-		"byte order mark": "\ufeff" + whole,
-		"no last newline": strings.TrimSuffix(whole, "\n"),
-		"marked document": whole + "...\n",
+		"CRLF":            strings.ReplaceAll(fullConfig, "\n", "\r\n"),
+		"byte order mark": "\ufeff" + fullConfig,
+		"no last newline": strings.TrimSuffix(fullConfig, "\n"),
+		"marked document": fullConfig + "...\n",
 	} {
 		got, err := config.Parse("f", []byte(text))
 		if err != nil {
@@ -119,12 +138,15 @@ func TestParseReadsEveryLayout(t *testing.T) {
 	}
 }
 
-func TestTheZeroConfigurationChangesNothing(t *testing.T) {
+func TestFile_ZeroValueChangesNothing(t *testing.T) {
 	var none config.File
-	if none.Off("trim-gap") || len(none.Settings()) != 0 || none.FindProfile("ci") == nil {
+	if none.IsRuleDisabled("trim-gap") || len(none.RuleSettings()) != 0 || none.FindProfile("ci") == nil {
 		t.Error("no file is not the same as an empty one")
 	}
-	for name, text := range map[string][]byte{"starter": config.Starter, "empty sections": []byte("version: 1\nrules:\nprofiles:\nsuppressions:\n")} {
+	for name, text := range map[string][]byte{
+		"starter":        config.StarterFile,
+		"empty sections": []byte("version: 1\nrules:\nprofiles:\nsuppressions:\n"),
+	} {
 		file, err := config.Parse("f", text)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
@@ -135,9 +157,9 @@ func TestTheZeroConfigurationChangesNothing(t *testing.T) {
 	}
 }
 
-// uncommented is the starter with everything that stands there as a comment in force.
-func uncommented() []byte {
-	lines := strings.Split(string(config.Starter), "\n")
+// uncommentedStarter returns StarterFile with all its example settings enabled.
+func uncommentedStarter() []byte {
+	lines := strings.Split(string(config.StarterFile), "\n")
 	body := false
 	for i, line := range lines {
 		body = body || line == "version: 1"
@@ -150,18 +172,20 @@ func uncommented() []byte {
 	return []byte(strings.Join(lines, "\n"))
 }
 
-func TestWhatTheStarterSaysInCommentsIsRight(t *testing.T) {
-	file, err := config.Parse("f", uncommented())
+func TestStarterFile_CommentedExamplesAreValid(t *testing.T) {
+	file, err := config.Parse("f", uncommentedStarter())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if file.Profile.Is == "" || len(file.Rules) != 3 || len(file.Profiles) != 1 || len(file.Suppressions) != 1 || file.Suppressions[0].Is.Expires == "" {
+	if file.Profile.Value == "" || len(file.Rules) != 3 || len(file.Profiles) != 1 || len(file.Suppressions) != 1 ||
+		file.Suppressions[0].Value.Expires == "" {
 		t.Errorf("got %+v", file)
 	}
 }
 
-// Each archive in testdata/wrong is a configuration that is wrong, and the messages about it.
-func TestWhatIsWrongIsSaidWithItsPlace(t *testing.T) {
+// Each archive in testdata/wrong holds an invalid configuration file and the expected error
+// messages.
+func TestParse_ReportsProblemsWithPositions(t *testing.T) {
 	paths, err := filepath.Glob("testdata/wrong/*.txtar")
 	if err != nil || len(paths) == 0 {
 		t.Fatal(err, "no cases")
@@ -176,7 +200,7 @@ func TestWhatIsWrongIsSaidWithItsPlace(t *testing.T) {
 			if err == nil {
 				t.Fatal("it is accepted")
 			}
-			if update() {
+			if shouldUpdate() {
 				archive.Files = append(archive.Files[:1], txtar.File{Name: "problems", Data: []byte(err.Error() + "\n")})
 				if err := os.WriteFile(path, txtar.Format(archive), 0o600); err != nil {
 					t.Fatal(err)
@@ -190,19 +214,20 @@ func TestWhatIsWrongIsSaidWithItsPlace(t *testing.T) {
 	}
 }
 
-func TestTextsAreKeptAsWritten(t *testing.T) {
+func TestParse_KeepsNumbersVerbatimInStrings(t *testing.T) {
 	for _, text := range []string{"1_0", "1.10", "0012", "0x1F", "+5", "1e3"} {
-		file, err := config.Parse("f", []byte("version: 1\nsuppressions:\n- {rule: '*', entity: "+text+", reason: "+text+", owner: '"+text+"'}\n"))
+		file, err := config.Parse("f", []byte("version: 1\nsuppressions:\n- {rule: '*', entity: "+text+", reason: "+
+			text+", owner: '"+text+"'}\n"))
 		if err != nil {
 			t.Fatal(text, err)
 		}
-		if s := file.Suppressions[0].Is; s.Entity != text || s.Reason != text || s.Owner != text {
+		if s := file.Suppressions[0].Value; s.Entity != text || s.Reason != text || s.Owner != text {
 			t.Errorf("%s: got %+v", text, s)
 		}
 	}
 }
 
-func TestProblemsAreValues(t *testing.T) {
+func TestParse_ErrorWrapsProblems(t *testing.T) {
 	_, err := config.Parse("my.yaml", []byte("version: 1\nrules: {x: off}\nprofile: none\n"))
 	all, ok := err.(interface{ Unwrap() []error })
 	if !ok || len(all.Unwrap()) != 2 {
@@ -214,7 +239,7 @@ func TestProblemsAreValues(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotTextIsRefused(t *testing.T) {
+func TestParse_RejectsMalformedFiles(t *testing.T) {
 	for want, text := range map[string][]byte{
 		"is not UTF-8":          []byte("version: 1 # \xff"),
 		"is larger than":        bytes.Repeat([]byte("#\n"), 200<<10),
@@ -233,9 +258,9 @@ func TestWhatIsNotTextIsRefused(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add([]byte(whole))
-	f.Add(config.Starter)
-	f.Add(uncommented())
+	f.Add([]byte(fullConfig))
+	f.Add(config.StarterFile)
+	f.Add(uncommentedStarter())
 	paths, _ := filepath.Glob("testdata/wrong/*.txtar")
 	for _, path := range paths {
 		if archive, err := txtar.ParseFile(path); err == nil {
@@ -252,13 +277,13 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		for _, s := range file.Suppressions {
-			if s.Is.Reason == "" || s.Line == 0 {
+			if s.Value.Reason == "" || s.Line == 0 {
 				t.Errorf("a suppression without reason or line: %+v", s)
 			}
-			s.Is.Matches("snapshot", "nodeset-removed-node", "log/0/segment/1/node/N4")
+			s.Value.Matches("snapshot", "nodeset-removed-node", "log/0/segment/1/node/N4")
 		}
 		for id, rule := range file.Rules {
-			for name, value := range rule.Is.Options {
+			for name, value := range rule.Value.Options {
 				if option := rules.Find(id).Option(name); value < option.Min || value > option.Max {
 					t.Errorf("%s: %s is %d", id, name, value)
 				}

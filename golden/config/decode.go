@@ -17,24 +17,28 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// What a file may have at most. The parser takes time that grows with the square of the depth, and of the number of keys.
+// Limits on a configuration file. The YAML parser takes time quadratic in the nesting depth and in
+// the number of keys.
 const (
-	mostBytes    = 64 << 10
-	mostOpen     = 16 // brackets and braces that are open at one place
-	mostOnALine  = 64 // "- ", "? " and ": " on one line
-	mostProblems = 20 // that are listed
+	maxFileBytes         = 64 << 10
+	maxFlowDepth         = 16 // nesting depth of brackets and braces
+	maxIndicatorsPerLine = 64 // YAML indicators "- ", "? " and ": " per line
+	maxReportedProblems  = 20 // problems listed in one error
 )
 
-// A Problem is something that is wrong at one place of a file.
+// A Problem is a mistake in a configuration file, with its source position.
 type Problem struct {
 	File string
 	Position
 	Message string
 }
 
-// A Position starts at 1; columns count characters. It is zero for a file as a whole.
+// A Position is a 1-based line and column, counted in characters. The zero value refers to the
+// whole file.
 type Position struct{ Line, Column int }
 
+// Error returns "file:line:column: message", with control characters escaped. The position is
+// omitted if it is zero.
 func (p *Problem) Error() string {
 	place := ""
 	if p.Line > 0 {
@@ -43,26 +47,27 @@ func (p *Problem) Error() string {
 	return format.Clean(text.Untrusted(p.File).String() + place + ": " + p.Message)
 }
 
-func problemOf(file string, err error) *Problem {
+func newDecodeProblem(file string, err error) *Problem {
 	p := &Problem{File: file, Message: err.Error()}
-	if at, ok := errors.AsType[yaml.Error](err); ok {
-		p.Position, p.Message = positionOf(at.GetToken()), at.GetMessage()
+	if yamlErr, ok := errors.AsType[yaml.Error](err); ok {
+		p.Position, p.Message = positionOf(yamlErr.GetToken()), yamlErr.GetMessage()
 	}
-	if of, ok := errors.AsType[*yaml.TypeError](err); ok {
-		p.Message = fmt.Sprintf("a value of type %v is expected here", of.DstType.Kind())
+	if typeErr, ok := errors.AsType[*yaml.TypeError](err); ok {
+		p.Message = fmt.Sprintf("a value of type %v is expected here", typeErr.DstType.Kind())
 	}
 	return p
 }
 
-// decode reads the one document of a file, strictly.
+// decode strictly decodes the single YAML document in text, after checking the size and nesting
+// limits.
 func decode(text []byte, into any) (err error) {
-	if len(text) > mostBytes {
-		return fmt.Errorf("is larger than %d KiB", mostBytes>>10)
+	if len(text) > maxFileBytes {
+		return fmt.Errorf("is larger than %d KiB", maxFileBytes>>10)
 	}
 	if !utf8.Valid(text) {
 		return errors.New("is not UTF-8")
 	}
-	if line := safefile.ConflictLine(text); line > 0 {
+	if line := safefile.FindConflictMarker(text); line > 0 {
 		return fmt.Errorf("line %d: %w", line, safefile.ErrConflict)
 	}
 	defer func() {
@@ -70,8 +75,9 @@ func decode(text []byte, into any) (err error) {
 			err = errors.New("cannot be read as YAML")
 		}
 	}()
-	text = bytes.ReplaceAll(safefile.Plain(text), []byte("\r\n"), []byte("\n")) // the parser miscounts such lines
-	if err := bounded(lexer.Tokenize(string(text))); err != nil {
+	// the YAML parser miscounts lines that end in CRLF
+	text = bytes.ReplaceAll(safefile.TrimBOM(text), []byte("\r\n"), []byte("\n"))
+	if err := checkTokenLimits(lexer.Tokenize(string(text))); err != nil {
 		return err
 	}
 	decoder := yaml.NewDecoder(bytes.NewReader(text), yaml.Strict())
@@ -87,47 +93,49 @@ func decode(text []byte, into any) (err error) {
 	return nil
 }
 
-// bounded refuses what would take long to parse, and aliases: mostly they are patterns that lack quotes.
-func bounded(tokens token.Tokens) error {
-	var open, line, onLine int
+// checkTokenLimits rejects nesting that would be slow to parse. It also rejects YAML aliases, which
+// are usually unquoted patterns that start with "*".
+func checkTokenLimits(tokens token.Tokens) error {
+	var depth, line, indicators int
 	for _, t := range tokens {
 		if t.Position.Line != line {
-			line, onLine = t.Position.Line, 0
+			line, indicators = t.Position.Line, 0
 		}
 		switch t.Type {
 		case token.SequenceStartType, token.MappingStartType:
-			open++
+			depth++
 		case token.SequenceEndType, token.MappingEndType:
-			open--
+			depth--
 		case token.SequenceEntryType, token.MappingKeyType, token.MappingValueType:
-			onLine++
+			indicators++
 		case token.AliasType:
 			return &yaml.SyntaxError{Message: "put a text that starts with * into quotes; aliases are not supported", Token: t}
 		}
-		if open > mostOpen || onLine > mostOnALine {
+		if depth > maxFlowDepth || indicators > maxIndicatorsPerLine {
 			return &yaml.SyntaxError{Message: "is nested too deeply", Token: t}
 		}
 	}
 	return nil
 }
 
-// A Value is something that a file says, and where. It is zero where the file does not say it.
-type Value[T any] struct {
-	Is T
+// A Located is a configuration value with its source position. It is zero if the file omits the
+// value.
+type Located[T any] struct {
+	Value T
 	Position
 }
 
-// UnmarshalYAML reads the value and notes its place.
-func (v *Value[T]) UnmarshalYAML(node ast.Node) error {
-	at := node.GetToken()
+// UnmarshalYAML decodes the value and records its position.
+func (v *Located[T]) UnmarshalYAML(node ast.Node) error {
+	start := node.GetToken()
 	if mapping, ok := node.(*ast.MappingNode); ok && !mapping.IsFlowStyle && len(mapping.Values) > 0 {
-		at = mapping.Values[0].Key.GetToken()
+		start = mapping.Values[0].Key.GetToken()
 	}
-	v.Position = positionOf(at)
-	if _, readsItself := any(&v.Is).(yaml.NodeUnmarshaler); !readsItself {
-		node = safefile.AsWritten(node)
+	v.Position = positionOf(start)
+	if _, hasUnmarshaler := any(&v.Value).(yaml.NodeUnmarshaler); !hasUnmarshaler {
+		node = safefile.NumbersAsStrings(node)
 	}
-	return yaml.NodeToValue(node, &v.Is, yaml.Strict())
+	return yaml.NodeToValue(node, &v.Value, yaml.Strict())
 }
 
 func positionOf(t *token.Token) Position {

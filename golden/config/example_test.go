@@ -11,7 +11,8 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// A test of one's own dump that heeds the configuration of the command line.
+// This example checks a capture with the rule settings and suppressions of a configuration file,
+// before and after a suppression expires.
 func Example() {
 	snapshot, err := load.Open("../../snapshots/testdata/captures/removed-node-1.7.12/4-tombstone")
 	if err != nil {
@@ -23,8 +24,8 @@ func Example() {
 	}
 	rule := []*lint.Rule{rules.Find("nodeset-removed-node")}
 	for _, today := range []string{"2027-01-31", "2027-02-01"} {
-		result := analyze.Check(snapshot, rule, analyze.Options{Settings: file.Settings()})
-		account := config.NewAccount(file, today)
+		result := analyze.Check(snapshot, rule, analyze.Options{Settings: file.RuleSettings()})
+		account := config.NewSuppressor(file, today)
 		account.Apply(result)
 		fmt.Println(today, analyze.NewReport("1", result).Summary.Suppressed, "suppressed")
 		for _, remark := range account.Remarks() {

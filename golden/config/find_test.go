@@ -9,8 +9,9 @@ import (
 	"restate-lint/golden/config"
 )
 
-// tree makes files below a new directory, whose path it returns; a name that ends in a slash makes a directory.
-func tree(t *testing.T, names ...string) string {
+// makeTree creates the named files in a temporary directory and returns its path. A name that ends
+// in a slash creates a directory.
+func makeTree(t *testing.T, names ...string) string {
 	t.Helper()
 	root := t.TempDir()
 	for _, name := range names {
@@ -32,8 +33,8 @@ func tree(t *testing.T, names ...string) string {
 	return root
 }
 
-func TestFindGoesUpwards(t *testing.T) {
-	root := tree(t, "a/.restate-lint.yaml", "a/b/c/metadata/", "a/b/d/.restate-lint.yaml", "a/.hidden/x")
+func TestFind_SearchesParentDirectories(t *testing.T) {
+	root := makeTree(t, "a/.restate-lint.yaml", "a/b/c/metadata/", "a/b/d/.restate-lint.yaml", "a/.hidden/x")
 	for dir, want := range map[string]string{"a/b/c/metadata": "a", "a/b/d": "a/b/d", "a": "a", "a/.hidden": "a"} {
 		got, err := config.Find(filepath.Join(root, filepath.FromSlash(dir)))
 		if err != nil || got != filepath.Join(root, filepath.FromSlash(want), ".restate-lint.yaml") {
@@ -45,13 +46,17 @@ func TestFindGoesUpwards(t *testing.T) {
 	}
 }
 
-// What somebody may take for a configuration that applies is not passed over.
-func TestFindRefusesWhatIsNoConfiguration(t *testing.T) {
-	root := tree(t, "yml/.restate-lint.yml", "folder/.restate-lint.yaml/", "link/x", "elsewhere")
+// Find must report a misspelled name, a directory or a symlink instead of silently ignoring it.
+func TestFind_RejectsLookalikes(t *testing.T) {
+	root := makeTree(t, "yml/.restate-lint.yml", "folder/.restate-lint.yaml/", "link/x", "elsewhere")
 	if err := os.Symlink(filepath.Join(root, "elsewhere"), filepath.Join(root, "link", ".restate-lint.yaml")); err != nil {
 		t.Skip(err)
 	}
-	for dir, want := range map[string]string{"yml": "has to be called .restate-lint.yaml", "folder": "is not a regular file", "link": "is a link"} {
+	for dir, want := range map[string]string{
+		"yml":    "has to be called .restate-lint.yaml",
+		"folder": "is not a regular file",
+		"link":   "is a link",
+	} {
 		if got, err := config.Find(filepath.Join(root, dir)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %q, %v", dir, got, err)
 		}
@@ -59,7 +64,7 @@ func TestFindRefusesWhatIsNoConfiguration(t *testing.T) {
 }
 
 func TestRead(t *testing.T) {
-	root := tree(t, "a.yaml", "b/")
+	root := makeTree(t, "a.yaml", "b/")
 	if file, err := config.Read(filepath.Join(root, "a.yaml"), "a.yaml"); err != nil || file.Name != "a.yaml" {
 		t.Errorf("got %+v, %v", file, err)
 	}

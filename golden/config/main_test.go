@@ -5,7 +5,8 @@ import (
 	"os"
 )
 
-var updating = flag.Bool("update", false, "write testdata anew")
+var updateFlag = flag.Bool("update", false, "write testdata anew")
 
-// update reports whether expected outputs are to be written anew, which continuous integration never does.
-func update() bool { return *updating && os.Getenv("CI") == "" }
+// shouldUpdate reports whether to rewrite the expected outputs: -update is set and the test is not
+// running in CI.
+func shouldUpdate() bool { return *updateFlag && os.Getenv("CI") == "" }

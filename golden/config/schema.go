@@ -11,24 +11,26 @@ import (
 	"restate-lint/rules"
 )
 
-// schemaTemplate is filled in with the rules of this version.
+// schemaTemplate is the text/template of the JSON Schema, which Schema fills in with the current
+// rules.
 //
 //go:embed schema.json.tmpl
 var schemaTemplate string
 
-// Schema returns the JSON Schema (draft 2020-12) of the file, for editors: it knows every rule and option of this version.
-// What it accepts, Parse may still refuse, such as a pattern that no rule matches.
+// Schema returns the JSON Schema (draft 2020-12) of the configuration file, for use in editors. It
+// covers every rule and option. Parse is stricter: for example, it also rejects a pattern that
+// matches no rule.
 func Schema() []byte {
 	encode := func(value any) (string, error) {
 		text, err := json.Marshal(value)
 		return string(text), err
 	}
-	filling := template.Must(template.New("").Funcs(template.FuncMap{"json": encode}).Parse(schemaTemplate))
+	tmpl := template.Must(template.New("").Funcs(template.FuncMap{"json": encode}).Parse(schemaTemplate))
 	var filled, indented bytes.Buffer
 	var schema any
-	err := filling.Execute(&filled, map[string]any{"Rules": rules.All(), "Documents": documents()})
+	err := tmpl.Execute(&filled, map[string]any{"Rules": rules.All(), "Documents": requiredDocumentKinds()})
 	if err := cmp.Or(err, json.Unmarshal(filled.Bytes(), &schema), format.EncodeJSON(&indented, &schema)); err != nil {
-		panic(err) // a mistake in the template
+		panic(err) // only a bug in the embedded template gets here
 	}
 	return indented.Bytes()
 }

@@ -11,24 +11,26 @@ import (
 	"restate-lint/golden/config"
 )
 
-// A pool has what may stand somewhere: some of it is right, some almost.
-type pool []any
+// A valuePool holds candidate values for a configuration field.
+type valuePool []any
 
-func (p pool) draw(t *rapid.T, label string) any { return rapid.SampledFrom(p).Draw(t, label) }
+func (p valuePool) draw(t *rapid.T, label string) any { return rapid.SampledFrom(p).Draw(t, label) }
 
-// Numbers for texts and the like are left out: the schema refuses them, and YAML converts them.
-var anything = pool{"text", []any{"x"}, map[string]any{"x": 1}}
+// wrongTypeValues omits numbers: in a string field the schema rejects them, but the YAML decoder
+// converts them.
+var wrongTypeValues = valuePool{"text", []any{"x"}, map[string]any{"x": 1}}
 
-// object draws some of the fields, seldom one that there is not, and seldom a value of another type.
-func object(t *rapid.T, label string, fields map[string]func() any) any {
+// drawObject generates a mapping from the field generators. Occasionally it omits a field,
+// misspells a key, or uses a value of the wrong type.
+func drawObject(t *rapid.T, label string, fields map[string]func() any) any {
 	if rapid.IntRange(0, 60).Draw(t, label+" is something else") == 60 {
-		return anything.draw(t, label)
+		return wrongTypeValues.draw(t, label)
 	}
 	drawn := make(map[string]any)
-	for _, name := range sorted(fields) {
+	for _, name := range sortedKeys(fields) {
 		switch n := rapid.IntRange(0, 100).Draw(t, label+" "+name); {
 		case n == 100:
-			drawn[name] = anything.draw(t, label+" "+name)
+			drawn[name] = wrongTypeValues.draw(t, label+" "+name)
 		case n == 99:
 			drawn[name+"s"] = fields[name]()
 		case n != 98:
@@ -38,7 +40,7 @@ func object(t *rapid.T, label string, fields map[string]func() any) any {
 	return drawn
 }
 
-func sorted(fields map[string]func() any) (names []string) {
+func sortedKeys(fields map[string]func() any) (names []string) {
 	for name := range fields {
 		names = append(names, name)
 	}
@@ -46,20 +48,21 @@ func sorted(fields map[string]func() any) (names []string) {
 	return names
 }
 
-// mostly draws what is right, seldom what is almost, and very seldom anything.
-func mostly(t *rapid.T, label string, right, almost pool) func() any {
+// mostlyValid returns a generator that usually draws from valid, sometimes from invalid, and rarely
+// from wrongTypeValues.
+func mostlyValid(t *rapid.T, label string, valid, invalid valuePool) func() any {
 	return func() any {
 		switch n := rapid.IntRange(0, 60).Draw(t, label+" is wrong"); {
 		case n == 60:
-			return anything.draw(t, label)
+			return wrongTypeValues.draw(t, label)
 		case n > 56:
-			return almost.draw(t, label)
+			return invalid.draw(t, label)
 		}
-		return right.draw(t, label)
+		return valid.draw(t, label)
 	}
 }
 
-func some(t *rapid.T, label string, one func() any) func() any {
+func listOf(t *rapid.T, label string, one func() any) func() any {
 	return func() any {
 		list := []any{}
 		for range rapid.IntRange(0, 2).Draw(t, "how many "+label) {
@@ -70,78 +73,85 @@ func some(t *rapid.T, label string, one func() any) func() any {
 }
 
 func drawConfiguration(t *rapid.T) any {
-	severity := mostly(t, "severity", pool{"error", "warning", "note", "off"}, pool{"Error", "never"})
-	rulePattern := mostly(t, "rule", pool{"trim-gap", "nodeset-*"}, pool{"trim-gab", "x*", "[", `\`})
-	text := mostly(t, "text", pool{"text", "two words", "nightly", "weekly"}, pool{"ci"})
-	document := mostly(t, "document", pool{"nodes_config"}, pool{"nodes_confg"})
-	day := mostly(t, "day", pool{"2027-01-31"}, pool{"2027-02-30", "soon", "2027-1-31"})
-	entity := mostly(t, "entity", pool{"**", "log/*/segment/[0-9]", "log/{1,2}"}, pool{"[", `x\`})
-	return object(t, "file", map[string]func() any{
-		"version": mostly(t, "version", pool{1}, pool{2}),
-		"profile": mostly(t, "profile", pool{"ci", "pre-upgrade"}, pool{"nightly", "cy"}),
+	severity := mostlyValid(t, "severity", valuePool{"error", "warning", "note", "off"}, valuePool{"Error", "never"})
+	rulePattern := mostlyValid(t, "rule", valuePool{"trim-gap", "nodeset-*"}, valuePool{"trim-gab", "x*", "[", `\`})
+	text := mostlyValid(t, "text", valuePool{"text", "two words", "nightly", "weekly"}, valuePool{"ci"})
+	document := mostlyValid(t, "document", valuePool{"nodes_config"}, valuePool{"nodes_confg"})
+	day := mostlyValid(t, "day", valuePool{"2027-01-31"}, valuePool{"2027-02-30", "soon", "2027-1-31"})
+	entity := mostlyValid(t, "entity", valuePool{"**", "log/*/segment/[0-9]", "log/{1,2}"}, valuePool{"[", `x\`})
+	return drawObject(t, "file", map[string]func() any{
+		"version": mostlyValid(t, "version", valuePool{1}, valuePool{2}),
+		"profile": mostlyValid(t, "profile", valuePool{"ci", "pre-upgrade"}, valuePool{"nightly", "cy"}),
 		"rules": func() any {
-			return object(t, "rules", map[string]func() any{
+			return drawObject(t, "rules", map[string]func() any{
 				"trim-gap": severity,
 				"log-not-trimmed": func() any {
-					return object(t, "rule", map[string]func() any{
+					return drawObject(t, "rule", map[string]func() any{
 						"severity": severity,
 						"options": func() any {
-							return object(t, "options", map[string]func() any{"max-segments": mostly(t, "option", pool{1, 100, 1000000}, pool{0, -1, 1000001})})
+							return drawObject(t, "options",
+								map[string]func() any{"max-segments": mostlyValid(t, "option",
+									valuePool{1, 100, 1000000}, valuePool{0, -1, 1000001})})
 						},
 					})
 				},
 			})
 		},
-		"profiles": some(t, "profiles", func() any {
-			return object(t, "profile", map[string]func() any{
-				"name": text, "summary": text, "rules": some(t, "rules", rulePattern), "skip": some(t, "skip", rulePattern),
-				"documents": some(t, "documents", document), "fail_on": mostly(t, "fail_on", pool{"error", "never"}, pool{"off"}),
-				"show": mostly(t, "show", pool{"note", "error"}, pool{"never"}), "require_complete": mostly(t, "require_complete", pool{true, false}, pool{"yes"}),
+		"profiles": listOf(t, "profiles", func() any {
+			return drawObject(t, "profile", map[string]func() any{
+				"name": text, "summary": text, "rules": listOf(t, "rules", rulePattern), "skip": listOf(t, "skip", rulePattern),
+				"documents": listOf(t, "documents", document), "fail_on": mostlyValid(t, "fail_on",
+					valuePool{"error", "never"}, valuePool{"off"}),
+				"show":             mostlyValid(t, "show", valuePool{"note", "error"}, valuePool{"never"}),
+				"require_complete": mostlyValid(t, "require_complete", valuePool{true, false}, valuePool{"yes"}),
 			})
 		}),
-		"suppressions": some(t, "suppressions", func() any {
-			return object(t, "suppression", map[string]func() any{
+		"suppressions": listOf(t, "suppressions", func() any {
+			return drawObject(t, "suppression", map[string]func() any{
 				"rule": rulePattern, "entity": entity, "snapshot": entity, "reason": text, "owner": text, "expires": day,
 			})
 		}),
 	})
 }
 
-// What the schema cannot know: which rules a pattern matches, which profiles there are, what a pattern and a day of the
-// calendar is.
-var beyondTheSchema = []string{"is not a rule", "is not a pattern", "is not a day", "is not a profile", "already"}
+// semanticProblemTexts identify the problems that a JSON Schema cannot detect: patterns that are
+// malformed or match no rule, unknown or duplicate profiles, and invalid dates.
+var semanticProblemTexts = []string{"is not a rule", "is not a pattern", "is not a day", "is not a profile", "already"}
 
-// The schema refuses nothing that the program reads, and what it accepts the program reads, but for what no schema can know.
-func TestTheSchemaSaysWhatTheProgramSays(t *testing.T) {
-	schema := compiled(t)
+// The schema must accept every file that Parse accepts, and reject every file that Parse rejects,
+// except for semantic problems.
+func TestSchema_AgreesWithParse(t *testing.T) {
+	schema := compileSchema(t)
 	accepted, wrong := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		text, err := yaml.Marshal(drawConfiguration(t))
 		if err != nil {
 			t.Fatal(err)
 		}
-		refused := validYAML(schema, text)
+		refused := validateYAML(schema, text)
 		_, err = config.Parse("f", text)
 		switch {
 		case err == nil && refused != nil:
 			t.Fatalf("%s\nonly the schema refuses this: %v", text, refused)
 		case err == nil:
 			accepted++
-		case refused == nil && !beyond(err):
+		case refused == nil && !hasOnlySemanticProblems(err):
 			t.Fatalf("%s\nthe schema accepts this: %v", text, err)
 		default:
 			wrong++
 		}
 	})
-	if !testing.Short() && (accepted == 0 || wrong == 0) { // in short, there may be too few to have some of both
+	// -short may generate too few cases to get both
+	if !testing.Short() && (accepted == 0 || wrong == 0) {
 		t.Errorf("%d were accepted, and %d refused", accepted, wrong)
 	}
 }
 
-// beyond reports whether all problems, of which the first lines name the places, are beyond the schema.
-func beyond(err error) bool {
+// hasOnlySemanticProblems reports whether every problem in err matches semanticProblemTexts.
+func hasOnlySemanticProblems(err error) bool {
 	for line := range strings.Lines(err.Error()) {
-		if strings.HasPrefix(line, "f:") && !slices.ContainsFunc(beyondTheSchema, func(text string) bool { return strings.Contains(line, text) }) {
+		if strings.HasPrefix(line, "f:") &&
+			!slices.ContainsFunc(semanticProblemTexts, func(text string) bool { return strings.Contains(line, text) }) {
 			return false
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"restate-lint/rules"
 )
 
-func compiled(t *testing.T) *jsonschema.Schema {
+func compileSchema(t *testing.T) *jsonschema.Schema {
 	t.Helper()
 	document, err := jsonschema.UnmarshalJSON(bytes.NewReader(config.Schema()))
 	if err != nil {
@@ -31,8 +31,8 @@ func compiled(t *testing.T) *jsonschema.Schema {
 	return schema
 }
 
-// validYAML is what the schema says of a YAML file.
-func validYAML(schema *jsonschema.Schema, text []byte) error {
+// validateYAML converts a YAML document to JSON and validates it against schema.
+func validateYAML(schema *jsonschema.Schema, text []byte) error {
 	document, err := yaml.YAMLToJSON(text)
 	if err != nil {
 		return err
@@ -44,19 +44,24 @@ func validYAML(schema *jsonschema.Schema, text []byte) error {
 	return schema.Validate(value)
 }
 
-func TestTheSchemaAcceptsWhatIsRight(t *testing.T) {
-	schema := compiled(t)
-	for name, text := range map[string][]byte{"whole": []byte(whole), "starter": config.Starter, "uncommented": uncommented()} {
-		if err := validYAML(schema, text); err != nil {
+func TestSchema_AcceptsValidFiles(t *testing.T) {
+	schema := compileSchema(t)
+	for name, text := range map[string][]byte{
+		"whole":       []byte(fullConfig),
+		"starter":     config.StarterFile,
+		"uncommented": uncommentedStarter(),
+	} {
+		if err := validateYAML(schema, text); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
-// What only the program can tell, the schema lets pass: what there is beside the file, and the names of profiles.
-func TestTheSchemaRefusesWhatIsWrong(t *testing.T) {
+// The schema must reject the files in testdata/wrong, except those whose mistake is YAML syntax
+// that the conversion to JSON hides.
+func TestSchema_RejectsInvalidFiles(t *testing.T) {
 	lenient := map[string]bool{"merge-conflict": false, "bad-patterns": false, "tags": true, "anchors": true, "two-documents": true}
-	schema := compiled(t)
+	schema := compileSchema(t)
 	paths, err := filepath.Glob("testdata/wrong/*.txtar")
 	if err != nil {
 		t.Fatal(err)
@@ -67,14 +72,14 @@ func TestTheSchemaRefusesWhatIsWrong(t *testing.T) {
 			t.Fatal(err)
 		}
 		name := filepath.Base(path[:len(path)-len(".txtar")])
-		if validYAML(schema, archive.Files[0].Data) == nil && !lenient[name] {
+		if validateYAML(schema, archive.Files[0].Data) == nil && !lenient[name] {
 			t.Errorf("%s: the schema accepts it", name)
 		}
 	}
 }
 
-func TestTheSchemaKnowsEveryRuleAndOption(t *testing.T) {
-	schema := compiled(t)
+func TestSchema_CoversEveryRuleAndOption(t *testing.T) {
+	schema := compileSchema(t)
 	for _, rule := range rules.All() {
 		for _, o := range rule.Options {
 			for value, right := range map[int64]bool{o.Min: true, o.Max: true, o.Min - 1: false, o.Max + 1: false} {
@@ -85,7 +90,7 @@ func TestTheSchemaKnowsEveryRuleAndOption(t *testing.T) {
 					t.Fatal(err)
 				}
 				_, err = config.Parse("f", text)
-				if accepts := validYAML(schema, text) == nil; accepts != right || (err == nil) != right {
+				if accepts := validateYAML(schema, text) == nil; accepts != right || (err == nil) != right {
 					t.Errorf("%s: %s: %d: the schema says %v, and reading it %v", rule.ID, o.Name, value, accepts, err)
 				}
 			}

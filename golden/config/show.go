@@ -15,99 +15,114 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// An Effective configuration applies to some captures. Each part says where it comes from.
-type Effective struct {
-	// File is the name of the file; empty for none. Origin says why it is this one.
-	File         string             `json:"file"`
-	Origin       string             `json:"origin"`
-	Captures     []string           `json:"snapshots"`
-	Parts        []Part             `json:"parts"`
-	Suppressions []ShownSuppression `json:"suppressions"`
+// An EffectiveConfig lists the settings and suppressions that apply to a group of captures, each
+// with its source. It is the output of "config show".
+type EffectiveConfig struct {
+	// File is the name of the configuration file, or empty if there is none. Origin describes how
+	// the file was selected.
+	File         string                 `json:"file"`
+	Origin       string                 `json:"origin"`
+	Captures     []string               `json:"snapshots"`
+	Settings     []Setting              `json:"parts"`
+	Suppressions []EffectiveSuppression `json:"suppressions"`
 }
 
-// A Part is one thing that holds.
-type Part struct {
-	// Rule is the rule that the part is about; empty for none.
+// A Setting is one effective configuration value, with its default and its source.
+type Setting struct {
+	// Rule is the id of the rule that the setting belongs to, or empty for a global setting.
 	Rule string `json:"rule,omitempty"`
-	// Name is "profile", "rules", a threshold such as "fail-on", "severity", or the name of an option.
+	// Name is "profile", "rules", a threshold such as "fail-on", "severity", or the name of an
+	// option.
 	Name  string `json:"name"`
 	Value string `json:"value"`
-	// Usual is the value without a configuration.
-	Usual string `json:"usual"`
-	// From is a place such as ".restate-lint.yaml:7", a flag, "profile ci", or "default".
-	From string `json:"from"`
+	// Default is the value that applies without a configuration file or profile.
+	Default string `json:"usual"`
+	// Source is where the value was set: a position such as ".restate-lint.yaml:7", a flag,
+	// "profile ci", or "default".
+	Source string `json:"from"`
 }
 
-// A ShownSuppression is a suppression, and where it stands.
-type ShownSuppression struct {
+// An EffectiveSuppression is a suppression with its expiry status and source position.
+type EffectiveSuppression struct {
 	Suppression
 	Expired bool   `json:"expired,omitempty"`
-	From    string `json:"from"`
+	Source  string `json:"from"`
 }
 
-// NewEffective describes what applies; the profile may be nil. Without all, it has only the parts that are not as usual.
-func NewEffective(file *File, profile *analyze.Profile, profileFrom string, today string, all bool) *Effective {
-	e := &Effective{File: file.Name, Captures: []string{}, Parts: profileParts(file, profile, profileFrom), Suppressions: []ShownSuppression{}}
+// NewEffectiveConfig returns the configuration that results from file and profile, which may be
+// nil. profileSource is the flag that selected the profile, or empty if the file did. today
+// (YYYY-MM-DD) determines which suppressions have expired. Settings that nothing overrides are
+// omitted unless includeDefaults is true. The caller fills in Origin and Captures.
+func NewEffectiveConfig(file *File, profile *analyze.Profile, profileSource string, today string, includeDefaults bool) *EffectiveConfig {
+	e := &EffectiveConfig{
+		File:         file.Name,
+		Captures:     []string{},
+		Settings:     profileSettings(file, profile, profileSource),
+		Suppressions: []EffectiveSuppression{},
+	}
 	for _, rule := range rules.All() {
-		said := file.Rules[rule.ID]
-		add := func(name string, usual, value any, set bool) {
-			part := Part{rule.ID, name, fmt.Sprint(usual), fmt.Sprint(usual), byDefault}
+		entry := file.Rules[rule.ID]
+		add := func(name string, defaultValue, value any, set bool) {
+			setting := Setting{rule.ID, name, fmt.Sprint(defaultValue), fmt.Sprint(defaultValue), sourceDefault}
 			if set {
-				part.Value, part.From = fmt.Sprint(value), file.at(said.Position)
+				setting.Value, setting.Source = fmt.Sprint(value), file.formatPosition(entry.Position)
 			}
-			e.Parts = append(e.Parts, part)
+			e.Settings = append(e.Settings, setting)
 		}
-		add("severity", rule.Severity, said.Is.Severity, said.Is.Severity != "")
+		add("severity", rule.Severity, entry.Value.Severity, entry.Value.Severity != "")
 		for _, o := range rule.Options {
-			value, set := said.Is.Options[o.Name]
+			value, set := entry.Value.Options[o.Name]
 			add(o.Name, o.Default, value, set)
 		}
 	}
-	e.Parts = slices.DeleteFunc(e.Parts, func(part Part) bool { return !all && part.From == byDefault })
+	e.Settings = slices.DeleteFunc(e.Settings, func(setting Setting) bool { return !includeDefaults && setting.Source == sourceDefault })
 	for _, s := range file.Suppressions {
-		e.Suppressions = append(e.Suppressions, ShownSuppression{s.Is, s.Is.expired(today), file.at(s.Position)})
+		e.Suppressions = append(e.Suppressions, EffectiveSuppression{s.Value, s.Value.isExpired(today), file.formatPosition(s.Position)})
 	}
 	return e
 }
 
-func (f *File) at(p Position) string { return fmt.Sprintf("%s:%d", f.Name, p.Line) }
+func (f *File) formatPosition(p Position) string { return fmt.Sprintf("%s:%d", f.Name, p.Line) }
 
-const byDefault = "default"
+const sourceDefault = "default"
 
-// profileParts are a profile, which may be nil, and what it sets. From is the flag that chose it; empty if the file did.
-func profileParts(file *File, profile *analyze.Profile, from string) []Part {
+// profileSettings returns the settings that profile determines, or their defaults if it is nil.
+// profileSource is the flag that selected the profile, or empty if the file did.
+func profileSettings(file *File, profile *analyze.Profile, profileSource string) []Setting {
 	all := len(rules.All())
-	chosen, by := all, byDefault
+	enabled, source := all, sourceDefault
 	if profile == nil {
-		profile, from = &analyze.Profile{Name: "none", FailOn: "error", Show: "note"}, byDefault
+		profile, profileSource = &analyze.Profile{Name: "none", FailOn: "error", Show: "note"}, sourceDefault
 	} else {
-		chosen, by = len(file.Chosen(profile)), "profile "+profile.Name
+		enabled, source = len(file.EnabledRules(profile)), "profile "+profile.Name
 	}
 	for _, p := range file.Profiles {
-		if p.Is.Name == profile.Name {
-			by = file.at(p.Position)
+		if p.Value.Name == profile.Name {
+			source = file.formatPosition(p.Position)
 		}
 	}
-	return []Part{
-		{Name: "profile", Value: profile.Name, Usual: "none", From: cmp.Or(from, file.at(file.Profile.Position))},
-		{Name: "rules", Value: fmt.Sprintf("%d of %d", chosen, all), Usual: fmt.Sprintf("%d of %d", all, all), From: by},
-		{Name: "fail-on", Value: profile.FailOn, Usual: "error", From: by},
-		{Name: "show", Value: profile.Show, Usual: "note", From: by},
-		{Name: "require-complete", Value: fmt.Sprint(profile.RequireComplete), Usual: "false", From: by},
+	return []Setting{
+		{Name: "profile", Value: profile.Name, Default: "none", Source: cmp.Or(profileSource, file.formatPosition(file.Profile.Position))},
+		{Name: "rules", Value: fmt.Sprintf("%d of %d", enabled, all), Default: fmt.Sprintf("%d of %d", all, all), Source: source},
+		{Name: "fail-on", Value: profile.FailOn, Default: "error", Source: source},
+		{Name: "show", Value: profile.Show, Default: "note", Source: source},
+		{Name: "require-complete", Value: fmt.Sprint(profile.RequireComplete), Default: "false", Source: source},
 	}
 }
 
-// shown is how people get an Effective configuration. Tabs part its columns.
+// showTemplate renders an EffectiveConfig as text, with tabs between columns.
 //
 //go:embed show.txt
-var shown string
+var showTemplate string
 
-// String describes the configuration for people. What differs from what is usual has that in brackets.
-func (e *Effective) String() string {
+// String formats the configuration as a table. An overridden value is followed by its default in
+// parentheses.
+func (e *EffectiveConfig) String() string {
 	functions := template.FuncMap{"clean": format.Clean, "name": func(name string) string { return text.Untrusted(name).String() }}
 	var b strings.Builder
 	columns := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	_ = template.Must(template.New("").Funcs(functions).Parse(shown)).Execute(columns, e) // a builder takes everything
+	// writes to a strings.Builder cannot fail
+	_ = template.Must(template.New("").Funcs(functions).Parse(showTemplate)).Execute(columns, e)
 	_ = columns.Flush()
 	return b.String()
 }

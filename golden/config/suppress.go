@@ -16,60 +16,68 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// Matches reports whether the entry is about such findings in a capture of that name, expired or not.
+// Matches reports whether the suppression covers a finding with this rule id and entity in the
+// named capture. It ignores the expiry date.
 func (s *Suppression) Matches(capture, rule, entity string) bool {
 	pattern := s.Entity
 	if _, err := cluster.ParseNodeID(pattern); err == nil {
-		pattern = "**/node/" + pattern // as people name a node
+		pattern = "**/node/" + pattern // a bare node id matches that node in any entity
 	}
-	return s.about(rule, capture) && matches(pattern, entity)
+	return s.coversRuleAndCapture(rule, capture) && matchGlob(pattern, entity)
 }
 
-// matches reports whether a path matches a pattern. What a/** means, a is among it.
-func matches(pattern, path string) bool {
+// matchGlob reports whether path matches the doublestar pattern. "a/**" also matches "a" itself.
+func matchGlob(pattern, path string) bool {
 	if doublestar.MatchUnvalidated(pattern, path) {
 		return true
 	}
-	itself, ok := strings.CutSuffix(pattern, "/**") // the library forgets some of these, such as a for a*/**
-	return ok && doublestar.MatchUnvalidated(itself, path)
+	// doublestar misses some cases, such as "a" for "a*/**"
+	prefix, ok := strings.CutSuffix(pattern, "/**")
+	return ok && doublestar.MatchUnvalidated(prefix, path)
 }
 
-// about reports whether the entry may be about some finding of a rule in a capture.
-func (s *Suppression) about(rule, capture string) bool {
+// coversRuleAndCapture reports whether the suppression's patterns match the rule id and the capture
+// name, regardless of entity.
+func (s *Suppression) coversRuleAndCapture(rule, capture string) bool {
 	ok, _ := path.Match(s.Rule, rule)
-	return ok && (s.Capture == "" || matches(s.Capture, capture))
+	return ok && (s.Capture == "" || matchGlob(s.Capture, capture))
 }
 
-func (s *Suppression) expired(today string) bool { return s.Expires != "" && s.Expires < today }
+func (s *Suppression) isExpired(today string) bool { return s.Expires != "" && s.Expires < today }
 
-// An Account applies the suppressions of a file to results, also from several goroutines, and counts what each of them did.
-type Account struct {
+// A Suppressor applies the suppressions of a configuration file to results, and tracks their use in
+// order to report unused and expired entries. Apply may be called concurrently.
+type Suppressor struct {
 	mu      sync.Mutex
 	file    *File
-	entries []*entry // of each suppression
+	entries []*trackedSuppression // one per suppression, in file order
 }
 
-type entry struct {
+type trackedSuppression struct {
 	Suppression
 	line    int
 	expired bool
-	// matched are the findings that it is about, and lapsed those that count since it expired.
-	matched, lapsed int
-	// asked is true if it is about a capture that was checked, and open if a rule that it is about was not decided there.
-	asked, open bool
+	// matchedFindings counts the findings that the entry matches. reactivatedFindings counts those
+	// that are no longer suppressed because the entry expired.
+	matchedFindings, reactivatedFindings int
+	// captureChecked is true if the entry applies to a capture that was checked. inconclusive is
+	// true if the entry may have missed findings, because a rule that it covers was not decided or
+	// a capture was unreadable.
+	captureChecked, inconclusive bool
 }
 
-// NewAccount begins an account of a file on a day.
-func NewAccount(file *File, today string) *Account {
-	a := &Account{file: file}
+// NewSuppressor returns a Suppressor for file. Entries whose expiry date is before today
+// (YYYY-MM-DD) suppress nothing.
+func NewSuppressor(file *File, today string) *Suppressor {
+	a := &Suppressor{file: file}
 	for _, s := range file.Suppressions {
-		a.entries = append(a.entries, &entry{Suppression: s.Is, line: s.Line, expired: s.Is.expired(today)})
+		a.entries = append(a.entries, &trackedSuppression{Suppression: s.Value, line: s.Line, expired: s.Value.isExpired(today)})
 	}
 	return a
 }
 
-// Apply marks the findings of a result that some entry suppresses which has not expired.
-func (a *Account) Apply(result *analyze.Result) {
+// Apply marks the findings of result that an unexpired entry matches as suppressed.
+func (a *Suppressor) Apply(result *analyze.Result) {
 	if len(a.entries) == 0 {
 		return
 	}
@@ -77,60 +85,66 @@ func (a *Account) Apply(result *analyze.Result) {
 	defer a.mu.Unlock()
 	result.Suppress(func(f *lint.Finding) *lint.Suppression {
 		entity := f.Subject.Entity()
-		var by *entry
-		var lapsed []*entry
+		var active *trackedSuppression
+		var expired []*trackedSuppression
 		for _, e := range a.entries {
 			if !e.Matches(string(result.Name), f.Rule, entity) {
 				continue
 			}
-			e.matched++ // also if another entry comes first: it is not one that matches nothing
+			e.matchedFindings++ // count shadowed entries too, so they are not reported as unused
 			if e.expired {
-				lapsed = append(lapsed, e)
-			} else if by == nil {
-				by = e
+				expired = append(expired, e)
+			} else if active == nil {
+				active = e
 			}
 		}
-		if by != nil {
-			return &lint.Suppression{By: lint.ByConfiguration, Reason: by.Reason, Owner: by.Owner, Expires: by.Expires}
+		if active != nil {
+			return &lint.Suppression{By: lint.ByConfiguration, Reason: active.Reason, Owner: active.Owner, Expires: active.Expires}
 		}
-		for _, e := range lapsed {
-			e.lapsed++
+		for _, e := range expired {
+			e.reactivatedFindings++
 		}
 		return nil
 	})
 	for _, e := range a.entries {
-		meant, _ := rules.Matching(rules.All(), e.Rule) // a valid pattern, or the file would have been refused
-		for _, rule := range meant {
-			if e.about(rule.ID, string(result.Name)) {
-				e.asked = true
-				e.open = e.open || !slices.ContainsFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.Rule == rule.ID && decided(o.State) })
+		covered, _ := rules.Matching(rules.All(), e.Rule) // Parse has validated the pattern
+		for _, rule := range covered {
+			if e.coversRuleAndCapture(rule.ID, string(result.Name)) {
+				e.captureChecked = true
+				e.inconclusive = e.inconclusive ||
+					!slices.ContainsFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.Rule == rule.ID && isDecided(o.State) })
 			}
 		}
 	}
 }
 
-// decided reports whether a rule had the evidence that it needs, or is not about the cluster at all.
-func decided(state analyze.State) bool { return state != analyze.Undecided && state != analyze.Crashed }
+// isDecided reports whether a rule reached a conclusion, which includes being not applicable.
+func isDecided(state analyze.State) bool {
+	return state != analyze.Undecided && state != analyze.Crashed
+}
 
-// Unread says that a capture was not checked: nobody knows what matches there.
-func (a *Account) Unread(capture string) {
+// MarkUnreadable records that the named capture could not be checked, so that entries that cover it
+// are not reported as unused.
+func (a *Suppressor) MarkUnreadable(capture string) {
 	for _, e := range a.entries {
-		if e.Capture == "" || matches(e.Capture, capture) {
-			e.open = true
+		if e.Capture == "" || matchGlob(e.Capture, capture) {
+			e.inconclusive = true
 		}
 	}
 }
 
-// Remarks are about the entries that expired, and those that match nothing although every rule that they are about was decided.
-func (a *Account) Remarks() (remarks []analyze.Remark) {
+// Remarks returns a remark for each expired entry, and for each entry that matched no finding
+// although all rules that it covers were decided. Call it after the last Apply.
+func (a *Suppressor) Remarks() (remarks []analyze.Remark) {
 	for _, e := range a.entries {
 		kind, what := analyze.ExpiredEntry, "matches nothing in what was checked"
 		switch {
-		case e.expired && e.lapsed == 0:
+		case e.expired && e.reactivatedFindings == 0:
 			what = fmt.Sprintf("expired on %s, and matches nothing any more", e.Expires)
 		case e.expired:
-			what = fmt.Sprintf("expired on %s, and %s again", e.Expires, wording.Counted(e.lapsed, "finding", "counts", "count"))
-		case e.matched > 0 || !e.asked || e.open:
+			what = fmt.Sprintf("expired on %s, and %s again", e.Expires,
+				wording.Counted(e.reactivatedFindings, "finding", "counts", "count"))
+		case e.matchedFindings > 0 || !e.captureChecked || e.inconclusive:
 			continue
 		default:
 			kind = analyze.UnusedEntry

@@ -17,7 +17,7 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-func parse(t testing.TB, text string) *config.File {
+func mustParse(t testing.TB, text string) *config.File {
 	t.Helper()
 	file, err := config.Parse("f", []byte("version: 1\n"+text))
 	if err != nil {
@@ -26,7 +26,7 @@ func parse(t testing.TB, text string) *config.File {
 	return file
 }
 
-func TestPatternsOfEntities(t *testing.T) {
+func TestSuppressionMatches(t *testing.T) {
 	for _, test := range []struct {
 		pattern, entity string
 		want            bool
@@ -67,8 +67,9 @@ func TestPatternsOfEntities(t *testing.T) {
 	}
 }
 
-// A pattern of words, stars and double stars means the same as the regular expression that it is short for.
-func TestPatternsMeanWhatTheirRegularExpressionsMean(t *testing.T) {
+// An entity pattern of words and wildcards must match the same entities as the equivalent regular
+// expression.
+func TestSuppressionMatches_AgreesWithEquivalentRegexp(t *testing.T) {
 	word := rapid.SampledFrom([]string{"log", "segment", "node", "N4", "N41", "0", "12", "part", "a b", "é"})
 	rapid.Check(t, func(t *rapid.T) {
 		entity := strings.Join(rapid.SliceOfN(word, 1, 6).Draw(t, "entity"), "/")
@@ -84,7 +85,7 @@ func TestPatternsMeanWhatTheirRegularExpressionsMean(t *testing.T) {
 			switch {
 			case step == "**" && last && i == 0:
 				expression += ".*"
-			case step == "**" && last: // "a/**" means a itself as well
+			case step == "**" && last: // "a/**" also matches "a"
 				expression = strings.TrimSuffix(expression, "/") + "(/.*)?"
 			case step == "**":
 				expression += "([^/]*/)*"
@@ -100,7 +101,8 @@ func TestPatternsMeanWhatTheirRegularExpressionsMean(t *testing.T) {
 		}
 		pattern := strings.Join(steps, "/")
 		if _, err := cluster.ParseNodeID(pattern); err == nil {
-			expression = "^([^/]*/)*node/" + pattern // a node by itself is meant wherever it stands
+			// a bare node id matches that node in any entity
+			expression = "^([^/]*/)*node/" + pattern
 		}
 		s := config.Suppression{Rule: "*", Entity: pattern}
 		if got, want := s.Matches("", "r", entity), regexp.MustCompile(expression+"$").MatchString(entity); got != want {
@@ -109,8 +111,9 @@ func TestPatternsMeanWhatTheirRegularExpressionsMean(t *testing.T) {
 	})
 }
 
-// finding is one about a member of the nodeset of a segment of log 0.
-func finding(rule string, segment uint32, node string) lint.Finding {
+// newFinding returns a warning about a segment of log 0 and, if node is a valid id, about that
+// nodeset member.
+func newFinding(rule string, segment uint32, node string) lint.Finding {
 	log, index := cluster.LogID(0), cluster.SegmentIndex(segment)
 	subject := lint.Subject{Log: &log, Segment: &index}
 	if id, err := cluster.ParseNodeID(node); err == nil {
@@ -119,7 +122,7 @@ func finding(rule string, segment uint32, node string) lint.Finding {
 	return lint.Finding{Rule: rule, Severity: lint.Warning, Subject: subject, Fingerprint: rule + "@" + subject.Entity()}
 }
 
-func result(name string, state analyze.State, findings ...lint.Finding) *analyze.Result {
+func newResult(name string, state analyze.State, findings ...lint.Finding) *analyze.Result {
 	r := &analyze.Result{Name: text.Untrusted(name), Findings: findings}
 	for _, rule := range rules.All() {
 		o := analyze.Outcome{Rule: rule.ID, State: state}
@@ -134,10 +137,10 @@ func result(name string, state analyze.State, findings ...lint.Finding) *analyze
 	return r
 }
 
-// account is what an account of a file says after some results: a line for each finding, and one for each entry that it
-// has something to say of.
-func account(file *config.File, today string, results ...*analyze.Result) string {
-	a := config.NewAccount(file, today)
+// suppressionTranscript applies the suppressions of file to results, and returns one line per
+// suppressed finding and one per remark.
+func suppressionTranscript(file *config.File, today string, results ...*analyze.Result) string {
+	a := config.NewSuppressor(file, today)
 	var lines []string
 	for _, r := range results {
 		a.Apply(r)
@@ -148,8 +151,8 @@ func account(file *config.File, today string, results ...*analyze.Result) string
 		}
 	}
 	for _, remark := range a.Remarks() {
-		i := slices.IndexFunc(file.Suppressions, func(s config.Value[config.Suppression]) bool { return s.Line == remark.Line })
-		line := fmt.Sprintf("%s %s", remark.Kind, file.Suppressions[i].Is.Reason)
+		i := slices.IndexFunc(file.Suppressions, func(s config.Located[config.Suppression]) bool { return s.Line == remark.Line })
+		line := fmt.Sprintf("%s %s", remark.Kind, file.Suppressions[i].Value.Reason)
 		if _, counted, ok := strings.Cut(remark.Message, ", and "); ok {
 			n, _, _ := strings.Cut(strings.Replace(counted, "matches", "0", 1), " ")
 			line += ": " + n
@@ -159,8 +162,8 @@ func account(file *config.File, today string, results ...*analyze.Result) string
 	return strings.Join(lines, "\n")
 }
 
-func TestAccount(t *testing.T) {
-	file := parse(t, `suppressions:
+func TestSuppressor(t *testing.T) {
+	file := mustParse(t, `suppressions:
 - {rule: nodeset-removed-node, entity: "**/node/N4", reason: first, expires: 2027-01-31}
 - {rule: nodeset-*, entity: "log/0/segment/7/**", reason: second, owner: me}
 - {rule: nodeset-unknown-node, entity: "**", reason: third}
@@ -168,7 +171,8 @@ func TestAccount(t *testing.T) {
 - {rule: trim-gap, entity: "**", reason: fifth, expires: 2026-01-01}
 `)
 	findings := func() []lint.Finding {
-		return []lint.Finding{finding("nodeset-removed-node", 6, "N4"), finding("nodeset-removed-node", 7, "N4"), finding("nodeset-removed-node", 7, "N5")}
+		return []lint.Finding{newFinding("nodeset-removed-node", 6, "N4"), newFinding("nodeset-removed-node", 7, "N4"),
+			newFinding("nodeset-removed-node", 7, "N5")}
 	}
 	for _, test := range []struct {
 		name    string
@@ -176,27 +180,29 @@ func TestAccount(t *testing.T) {
 		results []*analyze.Result
 		want    string
 	}{
-		{"the first entry that matches suppresses", "2027-01-31", []*analyze.Result{result("s", analyze.Passed, findings()...)}, `
+		{"the first entry that matches suppresses", "2027-01-31", []*analyze.Result{newResult("s", analyze.Passed, findings()...)}, `
 s nodeset-removed-node@log/0/segment/6/node/N4: first
 s nodeset-removed-node@log/0/segment/7/node/N4: first
 s nodeset-removed-node@log/0/segment/7/node/N5: second
 unused third
 expired fifth: 0`},
-		{"an expired one does not, and says how many count", "2027-02-01", []*analyze.Result{result("s", analyze.Passed, findings()...)}, `
+		{"an expired one does not, and says how many count", "2027-02-01",
+			[]*analyze.Result{newResult("s", analyze.Passed, findings()...)}, `
 s nodeset-removed-node@log/0/segment/7/node/N4: second
 s nodeset-removed-node@log/0/segment/7/node/N5: second
 expired first: 1
 unused third
 expired fifth: 0`},
-		{"nothing is unused where a rule was undecided", "2025-01-01", []*analyze.Result{result("s", analyze.Undecided)}, ""},
+		{"nothing is unused where a rule was undecided", "2025-01-01", []*analyze.Result{newResult("s", analyze.Undecided)}, ""},
 		{"nor where it was undecided in one of two captures", "2025-01-01",
-			[]*analyze.Result{result("s", analyze.Passed), result("u", analyze.Undecided)}, ""},
-		{"nothing was found, and everything decided", "2025-01-01", []*analyze.Result{result("s", analyze.Passed)}, `
+			[]*analyze.Result{newResult("s", analyze.Passed), newResult("u", analyze.Undecided)}, ""},
+		{"nothing was found, and everything decided", "2025-01-01", []*analyze.Result{newResult("s", analyze.Passed)}, `
 unused first
 unused second
 unused third
 unused fifth`},
-		{"one capture of two has it", "2025-01-01", []*analyze.Result{result("s", analyze.Passed), result("elsewhere", analyze.Passed, finding("trim-gap", 1, ""))}, `
+		{"one capture of two has it", "2025-01-01",
+			[]*analyze.Result{newResult("s", analyze.Passed), newResult("elsewhere", analyze.Passed, newFinding("trim-gap", 1, ""))}, `
 elsewhere trim-gap@log/0/segment/1: fourth
 unused first
 unused second
@@ -204,25 +210,25 @@ unused third`},
 		{"no capture at all", "2025-01-01", nil, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			if got := account(file, test.today, test.results...); got != strings.TrimPrefix(test.want, "\n") {
+			if got := suppressionTranscript(file, test.today, test.results...); got != strings.TrimPrefix(test.want, "\n") {
 				t.Errorf("got:\n%s\nwant:%s", got, test.want)
 			}
 		})
 	}
-	unread := config.NewAccount(file, "2025-01-01")
-	unread.Apply(result("s", analyze.Passed))
-	unread.Unread("broken")
+	unread := config.NewSuppressor(file, "2025-01-01")
+	unread.Apply(newResult("s", analyze.Passed))
+	unread.MarkUnreadable("broken")
 	for _, remark := range unread.Remarks() {
 		t.Errorf("%s, although a capture could not be read", remark.Message)
 	}
-	if got := account(new(config.File), "", result("s", analyze.Passed, findings()...)); got != "" {
+	if got := suppressionTranscript(new(config.File), "", newResult("s", analyze.Passed, findings()...)); got != "" {
 		t.Errorf("no file says %s", got)
 	}
 }
 
-// In whatever order captures are checked, the same findings are suppressed and the same is said of the entries.
-func TestTheOrderOfCapturesDoesNotMatter(t *testing.T) {
-	file := parse(t, `suppressions:
+// Suppressed findings and remarks must not depend on the order in which captures are checked.
+func TestSuppressor_IgnoresCaptureOrder(t *testing.T) {
+	file := mustParse(t, `suppressions:
 - {rule: nodeset-*, entity: "**/node/N4", reason: a, expires: 2027-01-31}
 - {rule: "*", entity: "**/segment/1/**", snapshot: "s*", reason: b}
 - {rule: trim-gap, entity: "**", reason: c}
@@ -239,9 +245,9 @@ func TestTheOrderOfCapturesDoesNotMatter(t *testing.T) {
 			checked = append(checked, func() *analyze.Result {
 				var list []lint.Finding
 				for _, segment := range segments {
-					list = append(list, finding("nodeset-removed-node", segment, node))
+					list = append(list, newFinding("nodeset-removed-node", segment, node))
 				}
-				return result(name, state, list...)
+				return newResult(name, state, list...)
 			})
 		}
 		today := rapid.SampledFrom([]string{"2027-01-31", "2027-02-01"}).Draw(t, "today")
@@ -250,11 +256,11 @@ func TestTheOrderOfCapturesDoesNotMatter(t *testing.T) {
 			for _, i := range order {
 				results = append(results, checked[i]())
 			}
-			lines := strings.Split(account(file, today, results...), "\n")
+			lines := strings.Split(suppressionTranscript(file, today, results...), "\n")
 			slices.Sort(lines)
 			return strings.Join(lines, "\n")
 		}
-		order := count(n)
+		order := indices(n)
 		first := run(order)
 		if again := run(rapid.Permutation(order).Draw(t, "order")); again != first {
 			t.Fatalf("got\n%s\nand in another order\n%s", first, again)
@@ -262,18 +268,18 @@ func TestTheOrderOfCapturesDoesNotMatter(t *testing.T) {
 	})
 }
 
-// count counts from 0.
-func count(n int) (list []int) {
+// indices returns the integers from 0 to n-1.
+func indices(n int) (list []int) {
 	for i := range n {
 		list = append(list, i)
 	}
 	return list
 }
 
-func TestSuppressedFindingsOfTheSameRuleLeaveItSuppressed(t *testing.T) {
-	file := parse(t, "suppressions: [{rule: trim-gap, entity: '**', reason: known, owner: me, expires: 2027-01-31}]\n")
-	r := result("s", analyze.Passed, finding("trim-gap", 1, ""))
-	config.NewAccount(file, "2026-01-01").Apply(r)
+func TestSuppressor_MarksRuleOutcomeSuppressed(t *testing.T) {
+	file := mustParse(t, "suppressions: [{rule: trim-gap, entity: '**', reason: known, owner: me, expires: 2027-01-31}]\n")
+	r := newResult("s", analyze.Passed, newFinding("trim-gap", 1, ""))
+	config.NewSuppressor(file, "2026-01-01").Apply(r)
 	want := lint.Suppression{By: lint.ByConfiguration, Reason: "known", Owner: "me", Expires: "2027-01-31"}
 	if got := r.Findings[0].Suppressed; got == nil || *got != want {
 		t.Errorf("got %+v", got)

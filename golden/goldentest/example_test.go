@@ -6,8 +6,9 @@ import (
 	"restate-lint/golden/goldentest"
 )
 
-// A team holds the captures of its own clusters against accepted reports. "go test -update" accepts them as they are.
+// This example compares every capture below the directory captures with its golden. "go test
+// -update" rewrites the goldens.
 func ExampleRun() {
-	var t *testing.T // that of the test function
+	var t *testing.T // the parameter of the enclosing test function
 	goldentest.Run(t, "captures/...")
 }

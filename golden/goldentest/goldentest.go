@@ -1,4 +1,5 @@
-// Package goldentest holds captures against their goldens in Go tests.
+// Package goldentest compares the reports of captures with golden files in Go tests, as
+// "restate-lint golden check" does on the command line.
 package goldentest
 
 import (
@@ -16,9 +17,13 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// Run checks captures with all rules, and holds each against its golden below testdata. It takes paths as the program does:
-// "captures/..." means every capture below a directory. "go test -update" accepts all reports, but not in CI. A test also fails if the report has
-// facts that the golden lacks: a newer program may know more.
+// Run checks each capture with all rules in a subtest, and compares the report with its golden in
+// the directory testdata. captures are paths as on the command line: "captures/..." means every
+// capture below that directory.
+//
+// A subtest also fails if the report has facts that the golden lacks, as may happen after upgrading
+// restate-lint. "go test -update" rewrites the goldens; it fails if the environment variable CI is
+// set.
 func Run(t *testing.T, captures ...string) {
 	t.Helper()
 	updates := flag.Lookup("update").Value.String() == "true"
@@ -42,27 +47,27 @@ func Run(t *testing.T, captures ...string) {
 					t.Fatalf("the rule %s crashed: %s", o.Rule, o.Crash)
 				}
 			}
-			current := golden.Of(result)
-			verdict := store.Judge(current, "")
+			current := golden.FromResult(result)
+			verdict := store.CompareWithBaseline(current, "")
 			file := verdict.Golden
 			if updates {
-				file = golden.File(capture.Name)
+				file = golden.RelativePath(capture.Name)
 			}
-			goldie.New(t, goldie.WithFixtureDir(store.Dir), goldie.WithNameSuffix(golden.Suffix),
-				goldie.WithEqualFn(func(_, _ []byte) bool { return verdict.State == golden.Accepted && len(verdict.Added) == 0 }),
-				goldie.WithDiffFn(func(_, _ string) string { return differences(verdict) }),
-			).Assert(t, strings.TrimSuffix(file, golden.Suffix), current.Encode())
+			goldie.New(t, goldie.WithFixtureDir(store.Dir), goldie.WithNameSuffix(golden.FileSuffix),
+				goldie.WithEqualFn(func(_, _ []byte) bool { return verdict.State == golden.Matching && len(verdict.AddedFacts) == 0 }),
+				goldie.WithDiffFn(func(_, _ string) string { return describeMismatch(verdict) }),
+			).Assert(t, strings.TrimSuffix(file, golden.FileSuffix), current.Encode())
 		})
 	}
 }
 
-// differences says why a report does not pass for its golden.
-func differences(v *golden.Verdict) string {
+// describeMismatch returns the failure message for a report that does not match its golden.
+func describeMismatch(v *golden.Verdict) string {
 	if v.Problem != "" {
 		return v.Problem
 	}
 	text := format.Text{}.Of(format.Difference(v.Difference.Difference))
-	for _, fact := range v.Added {
+	for _, fact := range v.AddedFacts {
 		text += "not in the golden: " + fact + "\n"
 	}
 	return text

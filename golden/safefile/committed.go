@@ -1,4 +1,6 @@
-// Package committed reads and writes files that people review, edit, commit and merge, such as accepted reports.
+// Package safefile reads and writes files that users edit, commit and merge, such as goldens and
+// configuration files. It provides size-limited reads, atomic writes that stay inside a directory,
+// and detection of merge conflict markers.
 package safefile
 
 import (
@@ -13,41 +15,45 @@ import (
 	"regexp"
 )
 
-// ErrConflict says that git could not merge a file.
+// ErrConflict indicates that a file contains git merge conflict markers.
 var ErrConflict = errors.New("holds merge-conflict markers")
 
-// conflict matches the lines that git puts into a file it could not merge. No line of JSON or of a configuration starts so.
-var conflict = regexp.MustCompile(`(?m)^(<{7}|>{7}|\|{7})([ \r]|$)|^={7}\r?$`)
+// conflictMarkerPattern matches git merge conflict markers. No line of a valid golden or
+// configuration file starts with such a marker.
+var conflictMarkerPattern = regexp.MustCompile(`(?m)^(<{7}|>{7}|\|{7})([ \r]|$)|^={7}\r?$`)
 
-// ConflictLine is the first line, from 1, that git put into a text which it could not merge; 0 if there is none.
-func ConflictLine(text []byte) int {
-	if at := conflict.FindIndex(text); at != nil {
+// FindConflictMarker returns the 1-based line number of the first git merge conflict marker in
+// text, or 0 if there is none.
+func FindConflictMarker(text []byte) int {
+	if at := conflictMarkerPattern.FindIndex(text); at != nil {
 		return 1 + bytes.Count(text[:at[0]], []byte("\n"))
 	}
 	return 0
 }
 
-// Plain removes a byte order mark, which some editors put before a text.
-func Plain(text []byte) []byte { return bytes.TrimPrefix(text, []byte("\ufeff")) }
+// TrimBOM removes a leading UTF-8 byte order mark, which some editors add.
+func TrimBOM(text []byte) []byte { return bytes.TrimPrefix(text, []byte("\ufeff")) }
 
-// Read reads a regular file below a directory that has at most so many bytes.
-func Read(root *os.Root, file string, most int64) ([]byte, error) {
+// Read returns the content of file, which is relative to root. It returns an error if the file is
+// not a regular file or is larger than maxBytes.
+func Read(root *os.Root, file string, maxBytes int64) ([]byte, error) {
 	info, err := root.Stat(file)
 	switch {
 	case err != nil:
 		return nil, err
 	case info.IsDir():
 		return nil, errors.New("is a directory")
-	case !info.Mode().IsRegular(): // opening a pipe would wait
+	case !info.Mode().IsRegular(): // opening a named pipe would block
 		return nil, errors.New("is not a regular file")
-	case info.Size() > most:
-		return nil, fmt.Errorf("is too large: it has more than %d KiB", most>>10)
+	case info.Size() > maxBytes:
+		return nil, fmt.Errorf("is too large: it has more than %d KiB", maxBytes>>10)
 	}
 	return root.ReadFile(file)
 }
 
-// WriteTo is Write for a path that people chose. A link, a device or a pipe stays what it is, and is written to.
-func WriteTo(name string, text []byte, permissions fs.FileMode) error {
+// WritePath is like Write, for a path that the user chose explicitly. If name is a symlink, device
+// or named pipe, WritePath writes through it, not atomically, instead of failing.
+func WritePath(name string, text []byte, permissions fs.FileMode) error {
 	info, err := os.Lstat(name)
 	if err == nil && !info.Mode().IsRegular() && !info.IsDir() {
 		return os.WriteFile(name, text, permissions)
@@ -59,9 +65,12 @@ func WriteTo(name string, text []byte, permissions fs.FileMode) error {
 	return errors.Join(Write(root, filepath.Base(name), text, permissions), root.Close())
 }
 
-// Write writes a file below a directory as a whole. If that fails, the file before stays as it is. A file keeps its
-// permissions, and is not replaced if its owner may not write it; a new one gets the given ones. A link, a device or
-// a pipe stays, and that is an error: nobody chose to write where it leads.
+// Write atomically creates or replaces file, which is relative to root. On error, an existing file
+// is unchanged.
+//
+// An existing file keeps its mode; a new file gets permissions. Write refuses to replace a file
+// that its owner cannot write, and anything that is not a regular file: the user did not choose the
+// target of a symlink.
 func Write(root *os.Root, file string, text []byte, permissions fs.FileMode) error {
 	before, err := root.Lstat(file)
 	exists := err == nil && before.Mode().IsRegular()
@@ -82,22 +91,24 @@ func Write(root *os.Root, file string, text []byte, permissions fs.FileMode) err
 		err = root.Rename(temporary, file)
 	}
 	if err != nil {
-		_ = root.Remove(temporary) // which may not be there
+		_ = root.Remove(temporary) // the temporary file may not exist
 	}
 	return err
 }
 
-// Reason is an error of the file system without its path, which messages begin with anyway.
-func Reason(err error) error {
-	var at *fs.PathError
+// StripPath returns the cause of a file system error without the operation and path, for messages
+// that already name the file. Other errors, and nil, are returned unchanged.
+func StripPath(err error) error {
+	var pathErr *fs.PathError
 	var link *os.LinkError
 	switch {
-	case errors.As(err, &at):
-		err = at.Err
+	case errors.As(err, &pathErr):
+		err = pathErr.Err
 	case errors.As(err, &link):
 		err = link.Err
 	}
-	if err != nil && err.Error() == "path escapes from parent" { // package os does not export it
+	// package os does not export this error
+	if err != nil && err.Error() == "path escapes from parent" {
 		return errors.New("is, or lies below, a link that leads elsewhere")
 	}
 	return err

@@ -13,7 +13,7 @@ import (
 	"restate-lint/golden/safefile"
 )
 
-func TestConflictsAreFoundInAnyLineEnding(t *testing.T) {
+func TestFindConflictMarker(t *testing.T) {
 	for text, want := range map[string]int{
 		"a\n<<<<<<< HEAD\n":             2,
 		"a\r\n\r\n=======\r\n":          3,
@@ -23,13 +23,13 @@ func TestConflictsAreFoundInAnyLineEnding(t *testing.T) {
 		"  <<<<<<< HEAD\n":              0,
 		"======= and more\n\"=======\"": 0,
 	} {
-		if got := safefile.ConflictLine([]byte(text)); got != want {
+		if got := safefile.FindConflictMarker([]byte(text)); got != want {
 			t.Errorf("%q: line %d, want %d", text, got, want)
 		}
 	}
 }
 
-func directory(t *testing.T) (*os.Root, string) {
+func openTempRoot(t *testing.T) (*os.Root, string) {
 	t.Helper()
 	dir := t.TempDir()
 	root, err := os.OpenRoot(dir)
@@ -40,8 +40,8 @@ func directory(t *testing.T) (*os.Root, string) {
 	return root, dir
 }
 
-func TestReadIsBounded(t *testing.T) {
-	root, dir := directory(t)
+func TestRead_LimitsSizeAndStaysInRoot(t *testing.T) {
+	root, dir := openTempRoot(t)
 	if err := os.WriteFile(filepath.Join(dir, "file"), bytes.Repeat([]byte("x"), 1<<20+1), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -51,16 +51,16 @@ func TestReadIsBounded(t *testing.T) {
 	if _, err := safefile.Read(root, "file", 1<<20); err == nil || !strings.Contains(err.Error(), "more than 1024 KiB") {
 		t.Error(err)
 	}
-	if _, err := safefile.Read(root, "none", 1); !errors.Is(safefile.Reason(err), fs.ErrNotExist) {
+	if _, err := safefile.Read(root, "none", 1); !errors.Is(safefile.StripPath(err), fs.ErrNotExist) {
 		t.Error(err)
 	}
-	if _, err := safefile.Read(root, "../../internal/file", 1); err == nil || strings.Contains(safefile.Reason(err).Error(), "parent") {
-		t.Error(safefile.Reason(err))
+	if _, err := safefile.Read(root, "../../internal/file", 1); err == nil || strings.Contains(safefile.StripPath(err).Error(), "parent") {
+		t.Error(safefile.StripPath(err))
 	}
 }
 
-func TestWriteKeepsPermissionsAndHeedsThem(t *testing.T) {
-	root, dir := directory(t)
+func TestWrite_PreservesAndRespectsPermissions(t *testing.T) {
+	root, dir := openTempRoot(t)
 	path := filepath.Join(dir, "file")
 	for _, mode := range []fs.FileMode{0o640, 0o600} {
 		if err := os.WriteFile(path, nil, mode); err != nil {
@@ -92,8 +92,8 @@ func TestWriteKeepsPermissionsAndHeedsThem(t *testing.T) {
 	}
 }
 
-func TestADirectoryIsNotReplaced(t *testing.T) {
-	root, dir := directory(t)
+func TestWrite_RefusesDirectory(t *testing.T) {
+	root, dir := openTempRoot(t)
 	if err := os.Mkdir(filepath.Join(dir, "file"), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -105,8 +105,8 @@ func TestADirectoryIsNotReplaced(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoFileStays(t *testing.T) {
-	root, dir := directory(t)
+func TestWrite_RefusesSocket(t *testing.T) {
+	root, dir := openTempRoot(t)
 	socket, err := net.Listen("unix", filepath.Join(dir, "socket"))
 	if err != nil {
 		t.Skip(err)

@@ -2,18 +2,19 @@ package safefile
 
 import "github.com/goccy/go-yaml/ast"
 
-// AsWritten makes texts of all numbers in a YAML value. As a number, 1_0 would become "10" in a field for text.
-func AsWritten(value ast.Node) ast.Node {
+// NumbersAsStrings replaces the number nodes in a YAML tree with string nodes, in place, and
+// returns the new root. Otherwise decoding 1_0 into a string field would give "10".
+func NumbersAsStrings(value ast.Node) ast.Node {
 	switch n := value.(type) {
 	case *ast.IntegerNode, *ast.FloatNode:
 		return ast.String(n.GetToken())
 	case *ast.MappingNode:
 		for _, field := range n.Values {
-			field.Value = AsWritten(field.Value)
+			field.Value = NumbersAsStrings(field.Value)
 		}
 	case *ast.SequenceNode:
 		for i, element := range n.Values {
-			n.Values[i] = AsWritten(element)
+			n.Values[i] = NumbersAsStrings(element)
 		}
 	}
 	return value

@@ -21,11 +21,12 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// pack writes an archive, in the form that its name asks for, of a directory, which is the folder at its top, or of what is
-// in it if its path ends in "/.". A compressed file holds one file.
-func pack(name, from string) error {
+// packArchive packs the path from into the archive name, whose extension selects the format. The
+// directory becomes the archive's top-level folder, unless from ends in "/.". A plain .gz or .zst
+// holds a single file.
+func packArchive(name, from string) error {
 	var text bytes.Buffer
-	var out io.WriteCloser = closing{&text}
+	var out io.WriteCloser = nopWriteCloser{&text}
 	inner := name
 	switch ext := filepath.Ext(name); ext {
 	case ".gz":
@@ -93,29 +94,30 @@ func pack(name, from string) error {
 	return os.WriteFile(name, text.Bytes(), 0o600)
 }
 
-type closing struct{ io.Writer }
+type nopWriteCloser struct{ io.Writer }
 
-func (closing) Close() error { return nil }
+func (nopWriteCloser) Close() error { return nil }
 
-func run(t *testing.T, stdin io.Reader, arguments ...string) (code int, stdout, stderr string) {
+func runCLI(t *testing.T, stdin io.Reader, arguments ...string) (code int, stdout, stderr string) {
 	t.Helper()
-	var out, complaints bytes.Buffer
+	var out, errOut bytes.Buffer
 	code = commands.Run(arguments, commands.Environment{
-		Stdin: stdin, Stdout: &out, Stderr: &complaints, Getenv: func(string) string { return "" },
+		Stdin: stdin, Stdout: &out, Stderr: &errOut, Getenv: func(string) string { return "" },
 	})
-	return code, out.String(), complaints.String()
+	return code, out.String(), errOut.String()
 }
 
-// Whatever a capture is packed into, its report is the same to the byte: that of a directory of the same name.
-func TestReportsOnArchivesAreThoseOnDirectories(t *testing.T) {
+// An archive of any format gives a byte-identical report to a directory with the same name.
+func TestCheck_ArchiveGivesSameReportAsDirectory(t *testing.T) {
 	captures, err := load.Find("../../snapshots/testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i, found := range captures {
 		capture := found.Path
-		code, want, complaints := run(t, nil, "check", capture, "--format", "json")
-		want = regexp.MustCompile(`(?m)^ *"path": .*\n`).ReplaceAllString(want, "") // the archives lie in no repository
+		code, want, wantStderr := runCLI(t, nil, "check", capture, "--format", "json")
+		// the archives are outside any git repository
+		want = regexp.MustCompile(`(?m)^ *"path": .*\n`).ReplaceAllString(want, "")
 		dir := t.TempDir()
 		form := []string{".tar", ".tar.gz", ".tar.zst", ".zip"}[i%4]
 		packed := filepath.Join(dir, "packed"+form)
@@ -123,10 +125,11 @@ func TestReportsOnArchivesAreThoseOnDirectories(t *testing.T) {
 		if i%3 == 0 {
 			from += "/."
 		}
-		if err := pack(packed, from); err != nil {
+		if err := packArchive(packed, from); err != nil {
 			t.Fatal(err)
 		}
-		archive := filepath.Join(dir, filepath.Base(capture)) // nothing is concluded from what it is called
+		// no extension: the format must be detected from the content
+		archive := filepath.Join(dir, filepath.Base(capture))
 		if err := os.Rename(packed, archive); err != nil {
 			t.Fatal(err)
 		}
@@ -134,14 +137,14 @@ func TestReportsOnArchivesAreThoseOnDirectories(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		gotCode, got, gotComplaints := run(t, nil, "check", archive, "--format", "json")
+		gotCode, got, gotStderr := runCLI(t, nil, "check", archive, "--format", "json")
 		inArchive := fmt.Sprintf("      \"archive\": %q,\n", filepath.Base(capture))
 		if !strings.Contains(got, inArchive) {
 			t.Errorf("%s: the report does not name the archive", capture)
 		}
 		got = strings.Replace(got, inArchive, "", 1)
-		if got != want || gotCode != code || gotComplaints != complaints {
-			t.Errorf("%s: in %s: exit code %d, want %d\n%s\n%s", capture, form, gotCode, code, gotComplaints, difference(got, want))
+		if got != want || gotCode != code || gotStderr != wantStderr {
+			t.Errorf("%s: in %s: exit code %d, want %d\n%s\n%s", capture, form, gotCode, code, gotStderr, firstDifference(got, want))
 		}
 		if after, err := os.Stat(archive); err != nil || after.ModTime() != before.ModTime() || after.Size() != before.Size() {
 			t.Errorf("%s was changed", archive)
@@ -150,9 +153,9 @@ func TestReportsOnArchivesAreThoseOnDirectories(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, got, _ = run(t, bytes.NewReader(text), "check", "-", "--format", "json")
+		_, got, _ = runCLI(t, bytes.NewReader(text), "check", "-", "--format", "json")
 		if got = strings.Replace(got, `"name": "stdin"`, fmt.Sprintf(`"name": %q`, filepath.Base(capture)), 1); got != want {
-			t.Errorf("%s: on standard input: %s", capture, difference(got, want))
+			t.Errorf("%s: on standard input: %s", capture, firstDifference(got, want))
 		}
 	}
 	if len(captures) < 20 {
@@ -160,7 +163,7 @@ func TestReportsOnArchivesAreThoseOnDirectories(t *testing.T) {
 	}
 }
 
-func difference(got, want string) string {
+func firstDifference(got, want string) string {
 	lines, wanted := strings.Split(got, "\n"), strings.Split(want, "\n")
 	for i := range min(len(lines), len(wanted)) {
 		if lines[i] != wanted[i] {

@@ -23,8 +23,8 @@ import (
 	"restate-lint/internal/testing/testcluster"
 )
 
-// BenchmarkCaptures checks 100 captures, as operators and fleets have them. Two cores check a fleet side by side, and eight times as many captures take
-// little more memory.
+// BenchmarkCaptures checks 100 typical captures. It also verifies that two cores are faster than
+// one, and that eight times as many captures need little more memory.
 func BenchmarkCaptures(b *testing.B) {
 	archive, err := txtar.ParseFile("testdata/captures.txtar")
 	if err != nil {
@@ -41,8 +41,9 @@ func BenchmarkCaptures(b *testing.B) {
 		}
 	}
 	hundred := filepath.Join(fleet, "0")
-	b.Run("cores=1", func(b *testing.B) { compare(b, hundred, 1, 4) })
-	// Commit f901497 takes 5.5 times as long as validation. A check may take 0.65 of that.
+	b.Run("cores=1", func(b *testing.B) { benchmarkAgainstValidation(b, hundred, 1, 4) })
+	// At commit f901497, check took 5.5 times as long as JSON validation. The budget is 0.65 of
+	// that.
 	b.Run("healthy", func(b *testing.B) {
 		healthy, dir := os.DirFS(filepath.Join(hundred, "0", "healthy")), b.TempDir()
 		for i := range 300 {
@@ -50,7 +51,7 @@ func BenchmarkCaptures(b *testing.B) {
 				b.Fatal(err)
 			}
 		}
-		compare(b, dir, 1, 0.65*5.5)
+		benchmarkAgainstValidation(b, dir, 1, 0.65*5.5)
 	})
 	b.Run("cores=2", func(b *testing.B) {
 		if runtime.NumCPU() < 2 {
@@ -58,10 +59,10 @@ func BenchmarkCaptures(b *testing.B) {
 		}
 		wall := func(cores int) time.Duration {
 			start := time.Now()
-			alone(b, "check", fleet, cores)
+			measureSubprocess(b, "check", fleet, cores)
 			return time.Since(start)
 		}
-		ratio := math.Inf(1) // of two runs, one right after the other: on a busy machine, one good pair is enough
+		ratio := math.Inf(1) // best ratio of two consecutive runs, to tolerate a busy machine
 		for b.Loop() {
 			for round := 0; round < 2 || round < 8 && ratio > 0.9; round++ {
 				one := wall(1)
@@ -76,9 +77,10 @@ func BenchmarkCaptures(b *testing.B) {
 	b.Run("fleet", func(b *testing.B) {
 		few, many := math.Inf(1), math.Inf(1)
 		for b.Loop() {
-			for round := 0; round < 2 || round < 8 && many > 1.5*few; round++ { // how late garbage is collected depends on what else runs
-				_, of100 := alone(b, "check", hundred, 2)
-				_, of800 := alone(b, "check", fleet, 2)
+			// garbage collection timing depends on machine load
+			for round := 0; round < 2 || round < 8 && many > 1.5*few; round++ {
+				_, of100 := measureSubprocess(b, "check", hundred, 2)
+				_, of800 := measureSubprocess(b, "check", fleet, 2)
 				few, many = min(few, of100), min(many, of800)
 			}
 		}
@@ -89,9 +91,9 @@ func BenchmarkCaptures(b *testing.B) {
 	})
 }
 
-// BenchmarkLargeLogs checks 100 MB of log metadata. Chains keep a nodeset for some
-// segments, or for none. All others differ. A fault is a node that never existed. No cluster that we know has a hundredth of this: the bounds are there to notice when
-// something begins to cost more than its size.
+// BenchmarkLargeLogs checks 100 MB of log metadata. kept is the number of consecutive segments that
+// share a nodeset, and faults the number of references to unknown nodes. No known cluster has a
+// hundredth of this size: the limits exist to detect superlinear costs.
 func BenchmarkLargeLogs(b *testing.B) {
 	for _, shape := range []struct{ kept, faults int }{{5, 0}, {1, 0}, {5, 1000}} {
 		b.Run(fmt.Sprintf("kept=%d,faults=%d", shape.kept, shape.faults), func(b *testing.B) {
@@ -102,15 +104,15 @@ func BenchmarkLargeLogs(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
-			if peak := compare(b, dir, 1, 3); peak > 140 {
+			if peak := benchmarkAgainstValidation(b, dir, 1, 3); peak > 140 {
 				b.Errorf("the memory peaks at %.0f MB, and may at 140", peak)
 			}
 		})
 	}
 }
 
-// BenchmarkDiff compares two captures of a large cluster, of which every log and partition differs. That may take twice as long as
-// checking both.
+// BenchmarkDiff compares two captures of a large cluster in which every log and partition differs.
+// The budget is twice the time of checking both captures.
 func BenchmarkDiff(b *testing.B) {
 	for name, cluster := range map[string]testcluster.Cluster{
 		"partitions=512": {Nodes: 24, Zones: 3, Logs: 512, Members: 9},
@@ -127,8 +129,8 @@ func BenchmarkDiff(b *testing.B) {
 			compared, checked := time.Hour, time.Hour
 			for b.Loop() {
 				for round := 0; round < 2 || round < 6 && compared > 2*checked; round++ {
-					difference, _ := alone(b, "diff", dir, 1)
-					check, _ := alone(b, "check", dir, 1)
+					difference, _ := measureSubprocess(b, "diff", dir, 1)
+					check, _ := measureSubprocess(b, "check", dir, 1)
 					compared, checked = min(compared, difference), min(checked, check)
 				}
 			}
@@ -140,18 +142,20 @@ func BenchmarkDiff(b *testing.B) {
 	}
 }
 
-// compare reports how many times as long a check takes as the least that anybody can do: open and read each file, and validate the JSON, one
-// after the other. Each runs in a process of its own. Of the same commit one machine took 2.8 times as long, another one 3.8 times, and a busy one 4.2 times: bounds have room
-// for that. It returns the least memory at which a check peaked, in MB; 0 if the system does not tell.
-func compare(b *testing.B, dir string, cores int, bound float64) (peak float64) {
+// benchmarkAgainstValidation measures check relative to a baseline that only reads each file and
+// validates its JSON, and fails if the ratio exceeds bound. Each runs in its own process. The same
+// commit gave ratios of 2.8 and 3.8 on two machines and 4.2 on a busy one, so bounds need headroom.
+// It returns the lowest peak memory of check in MB, or 0 if the system does not report it.
+func benchmarkAgainstValidation(b *testing.B, dir string, cores int, bound float64) (peak float64) {
 	checked, validated := time.Hour, time.Hour
 	peak = math.Inf(1)
 	ratio := func() float64 { return float64(checked) / float64(validated) }
 	for b.Loop() {
-		// Whatever else runs only ever adds to a time: the fastest runs count, and there are more where the bound is not met.
+		// Machine load only adds time, so use the fastest runs, and retry while the bound is
+		// exceeded.
 		for round := 0; round < 4 || round < 10 && ratio() > bound; round++ {
-			read, _ := alone(b, "validate", dir, cores)
-			took, memory := alone(b, "check", dir, cores)
+			read, _ := measureSubprocess(b, "validate", dir, cores)
+			took, memory := measureSubprocess(b, "check", dir, cores)
 			checked, validated, peak = min(checked, took), min(validated, read), min(peak, memory)
 		}
 	}
@@ -163,31 +167,32 @@ func compare(b *testing.B, dir string, cores int, bound float64) (peak float64) 
 	return peak
 }
 
-// What a process is to do with a folder, if its environment says so.
-const toDo, folder = "RESTATE_LINT_BENCHMARK", "RESTATE_LINT_BENCHMARK_FOLDER"
+// Environment variables that make the test binary run one benchmark task on a directory and exit.
+const benchmarkTaskEnv, benchmarkDirEnv = "RESTATE_LINT_BENCHMARK", "RESTATE_LINT_BENCHMARK_FOLDER"
 
-// alone does something with a folder in a process of its own. It returns how long this takes, and the MB at which the memory peaks. On one
-// core that is the processor time, which does not depend on what else runs as much as the clock does.
-func alone(b *testing.B, what, dir string, cores int) (took time.Duration, peak float64) {
+// measureSubprocess runs task on dir in a child process, and returns its duration and peak memory
+// in MB. With one core, the duration is CPU time, which depends less on machine load than wall
+// time.
+func measureSubprocess(b *testing.B, task, dir string, cores int) (took time.Duration, peak float64) {
 	b.Helper()
 	process := exec.Command(os.Args[0])
-	process.Env = append(os.Environ(), toDo+"="+what, folder+"="+dir, "GOMAXPROCS="+fmt.Sprint(cores))
+	process.Env = append(os.Environ(), benchmarkTaskEnv+"="+task, benchmarkDirEnv+"="+dir, "GOMAXPROCS="+fmt.Sprint(cores))
 	start := time.Now()
-	said, err := process.CombinedOutput()
+	output, err := process.CombinedOutput()
 	if took = time.Since(start); err != nil {
-		b.Fatalf("%v: %s", err, said)
+		b.Fatalf("%v: %s", err, output)
 	}
 	if cores == 1 {
 		took = process.ProcessState.UserTime() + process.ProcessState.SystemTime()
 	}
-	_, _ = fmt.Sscanf(string(said), "VmHWM: %f kB", &peak) // only Linux tells
+	_, _ = fmt.Sscanf(string(output), "VmHWM: %f kB", &peak) // available only on Linux
 	return took, peak / 1024
 }
 
 func init() {
-	dir := os.Getenv(folder)
+	dir := os.Getenv(benchmarkDirEnv)
 	arguments := []string{"check", "--no-config", dir + "/..."}
-	switch os.Getenv(toDo) {
+	switch os.Getenv(benchmarkTaskEnv) {
 	case "validate":
 		_ = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 			if err != nil || entry.IsDir() {

@@ -14,103 +14,111 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// A command is something that the program does, or a name for those below it.
-type command struct {
+// A commandSpec declares a command of the program, or a group of subcommands.
+type commandSpec struct {
 	name string
-	// arguments say in the help what follows the name; empty if nothing may.
-	arguments string
-	flags     []cli.Flag
-	run       func(*call) error
-	below     []command
+	// argsUsage describes the positional arguments in the help text. It is empty if the command
+	// takes no arguments.
+	argsUsage   string
+	flags       []cli.Flag
+	run         func(*invocation) error
+	subcommands []commandSpec
 }
 
-// A call is one run of the program: its flags and arguments, what it reads and writes, and the code that it will exit with.
-type call struct {
+// An invocation holds the state of one run of the program: parsed flags and arguments, inputs,
+// outputs, and the exit code so far.
+type invocation struct {
 	*cli.Context
 	Environment
-	words []string // the command line as it was typed
-	// inputs are the captures that were found. Nothing is written into them.
-	inputs  []load.Capture
-	outputs []*output
-	stdout  *sink
-	files   []*sink
-	code    exitCode
+	commandLine []string // program name and arguments, before reordering
+	// inputs are the captures found so far. Commands refuse to write files into them.
+	inputs      []load.Capture
+	outputs     []*output
+	stdout      *stickyErrorWriter
+	outputFiles []*stickyErrorWriter
+	exitCode    exitCode
 }
 
-// An output is a format that was asked for, and where it goes.
+// An output is a requested report format and its destination.
 type output struct {
 	format format.Format
-	file   string // empty for standard output
-	// to and options are there once the call has opened its outputs.
-	to      *sink
+	path   string // empty for standard output
+	// writer and options are set by invocation.openOutputs.
+	writer  *stickyErrorWriter
 	options format.Options
 }
 
-// A sink is where output goes. It remembers what went wrong, and the call tells that at its end.
-type sink struct {
+// A stickyErrorWriter wraps standard output or an output file. It records the first write error and
+// discards later writes; invocation.finish reports the error.
+type stickyErrorWriter struct {
 	name string
-	to   io.Writer
+	dest io.Writer
 	err  error
 }
 
-func (s *sink) Write(text []byte) (int, error) {
+// Write implements io.Writer. It always reports success.
+func (s *stickyErrorWriter) Write(text []byte) (int, error) {
 	if s.err == nil {
-		_, s.err = s.to.Write(text)
+		_, s.err = s.dest.Write(text)
 	}
 	return len(text), nil
 }
 
-func (s *sink) print(text string) { _, _ = s.Write([]byte(text)) }
+func (s *stickyErrorWriter) print(text string) { _, _ = s.Write([]byte(text)) }
 
-func newCall(env Environment) *call {
-	return &call{Environment: env, stdout: &sink{name: "standard output", to: env.Stdout}}
+func newInvocation(env Environment) *invocation {
+	return &invocation{Environment: env, stdout: &stickyErrorWriter{name: "standard output", dest: env.Stdout}}
 }
 
-func (c *call) print(text string) { c.stdout.print(text) }
+func (c *invocation) print(text string) { c.stdout.print(text) }
 
-// note makes the call exit with a code, unless a worse one applies.
-func (c *call) note(code exitCode) { c.code = worst(c.code, code) }
+// raiseExitCode sets the exit code to code, unless the current exit code takes precedence.
+func (c *invocation) raiseExitCode(code exitCode) { c.exitCode = worstExitCode(c.exitCode, code) }
 
-// noteIf is note for a code that applies only if something holds.
-func (c *call) noteIf(holds bool, code exitCode) {
-	if holds {
-		c.note(code)
+// raiseExitCodeIf calls raiseExitCode if condition is true.
+func (c *invocation) raiseExitCodeIf(condition bool, code exitCode) {
+	if condition {
+		c.raiseExitCode(code)
 	}
 }
 
-// printError writes to standard error. The text may have several lines, and an error among the arguments takes one.
-func (c *call) printError(text string, args ...any) {
-	lines := strings.Split(message(text, args...), "\n")
+// printError formats a message, escapes its control characters, and writes it to standard error
+// after the program name. The message may span several lines, but an error in args is escaped to a
+// single line.
+func (c *invocation) printError(text string, args ...any) {
+	lines := strings.Split(formatMessage(text, args...), "\n")
 	for i := range lines {
 		lines[i] = format.Clean(lines[i])
 	}
-	// There is nobody left to tell if even this cannot be written.
+	// A failure to write to standard error cannot be reported anywhere.
 	_, _ = fmt.Fprintf(c.Stderr, "%s: %s\n", Name, strings.Join(lines, "\n"))
 }
 
-// fail says that something could not be read or written, and goes on. It does nothing without an error.
-func (c *call) fail(err error) {
+// reportIOError prints a read or write error and raises the exit code to exitUnreadable, so that
+// the command can continue. It does nothing if err is nil.
+func (c *invocation) reportIOError(err error) {
 	if err != nil {
-		c.note(unreadable)
+		c.raiseExitCode(exitUnreadable)
 		c.printError("%v", err)
 	}
 }
 
-// conclude closes all files, reports how the command ended, and returns the exit code. An error of unknown origin is one of reading or writing.
-func (c *call) conclude(err error) exitCode {
-	for _, file := range c.files {
-		c.fail(fileError(file.name, cmp.Or(file.err, file.to.(io.Closer).Close())))
+// finish closes the output files, prints write errors and err, the command's result, and returns
+// the exit code. An error that is not an *exitError counts as an I/O error.
+func (c *invocation) finish(err error) exitCode {
+	for _, file := range c.outputFiles {
+		c.reportIOError(fileError(file.name, cmp.Or(file.err, file.dest.(io.Closer).Close())))
 	}
 	if c.stdout.err != nil {
-		c.fail(fmt.Errorf("standard output: %w", safefile.Reason(c.stdout.err)))
+		c.reportIOError(fmt.Errorf("standard output: %w", safefile.StripPath(c.stdout.err)))
 	}
 	if err != nil {
-		end := &exit{code: unreadable, message: err.Error()}
-		errors.As(err, &end)
-		c.note(end.code)
-		if end.message != "" {
-			c.printError("%s", end.message)
+		exitErr := &exitError{code: exitUnreadable, message: err.Error()}
+		errors.As(err, &exitErr)
+		c.raiseExitCode(exitErr.code)
+		if exitErr.message != "" {
+			c.printError("%s", exitErr.message)
 		}
 	}
-	return c.code
+	return c.exitCode
 }

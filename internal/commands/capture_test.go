@@ -11,9 +11,10 @@ import (
 	"testing"
 )
 
-// standIn answers as restatectl 1.8 does, from the capture in the directory $CAPTURE. It fails on a key that is missing, and on a table if the node is
-// dead. N1 sees only itself. The others have addresses that a careless script would run.
-const standIn = `#!/bin/sh
+// fakeRestatectl is a shell script that imitates restatectl 1.8, serving the capture in the
+// directory $CAPTURE. It fails for a missing metadata key and for SQL queries to a dead node. N1
+// considers only itself alive. Some node addresses contain shell injection attempts.
+const fakeRestatectl = `#!/bin/sh
 if [ "$1" = --connect-timeout ]; then shift 4; fi
 if [ "$1" = --single-address ]; then
 	if [ "$3" != --version ] && [ -n "$RESTATECTL_ADDRESS" ]; then exit 2; fi
@@ -35,17 +36,19 @@ status) echo "three \"nodes\" with a \\ and an $(printf '\033')[1mescape" >&2; e
 --version) echo 'restatectl 1.8.1' ;;
 esac`
 
-// awsStandIn has one bucket, in the directory bucket of the caller.
-const awsStandIn = `#!/bin/sh
+// fakeAWS is a shell script that imitates the aws command, serving one bucket from the directory
+// $BUCKET.
+const fakeAWS = `#!/bin/sh
 case "$*" in
 "s3 ls --recursive s3://bucket/c/") find "$BUCKET" -type f ;;
 "s3 cp --recursive --only-show-errors --exclude * --include "*" s3://bucket/c/ bucket") cp -R "$BUCKET" . ;;
 *) exit 1 ;;
 esac`
 
-// configured has secrets wherever people put them, and capturedConfiguration is what may leave the server.
+// configWithSecrets is a server configuration with secrets in many syntactic positions.
+// redactedConfig is what the capture script must make of it.
 const (
-	configured = `# the password of Peter is hidden
+	configWithSecrets = `# the password of Peter is hidden
 cluster-name = "x" # it's "hidden"
 roles = [ # hidden
   "worker", # hidden
@@ -73,7 +76,7 @@ ssl."key.pem" = """
 hidden=
 """
 `
-	capturedConfiguration = `cluster-name = "x"
+	redactedConfig = `cluster-name = "x"
 roles = ["worker", "admin", ]
 shutdown-timeout = '5m'
 pin = "<REDACTED>"
@@ -91,32 +94,38 @@ ssl."key.pem" = "<REDACTED>"
 `
 )
 
-// Every shell that is here runs the script, and the capture has all that the stand-in knows.
-func TestCaptureScriptRunsInEveryShell(t *testing.T) {
+// Under every installed shell, the capture script must collect everything that fakeRestatectl
+// serves, and no secrets.
+func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 	original, err := filepath.Abs("../../snapshots/testdata/captures/unknown-node-1.7.12/b-tail-segment")
 	if err != nil {
 		t.Fatal(err)
 	}
 	tools := t.TempDir()
-	if err := os.WriteFile(filepath.Join(tools, "restatectl"), []byte(standIn), 0o700); err != nil {
+	if err := os.WriteFile(filepath.Join(tools, "restatectl"), []byte(fakeRestatectl), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(tools, "restate.toml"), []byte(configured), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(tools, "restate.toml"), []byte(configWithSecrets), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(tools, "aws"), []byte(awsStandIn), 0o700); err != nil {
+	if err := os.WriteFile(filepath.Join(tools, "aws"), []byte(fakeAWS), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	snapshot := filepath.Join(tools, "bucket", "7", "lsn_00000000000000000921-snap_134PD57Pr1wIREDZAvU3LpL")
 	if err := os.MkdirAll(snapshot, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	for name, text := range map[string]string{"../latest.json": "{\n}\n", "metadata.json": "{\n\"start_key\": \"who\",\n\"size\": 1\n}\n", "000020.sst": "x"} {
+	for name, text := range map[string]string{
+		"../latest.json": "{\n}\n",
+		"metadata.json":  "{\n\"start_key\": \"who\",\n\"size\": 1\n}\n",
+		"000020.sst":     "x",
+	} {
 		if err := os.WriteFile(filepath.Join(snapshot, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for _, command := range []string{"mkdir 9; mkfifo 9/latest.json", "mkdir ../elsewhere; echo hidden >../elsewhere/latest.json; ln -s ../elsewhere 8",
+	for _, command := range []string{"mkdir 9; mkfifo 9/latest.json",
+		"mkdir ../elsewhere; echo hidden >../elsewhere/latest.json; ln -s ../elsewhere 8",
 		"mkdir -p '8\n../elsewhere'; : >'8\n../elsewhere/latest.json'", "printf 'MIIB\nhidden=\n' >../key.pem"} {
 		make := exec.Command("sh", "-c", command)
 		make.Dir = filepath.Join(tools, "bucket")
@@ -124,7 +133,8 @@ func TestCaptureScriptRunsInEveryShell(t *testing.T) {
 			t.Fatalf("%v: %s", err, output)
 		}
 	}
-	_, script, _ := run(t, nil, "capture", "--address", "http://dead:5122/,http://alive:5122/", "--server-config", "restate.toml", "--server-log", "it's nowhere",
+	_, script, _ := runCLI(t, nil, "capture", "--address", "http://dead:5122/,http://alive:5122/", "--server-config",
+		"restate.toml", "--server-log", "it's nowhere",
 		"--server-config", "key.pem", "--snapshots", "s3://bucket/c", "--snapshots", "bucket")
 	shells := 0
 	for _, shell := range []string{"dash", "bash", "busybox"} {
@@ -134,15 +144,16 @@ func TestCaptureScriptRunsInEveryShell(t *testing.T) {
 		shells++
 		t.Run(shell, func(t *testing.T) {
 			command, path := exec.Command(shell, "-s"), os.Getenv("PATH")
-			if shell == "busybox" { // with its own tools alone, as in a small container
+			if shell == "busybox" { // use only busybox applets, as in a minimal container
 				path = t.TempDir()
 				if output, err := exec.Command(shell, "--install", "-s", path).CombinedOutput(); err != nil {
 					t.Skipf("busybox cannot be installed: %v: %s", err, output)
 				}
-				_ = os.Remove(filepath.Join(path, "timeout")) // some systems have none
+				_ = os.Remove(filepath.Join(path, "timeout")) // some systems lack timeout(1)
 				command = exec.Command(shell, "sh", "-s")
 			}
-			command.Env = append(os.Environ(), "CAPTURE="+original, "BUCKET="+filepath.Join(tools, "bucket"), "RESTATE_LOG_FORMAT=hidden", "PATH="+tools+":"+path)
+			command.Env = append(os.Environ(), "CAPTURE="+original, "BUCKET="+filepath.Join(tools, "bucket"),
+				"RESTATE_LOG_FORMAT=hidden", "PATH="+tools+":"+path)
 			command.Dir, command.Stdin = tools, strings.NewReader(script)
 			archive, err := command.Output()
 			if err != nil {
@@ -152,7 +163,8 @@ func TestCaptureScriptRunsInEveryShell(t *testing.T) {
 				t.Errorf("a secret was captured: %q", archive[max(at-80, 0):at+20])
 			}
 			query, err := os.ReadFile(filepath.Join(tools, "settings.sql"))
-			if !bytes.Contains(query, []byte("|cluster-name|")) || bytes.Contains(query, []byte("proxy")) || !bytes.Contains(query, []byte("ELSE '<REDACTED>' END")) {
+			if !bytes.Contains(query, []byte("|cluster-name|")) || bytes.Contains(query, []byte("proxy")) ||
+				!bytes.Contains(query, []byte("ELSE '<REDACTED>' END")) {
 				t.Errorf("the nodes were asked for their settings with %s: %v", query, err)
 			}
 			dir := t.TempDir()
@@ -181,7 +193,8 @@ func TestCaptureScriptRunsInEveryShell(t *testing.T) {
 					t.Errorf("the manifest lacks %s:\n%s", want, manifest)
 				}
 			}
-			if config, err := os.ReadFile(filepath.Join(dir, "capture", "config", "restate.toml")); err != nil || string(config) != capturedConfiguration {
+			if config, err := os.ReadFile(filepath.Join(dir, "capture", "config", "restate.toml")); err != nil ||
+				string(config) != redactedConfig {
 				t.Errorf("the configuration was captured as %q: %v", config, err)
 			}
 			if names, err := os.ReadFile(filepath.Join(dir, "capture", "config", "restate.toml.variables")); err != nil || string(names) != "RESTATE_LOG_FORMAT\n" {
@@ -217,15 +230,16 @@ func TestCaptureScriptRunsInEveryShell(t *testing.T) {
 				}
 			}
 			calls, err := os.ReadFile(filepath.Join(tools, "calls"))
-			if err != nil || strings.Contains(string(calls), "run") || !strings.Contains(string(calls), "http://alive:5122/ sql --json SELECT * FROM nodes\n") {
+			if err != nil || strings.Contains(string(calls), "run") ||
+				!strings.Contains(string(calls), "http://alive:5122/ sql --json SELECT * FROM nodes\n") {
 				t.Errorf("restatectl was asked (%v)\n%s", err, calls)
 			}
 			if _, err := os.Stat(filepath.Join(tools, "run")); err == nil {
 				t.Error("an address was run")
 			}
-			_, piped, _ := run(t, bytes.NewReader(archive), "check", "-")
-			_, unpacked, _ := run(t, nil, "check", filepath.Join(dir, "capture"))
-			if duration.ReplaceAllString(piped, "") != duration.ReplaceAllString(unpacked, "") {
+			_, piped, _ := runCLI(t, bytes.NewReader(archive), "check", "-")
+			_, unpacked, _ := runCLI(t, nil, "check", filepath.Join(dir, "capture"))
+			if durationPattern.ReplaceAllString(piped, "") != durationPattern.ReplaceAllString(unpacked, "") {
 				t.Errorf("the capture through a pipe gives\n%s\nunpacked\n%s", piped, unpacked)
 			}
 		})
@@ -235,23 +249,25 @@ func TestCaptureScriptRunsInEveryShell(t *testing.T) {
 	}
 }
 
-// Without restatectl there is nothing to capture: the script says so once, and writes no archive that would look like an answer.
-func TestCaptureScriptWithoutRestatectl(t *testing.T) {
+// Without restatectl, the capture script must print one error and write no archive, which could be
+// mistaken for a capture.
+func TestCaptureScript_FailsWithoutRestatectl(t *testing.T) {
 	shell, err := exec.LookPath("sh")
 	if err != nil {
 		t.Skip("there is no shell")
 	}
-	_, script, _ := run(t, nil, "capture")
-	var complaint, archive strings.Builder
+	_, script, _ := runCLI(t, nil, "capture")
+	var stderr, archive strings.Builder
 	command := exec.Command(shell, "-s")
-	command.Env, command.Stdin, command.Stdout, command.Stderr = []string{"PATH=" + t.TempDir()}, strings.NewReader(script), &archive, &complaint
-	if err := command.Run(); err == nil || archive.Len() > 0 || !strings.HasPrefix(complaint.String(), "There is no restatectl here. ") {
-		t.Errorf("%v: %q, and an archive of %d bytes", err, complaint.String(), archive.Len())
+	command.Env, command.Stdin, command.Stdout, command.Stderr = []string{"PATH=" + t.TempDir()}, strings.NewReader(script), &archive, &stderr
+	if err := command.Run(); err == nil || archive.Len() > 0 || !strings.HasPrefix(stderr.String(), "There is no restatectl here. ") {
+		t.Errorf("%v: %q, and an archive of %d bytes", err, stderr.String(), archive.Len())
 	}
 }
 
-// restatectl does not speak TLS. The script takes the way through the socket of the server, and says what that one knows.
-func TestCaptureScriptThroughASocket(t *testing.T) {
+// When restatectl cannot connect because the server requires TLS, the capture script must fall back
+// to the server's Unix socket.
+func TestCaptureScript_FallsBackToUnixSocket(t *testing.T) {
 	shell, err := exec.LookPath("sh")
 	if err != nil {
 		t.Skip("there is no shell")
@@ -274,20 +290,22 @@ exit 1`
 	if err := os.WriteFile(filepath.Join(dir, "restatectl"), []byte(waiting), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	_, script, _ := run(t, nil, "capture", "--address", "https://n1:5122/")
+	_, script, _ := runCLI(t, nil, "capture", "--address", "https://n1:5122/")
 	command := exec.Command(shell, "-s")
 	command.Env, command.Stdin = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "RESTATE_BASE_DIR="+dir), strings.NewReader(script)
 	archive, err := command.Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, said, _ := run(t, bytes.NewReader(archive), "check", "-"); !strings.Contains(said, "/n1/fabric.sock runs, and belongs") {
-		t.Error(said)
+	if _, output, _ := runCLI(t, bytes.NewReader(archive), "check", "-"); !strings.Contains(output, "/n1/fabric.sock runs, and belongs") {
+		t.Error(output)
 	}
 }
 
-// For two seconds the others take a node for alive that has ended. Measured with Restate 1.8.1: it looks like one with a wrong address then.
-func TestCaptureScriptWaitsUntilADeathIsNoticed(t *testing.T) {
+// Peers consider a node alive for about two seconds after it exits. Measured with Restate 1.8.1:
+// during that time it looks like a node with a wrong address, so the capture script must wait and
+// query again.
+func TestCaptureScript_WaitsForFailureDetection(t *testing.T) {
 	shell, err := exec.LookPath("sh")
 	if err != nil {
 		t.Skip("there is no shell")
@@ -298,10 +316,14 @@ case "$RESTATECTL_ADDRESS $*" in
 *"'N1' AS seen_by"*) printf '[{"seen_by":"N1","plain_node_id":"N1","state":"alive"},{"seen_by":"N1","plain_node_id":"N2","state":"%s"}]\n' "$(cat state)" ;;
 http://n2/*) echo 'tcp connect error Connection refused (os error 111)' >&2 && exit 1 ;;
 esac`
-	_, script, _ := run(t, nil, "capture")
+	_, script, _ := runCLI(t, nil, "capture")
 	for state, waits := range map[string]bool{"alive": true, "dead": false} {
 		dir := t.TempDir()
-		for name, text := range map[string]string{"restatectl": survivor, "sleep": "#!/bin/sh\necho dead >state && : >waited", "state": state} {
+		for name, text := range map[string]string{
+			"restatectl": survivor,
+			"sleep":      "#!/bin/sh\necho dead >state && : >waited",
+			"state":      state,
+		} {
 			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700); err != nil {
 				t.Fatal(err)
 			}

@@ -23,26 +23,30 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// captureArguments returns the arguments of a command that takes captures: at least one, and no more than most.
-func (c *call) captureArguments(most int) ([]string, error) {
+// captureArguments returns the positional arguments of a command that takes captures. It returns a
+// usage error unless there are 1 to maxArguments of them, none is empty, and at most one names
+// standard input.
+func (c *invocation) captureArguments(maxArguments int) ([]string, error) {
 	arguments := c.Args().Slice()
 	switch {
 	case len(arguments) == 0:
-		return nil, usagef("%s needs a CAPTURE: a file, a directory, an archive, - for standard input, or DIR/... for every capture below a directory", c.Command.Name)
-	case len(arguments) > most:
-		return nil, usagef("%s takes %s; unexpected %q", c.Command.Name, wording.Count(most, "capture"), arguments[most])
-	case timesStdin(arguments) > 1:
+		return nil, usageErrorf("%s needs a CAPTURE: a file, a directory, an archive, - for standard input, or DIR/... for every capture below a directory", c.Command.Name)
+	case len(arguments) > maxArguments:
+		return nil, usageErrorf("%s takes %s; unexpected %q", c.Command.Name, wording.Count(maxArguments, "capture"),
+			arguments[maxArguments])
+	case countStdinArguments(arguments) > 1:
 		return nil, errStdinTwice
 	case slices.Contains(arguments, ""):
-		return nil, usagef("the name of a CAPTURE is empty")
+		return nil, usageErrorf("the name of a CAPTURE is empty")
 	}
 	return arguments, nil
 }
 
-var errStdinTwice = usagef("standard input (-) can be read only once")
+var errStdinTwice = usageErrorf("standard input (-) can be read only once")
 
-// timesStdin counts how often standard input is named, as a whole or as an archive.
-func timesStdin(arguments []string) (n int) {
+// countStdinArguments counts the arguments that name standard input: "-", or "-/PATH" for a path in
+// an archive on standard input.
+func countStdinArguments(arguments []string) (n int) {
 	for _, argument := range arguments {
 		if argument == "-" || strings.HasPrefix(argument, "-/") {
 			n++
@@ -51,86 +55,93 @@ func timesStdin(arguments []string) (n int) {
 	return n
 }
 
-// findAll adds all captures that the arguments name to the inputs. It returns what could not be found.
-func (c *call) findAll() ([]analyze.Failure, error) {
+// findArgumentCaptures validates the positional arguments and passes them to findCaptures.
+func (c *invocation) findArgumentCaptures() ([]analyze.Failure, error) {
 	arguments, err := c.captureArguments(math.MaxInt)
 	if err != nil {
 		return nil, err
 	}
-	return c.find(arguments...), nil
+	return c.findCaptures(arguments...), nil
 }
 
-// find adds the captures that some arguments name to the inputs. It complains about what could not be found, and returns that with the paths
-// as they were given.
-func (c *call) find(arguments ...string) (failures []analyze.Failure) {
+// findCaptures appends the captures that arguments name to c.inputs. It prints an error for each
+// path that cannot be used, and returns those paths, as the user typed them, as failures.
+func (c *invocation) findCaptures(arguments ...string) (failures []analyze.Failure) {
 	captures, err := load.FindWith(c.Stdin, arguments...)
 	c.inputs = append(c.inputs, captures...)
-	for _, problem := range problemsIn(err) {
-		c.fail(problem)
+	for _, problem := range splitErrors(err) {
+		c.reportIOError(problem)
 		failure := analyze.Failure{Capture: ".", Reason: problem.Error()}
-		if of, ok := errors.AsType[*load.PathError](problem); ok {
-			failure = analyze.Failure{Capture: text.Untrusted(of.Name()), Path: of.Path, Reason: of.Err.Error()}
+		if pathErr, ok := errors.AsType[*load.PathError](problem); ok {
+			failure = analyze.Failure{Capture: text.Untrusted(pathErr.Name()), Path: pathErr.Path, Reason: pathErr.Err.Error()}
 		}
 		failures = append(failures, failure)
 	}
 	return failures
 }
 
-func problemsIn(err error) []error {
-	if several, ok := errors.AsType[*multierror.Error](err); ok {
-		return several.Errors
+// splitErrors returns the errors in a *multierror.Error. Any other error is returned as the only
+// element, and nil gives an empty list.
+func splitErrors(err error) []error {
+	if multi, ok := errors.AsType[*multierror.Error](err); ok {
+		return multi.Errors
 	} else if err != nil {
 		return []error{err}
 	}
 	return nil
 }
 
-// readOnly reads the capture that the only argument names.
-func (c *call) readOnly() (*snapshots.Snapshot, error) {
+// loadSoleCapture loads the capture of a command that takes exactly one positional argument.
+func (c *invocation) loadSoleCapture() (*snapshots.Snapshot, error) {
 	arguments, err := c.captureArguments(1)
 	if err != nil {
 		return nil, err
 	}
-	return c.read(arguments[0], "one capture")
+	return c.loadCapture(arguments[0], "one capture")
 }
 
-// read reads the one capture that an argument names. Takes says how many the command takes in all.
-func (c *call) read(argument, takes string) (*snapshots.Snapshot, error) {
+// loadCapture finds and reads the capture that argument names, which must be exactly one.
+// expectedCount, such as "two captures", is how many the command takes, for the usage error.
+func (c *invocation) loadCapture(argument, expectedCount string) (*snapshots.Snapshot, error) {
 	before := len(c.inputs)
-	if len(c.find(argument)) > 0 {
-		return nil, &exit{code: unreadable}
+	if len(c.findCaptures(argument)) > 0 {
+		return nil, &exitError{code: exitUnreadable}
 	}
 	if found := len(c.inputs) - before; found != 1 {
-		return nil, usagef("%s takes %s, but %q contains %d", c.Command.Name, takes, argument, found)
+		return nil, usageErrorf("%s takes %s, but %q contains %d", c.Command.Name, expectedCount, argument, found)
 	}
 	s, err := c.inputs[before].Read()
 	if err != nil {
-		return nil, errors.New(message("%s: %v", shown(c.inputs[before].Name), err))
+		return nil, errors.New(formatMessage("%s: %v", displayName(c.inputs[before].Name), err))
 	}
 	return s, nil
 }
 
-// noAnswer ends a command that has no answer about a capture. Flag is the one that asked for what is not there; empty for none.
-func noAnswer(s *snapshots.Snapshot, flag string, err error) error {
-	text := message("%s: %v", s.Name, err)
+// analysisError converts an error from analyzing s into the command's result: an input error if the
+// capture lacks the required data, and a usage error otherwise. flag names the flag whose value may
+// have caused the error; it may be empty.
+func analysisError(s *snapshots.Snapshot, flag string, err error) error {
+	text := formatMessage("%s: %v", s.Name, err)
 	switch {
 	case errors.Is(err, analyze.ErrNoNodes), errors.Is(err, upgrade.ErrNoAnswer), errors.Is(err, recovery.ErrNoRecovery):
 		return errors.New(text)
 	case flag != "":
-		return usagef("%s: %s", flag, text)
+		return usageErrorf("%s: %s", flag, text)
 	}
-	return usagef("%s", text)
+	return usageErrorf("%s", text)
 }
 
-// An outcome is what was made of a capture, or why it could not be read.
-type outcome[T any] struct {
-	made    T
+// A captureOutcome is the result of processing one capture. failure is set if the capture was
+// unreadable or processing panicked; otherwise value and err are the callback's results.
+type captureOutcome[T any] struct {
+	value   T
 	err     error
 	failure *analyze.Failure
 }
 
-// readOne reads a capture and makes something of it. A panic is a failure of this capture alone.
-func readOne[T any](capture load.Capture, do func(load.Capture, *snapshots.Snapshot) (T, error)) (o outcome[T]) {
+// processCapture reads a capture and calls process on it. It recovers from a panic and returns it
+// as a failure of this capture.
+func processCapture[T any](capture load.Capture, process func(load.Capture, *snapshots.Snapshot) (T, error)) (o captureOutcome[T]) {
 	defer func() {
 		if problem := recover(); problem != nil {
 			o.failure = &analyze.Failure{Capture: text.Untrusted(capture.Name), Reason: cmp.Or(fmt.Sprint(problem), "panic"), Crashed: true}
@@ -139,17 +150,22 @@ func readOne[T any](capture load.Capture, do func(load.Capture, *snapshots.Snaps
 	s, err := capture.Read()
 	if err != nil {
 		err = s.NoDocumentsError(len(capture.Files) == 1, health.Glimpse(s.Observations))
-		return outcome[T]{failure: &analyze.Failure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}}
+		return captureOutcome[T]{failure: &analyze.Failure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}}
 	}
-	o.made, o.err = do(capture, s)
+	o.value, o.err = process(capture, s)
 	return o
 }
 
-// readAll reads the inputs side by side, one for each core. Outcomes and complaints come in the order of the inputs.
-func readAll[T any](c *call, do func(load.Capture, *snapshots.Snapshot) (T, error)) iter.Seq2[load.Capture, outcome[T]] {
-	return func(yield func(load.Capture, outcome[T]) bool) {
-		// Go collects garbage each time the heap has doubled, and one capture keeps little: a fleet would spend a third of its time on that.
-		// This counts as heap, and takes no memory because nobody touches it.
+// processCaptures runs processCapture on c.inputs concurrently, on GOMAXPROCS workers. It yields
+// the outcomes, and prints failures, in input order.
+func processCaptures[T any](
+	c *invocation, do func(load.Capture, *snapshots.Snapshot) (T, error),
+) iter.Seq2[load.Capture, captureOutcome[T]] {
+	return func(yield func(load.Capture, captureOutcome[T]) bool) {
+		// The garbage collector runs whenever the heap has doubled, and one capture retains little
+		// memory, so checking a fleet would spend a third of its time in garbage collection. The
+		// ballast counts toward the heap size, but uses no physical memory because it is never
+		// touched.
 		ballast := make([]byte, min(len(c.inputs), 10)<<20)
 		defer runtime.KeepAlive(ballast)
 		work := make(chan func())
@@ -161,20 +177,20 @@ func readAll[T any](c *call, do func(load.Capture, *snapshots.Snapshot) (T, erro
 				}
 			}()
 		}
-		var begun []chan outcome[T]
+		var pending []chan captureOutcome[T]
 		for i, capture := range c.inputs {
-			for len(begun) < min(i+runtime.GOMAXPROCS(0), len(c.inputs)) {
-				next, done := c.inputs[len(begun)], make(chan outcome[T], 1)
-				begun = append(begun, done)
-				work <- func() { done <- readOne(next, do) }
+			for len(pending) < min(i+runtime.GOMAXPROCS(0), len(c.inputs)) {
+				next, done := c.inputs[len(pending)], make(chan captureOutcome[T], 1)
+				pending = append(pending, done)
+				work <- func() { done <- processCapture(next, do) }
 			}
-			o := <-begun[i]
-			begun[i] = nil
+			o := <-pending[i]
+			pending[i] = nil
 			if f := o.failure; f != nil && f.Crashed {
-				c.note(crashed)
+				c.raiseExitCode(exitCrashed)
 				c.printError("%s: internal error, please report it: %s", f.Capture, format.Clean(f.Reason))
 			} else if f != nil {
-				c.fail(fmt.Errorf("%s: %s", f.Capture, f.Reason))
+				c.reportIOError(fmt.Errorf("%s: %s", f.Capture, f.Reason))
 			}
 			if !yield(capture, o) {
 				return

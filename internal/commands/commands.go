@@ -1,7 +1,9 @@
-// Package commands is the command line of restate-lint: it turns flags into calls and reports into output.
+// Package commands implements the command line of restate-lint. It parses flags, loads captures,
+// calls the analysis packages, and writes their results in the requested formats.
 //
-// Every command has a file of its own, and its help is in the folder help. A command prints its result, and nothing else;
-// everything else goes to Stderr. It never exits: it notes the exit code, or returns an error that carries one.
+// Each command has its own file, and its help text is in the directory help. A command writes only
+// its result to Stdout; diagnostics go to Stderr. Commands never call os.Exit: they raise the exit
+// code of the invocation, or return an error that carries an exit code.
 package commands
 
 import (
@@ -13,95 +15,98 @@ import (
 	"restate-lint/analyze/format"
 )
 
-// Run runs the program with the arguments that follow its name, and returns its exit code. It does not panic.
+// Run runs the program and returns its exit code. arguments excludes the program name. A panic is
+// recovered and reported as an internal error.
 func Run(arguments []string, env Environment) (code int) {
-	c := newCall(env)
+	c := newInvocation(env)
 	defer func() {
 		if problem := recover(); problem != nil {
 			c.printError("internal error, please report it: %s", format.Clean(fmt.Sprint(problem)))
-			code = int(crashed)
+			code = int(exitCrashed)
 		}
 	}()
-	return int(c.conclude(c.run(arguments)))
+	return int(c.finish(c.run(arguments)))
 }
 
-func (c *call) run(words []string) error {
-	program := c.program()
-	arranged, err := reorderArgs(program, words)
+func (c *invocation) run(words []string) error {
+	root := c.rootCommand()
+	arranged, err := reorderArgs(root, words)
 	if err != nil {
 		return err
 	}
-	c.words = append([]string{Name}, words...)
+	c.commandLine = append([]string{Name}, words...)
 	app := &cli.App{
-		Name: Name, Usage: program.Usage, UsageText: program.UsageText, Flags: program.Flags, Commands: program.Subcommands,
-		Action: program.Action, BashComplete: program.BashComplete, OnUsageError: program.OnUsageError, CustomAppHelpTemplate: helpTemplate,
+		Name: Name, Usage: root.Usage, UsageText: root.UsageText, Flags: root.Flags, Commands: root.Subcommands,
+		Action: root.Action, BashComplete: root.BashComplete, OnUsageError: root.OnUsageError, CustomAppHelpTemplate: helpTemplate,
 		EnableBashCompletion: true, DisableSliceFlagSeparator: true, HideHelp: true,
 		Writer: c.stdout, ExitErrHandler: func(*cli.Context, error) {},
 	}
 	return app.Run(append([]string{Name}, arranged...))
 }
 
-// program is the program as a command, with all others below it in the order of the help.
-func (c *call) program() *cli.Command {
-	return c.build("", command{
+// rootCommand builds the command tree. Subcommands are listed in the order of the help text.
+func (c *invocation) rootCommand() *cli.Command {
+	return c.buildCommand("", commandSpec{
 		name:  Name,
-		flags: []cli.Flag{toggle("version", "print the version, the commit and the rule set")},
-		below: []command{
+		flags: []cli.Flag{boolFlag("version", "print the version, the commit and the rule set")},
+		subcommands: []commandSpec{
 			captureCommand(), checkCommand(), renderCommand(), describeCommand(), exportCommand(), redactCommand(), minimizeCommand(),
 			whatIfCommand(), diffCommand(), timelineCommand(), removableCommand(), recoverCommand(), upgradeCommand(),
-			{name: "golden", below: []command{goldenCheckCommand(), goldenAcceptCommand(), goldenReviewCommand()}},
+			{name: "golden", subcommands: []commandSpec{goldenCheckCommand(), goldenAcceptCommand(), goldenReviewCommand()}},
 			configCommand(), rulesCommand(), explainCommand(), completionCommand(), manCommand(),
 		},
-		run: func(c *call) error {
+		run: func(c *invocation) error {
 			if c.Bool("version") {
 				c.print(versionText())
 				return nil
 			}
-			c.note(wrongUsage)
+			c.raiseExitCode(exitUsage)
 			c.App.Writer = c.Stderr
 			return cli.ShowAppHelp(c.Context)
 		},
 	})
 }
 
-// build describes a command to the library. Above is what people type before its name.
-func (c *call) build(above string, d command) *cli.Command {
-	typed := above + d.name
+// buildCommand converts spec and its subcommands to urfave/cli commands. parentPath holds the names
+// of the parent commands, each followed by a space.
+func (c *invocation) buildCommand(parentPath string, spec commandSpec) *cli.Command {
+	fullName := parentPath + spec.name
 	built := &cli.Command{
-		Name: d.name, ArgsUsage: d.arguments, CustomHelpTemplate: helpTemplate,
-		// The flag for help that the library would add is shared by all runs in a process. It knows this one by its name.
+		Name: spec.name, ArgsUsage: spec.argsUsage, CustomHelpTemplate: helpTemplate,
+		// The default help flag of urfave/cli is a global that concurrent runs would share. The
+		// library recognizes this replacement by its name.
 		HideHelp:     true,
-		Flags:        append(d.flags, &cli.BoolFlag{Name: "help", Aliases: []string{"h"}, Hidden: true}),
-		OnUsageError: func(_ *cli.Context, err error, _ bool) error { return usagef("%v", err) },
-		BashComplete: func(context *cli.Context) { complete(context, c.words) },
+		Flags:        append(spec.flags, &cli.BoolFlag{Name: "help", Aliases: []string{"h"}, Hidden: true}),
+		OnUsageError: func(_ *cli.Context, err error, _ bool) error { return usageErrorf("%v", err) },
+		BashComplete: func(context *cli.Context) { printCompletions(context, c.commandLine) },
 		Action: func(context *cli.Context) error {
 			c.Context = context
-			return c.do(d)
+			return c.runCommand(spec)
 		},
 	}
-	built.Usage, built.UsageText = helpOf(typed, d)
-	for _, sub := range d.below {
-		built.Subcommands = append(built.Subcommands, c.build(typed+" ", sub))
+	built.Usage, built.UsageText = loadHelp(fullName, spec)
+	for _, sub := range spec.subcommands {
+		built.Subcommands = append(built.Subcommands, c.buildCommand(fullName+" ", sub))
 	}
 	return built
 }
 
-// do runs a command, unless its arguments or formats are wrong.
-func (c *call) do(d command) (err error) {
+// runCommand validates the positional arguments and output flags, then runs the command.
+func (c *invocation) runCommand(spec commandSpec) (err error) {
 	switch {
-	case d.below != nil && c.Args().Present():
-		return unknownCommand(c.Command, c.Args().Slice())
-	case d.run == nil:
+	case spec.subcommands != nil && c.Args().Present():
+		return unknownCommandError(c.Command, c.Args().Slice())
+	case spec.run == nil:
 		var names []string
-		for _, sub := range d.below {
+		for _, sub := range spec.subcommands {
 			names = append(names, sub.name)
 		}
-		return usagef("%s needs a command: %s", d.name, strings.Join(names, ", "))
-	case d.arguments == "" && c.Args().Present():
-		return usagef("%s takes no arguments; unexpected %q%s", d.name, c.Args().First(), hint(c.Command.HelpName))
+		return usageErrorf("%s needs a command: %s", spec.name, strings.Join(names, ", "))
+	case spec.argsUsage == "" && c.Args().Present():
+		return usageErrorf("%s takes no arguments; unexpected %q%s", spec.name, c.Args().First(), helpHint(c.Command.HelpName))
 	}
-	if c.outputs, err = outputsOf(c.Context); err != nil {
+	if c.outputs, err = parseOutputs(c.Context); err != nil {
 		return err
 	}
-	return d.run(c)
+	return spec.run(c)
 }

@@ -14,73 +14,76 @@ import (
 	"restate-lint/rules"
 )
 
-// completions are the scripts of the shells, by their names. They ask this program what may stand where the cursor is, so
-// that they always fit the version that is installed.
+// completionScripts holds one completion script per shell. The scripts call the program to get
+// their candidates, so they always match the installed version.
 //
 //go:embed completions
-var completions embed.FS
+var completionScripts embed.FS
 
-var shells = []string{"bash", "zsh", "fish"}
+var supportedShells = []string{"bash", "zsh", "fish"}
 
-func completionCommand() command {
-	return command{name: "completion", arguments: strings.Join(shells, "|"), run: func(c *call) error {
+func completionCommand() commandSpec {
+	return commandSpec{name: "completion", argsUsage: strings.Join(supportedShells, "|"), run: func(c *invocation) error {
 		shell := c.Args().First()
 		if c.NArg() != 1 {
-			return usagef("completion needs the name of a shell: %s", strings.Join(shells, ", "))
-		} else if !slices.Contains(shells, shell) {
-			return notOneOf("completion: unknown shell", shell, shells)
+			return usageErrorf("completion needs the name of a shell: %s", strings.Join(supportedShells, ", "))
+		} else if !slices.Contains(supportedShells, shell) {
+			return invalidChoiceError("completion: unknown shell", shell, supportedShells)
 		}
-		script, err := completions.ReadFile("completions/" + shell)
+		script, err := completionScripts.ReadFile("completions/" + shell)
 		c.print(string(script))
 		return err
 	}}
 }
 
-// complete prints what may follow the words before the cursor, and nothing where a file may stand. The scripts add a "-" if a flag is
-// begun. The library knows commands and flags; their values are ours.
-func complete(c *cli.Context, words []string) {
+// printCompletions prints the completion candidates for a command line, or nothing where the shell
+// should complete file names. words ends with completionFlag, which the scripts precede with "-"
+// when completing a flag name. urfave/cli completes command and flag names; this function adds flag
+// values and rule ids.
+func printCompletions(c *cli.Context, words []string) {
 	last := words[len(words)-2]
 	flag := findFlag(c.Command, last)
-	var offers []string
+	var candidates []string
 	switch {
 	case looksLikeFlag(last) && flag != nil && flag.TakesValue() && !strings.Contains(last, "="):
-		offers = valuesOf(flag)
+		candidates = flagValueCompletions(flag)
 	case last == "-" || (last == c.Command.Name || last == "help") && c.Command.Subcommands != nil:
 		cli.DefaultCompleteWithFlags(c.Command)(c)
 	case c.Command.Name == "explain":
-		offers = ruleOffers(slices.Concat(rules.All(), upgrade.Gates()))
+		candidates = ruleCompletions(slices.Concat(rules.All(), upgrade.Gates()))
 	case last == "completion":
-		offers = shells
+		candidates = supportedShells
 	}
-	for _, offer := range offers {
-		_, _ = fmt.Fprintln(c.App.Writer, offer) // the call remembers what cannot be written
+	for _, candidate := range candidates {
+		_, _ = fmt.Fprintln(c.App.Writer, candidate) // invocation.finish reports write errors
 	}
 }
 
-// valuesOf are the values of a flag, each with what it means behind a colon.
-func valuesOf(flag cli.DocGenerationFlag) (offers []string) {
+// flagValueCompletions returns the completion candidates for the value of flag, as "value" or
+// "value:description".
+func flagValueCompletions(flag cli.DocGenerationFlag) (candidates []string) {
 	switch flag := flag.(type) {
-	case choice:
-		return flag.words
+	case enumFlag:
+		return flag.values
 	case formatFlag:
 		for _, f := range flag.formats {
-			offers = append(offers, f.Name+":"+f.Usage)
+			candidates = append(candidates, f.Name+":"+f.Usage)
 		}
 	}
 	switch flag.Names()[0] {
 	case "rule", "skip":
-		return ruleOffers(rules.All())
+		return ruleCompletions(rules.All())
 	case "profile":
 		for _, profile := range analyze.Profiles() {
-			offers = append(offers, profile.Name+":"+profile.Summary)
+			candidates = append(candidates, profile.Name+":"+profile.Summary)
 		}
 	}
-	return offers
+	return candidates
 }
 
-func ruleOffers(all []*lint.Rule) (offers []string) {
+func ruleCompletions(all []*lint.Rule) (candidates []string) {
 	for _, rule := range all {
-		offers = append(offers, rule.ID+":"+rule.Summary)
+		candidates = append(candidates, rule.ID+":"+rule.Summary)
 	}
-	return offers
+	return candidates
 }

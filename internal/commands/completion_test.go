@@ -15,18 +15,20 @@ import (
 	"restate-lint/analyze/lint"
 )
 
-// wordsToComplete asks the program as the script of bash does. The last word is the one at the cursor.
-func wordsToComplete(t *testing.T, words ...string) []string {
+// completionsFor requests completion candidates as the bash script does. The last word is the one
+// at the cursor.
+func completionsFor(t *testing.T, words ...string) []string {
 	t.Helper()
 	program, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	before, begun := slices.Clone(words[:len(words)-1]), words[len(words)-1]
-	if strings.HasPrefix(begun, "-") {
+	before, prefix := slices.Clone(words[:len(words)-1]), words[len(words)-1]
+	if strings.HasPrefix(prefix, "-") {
 		before = append(before, "-")
 	}
-	cmd := exec.Command(program, append(before, completing)...) // the library looks at the arguments of the process
+	// a subprocess, because urfave/cli reads os.Args
+	cmd := exec.Command(program, append(before, completionFlag)...)
 	cmd.Env = append(os.Environ(), "RESTATE_LINT_AS_PROGRAM=1")
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -34,23 +36,23 @@ func wordsToComplete(t *testing.T, words ...string) []string {
 	}
 	var list []string
 	for line := range strings.Lines(string(out)) {
-		if word, _, _ := strings.Cut(strings.TrimSpace(line), ":"); strings.HasPrefix(word, begun) {
+		if word, _, _ := strings.Cut(strings.TrimSpace(line), ":"); strings.HasPrefix(word, prefix) {
 			list = append(list, word)
 		}
 	}
 	return list
 }
 
-func TestCompletionOffersWhatTheParserTakes(t *testing.T) {
+func TestCompletion_OffersCommandsFlagsAndValues(t *testing.T) {
 	has := func(want string, words ...string) {
 		t.Helper()
-		if got := wordsToComplete(t, words...); !slices.Contains(got, want) {
+		if got := completionsFor(t, words...); !slices.Contains(got, want) {
 			t.Errorf("%q: %q, want %q", words, got, want)
 		}
 	}
 	only := func(want string, words ...string) {
 		t.Helper()
-		if got := strings.Join(wordsToComplete(t, words...), " "); got != want {
+		if got := strings.Join(completionsFor(t, words...), " "); got != want {
 			t.Errorf("%q: %q, want %q", words, got, want)
 		}
 	}
@@ -65,7 +67,7 @@ func TestCompletionOffersWhatTheParserTakes(t *testing.T) {
 	has("--format", "check", "somewhere", "-")
 	only("--fail-on", "check", "--fail")
 	only("sarif", "check", "--format", "s")
-	only("", "check", "--format", "sarif=o") // a file
+	only("", "check", "--format", "sarif=o") // the shell completes file names
 	only("", "check", "--all", "")
 	only("note never", "check", "--fail-on", "n")
 	only("ci", "check", "--profile", "c")
@@ -74,23 +76,23 @@ func TestCompletionOffersWhatTheParserTakes(t *testing.T) {
 	only("nodeset-unknown-node", "explain", "nodeset-removed-node", "nodeset-u")
 	only("zsh", "completion", "z")
 	only("", "completion", "bash", "")
-	only("", "check", "") // files
+	only("", "check", "") // the shell completes file names
 	only("", "frobnicate", "")
 	only("", "check", "--config", "")
 }
 
-// Every flag with a fixed set of values offers exactly those that the parser takes.
-func TestEveryChoiceThatIsOfferedIsTaken(t *testing.T) {
-	program := newCall(Environment{}).program()
+// Every completion candidate of an enum flag must be accepted by that flag.
+func TestCompletion_OffersOnlyValidEnumValues(t *testing.T) {
+	program := newInvocation(Environment{}).rootCommand()
 	checked := 0
-	eachCommand(program.Subcommands, nil, func(path []string, command *cli.Command) {
+	walkCommands(program.Subcommands, nil, func(path []string, command *cli.Command) {
 		for _, flag := range command.Flags {
-			choice, ok := flag.(choice)
+			choice, ok := flag.(enumFlag)
 			if !ok {
 				continue
 			}
 			checked++
-			offered := wordsToComplete(t, append(path, "--"+choice.Name, "")...)
+			offered := completionsFor(t, append(path, "--"+choice.Name, "")...)
 			if len(offered) < 2 {
 				t.Errorf("%q: --%s offers %q", path, choice.Name, offered)
 			}
@@ -104,24 +106,25 @@ func TestEveryChoiceThatIsOfferedIsTaken(t *testing.T) {
 	if checked < 10 {
 		t.Errorf("%d flags were looked at", checked)
 	}
-	if offered := wordsToComplete(t, "whatif", "--format", ""); len(offered) != len(format.AnswerFormats()) {
+	if offered := completionsFor(t, "whatif", "--format", ""); len(offered) != len(format.AnswerFormats()) {
 		t.Errorf("whatif --format offers %q", offered)
 	}
-	if offered := wordsToComplete(t, "check", "--format", ""); len(offered) != len(format.Formats()) {
+	if offered := completionsFor(t, "check", "--format", ""); len(offered) != len(format.Formats()) {
 		t.Errorf("--format offers %q", offered)
 	}
 }
 
-func eachCommand(commands []*cli.Command, path []string, do func([]string, *cli.Command)) {
+func walkCommands(commands []*cli.Command, path []string, do func([]string, *cli.Command)) {
 	for _, command := range commands {
 		path := append(slices.Clone(path), command.Name)
 		do(path, command)
-		eachCommand(command.Subcommands, path, do)
+		walkCommands(command.Subcommands, path, do)
 	}
 }
 
-// The script for bash is run as the shell runs it; those of other shells only where there are such shells.
-func TestCompletionInShells(t *testing.T) {
+// The completion scripts are run in bash and, if installed, in fish. Every installed shell checks
+// the syntax of its script.
+func TestCompletion_WorksInShells(t *testing.T) {
 	bash, err := exec.LookPath("bash")
 	if err != nil {
 		t.Log("no bash on this machine: its script cannot be run here")
@@ -132,13 +135,15 @@ func TestCompletionInShells(t *testing.T) {
 		t.Fatal(err)
 	}
 	bin := t.TempDir()
-	if err := os.WriteFile(filepath.Join(bin, "restate-lint"), []byte("#!/bin/sh\nRESTATE_LINT_AS_PROGRAM=1 exec '"+program+"' \"$@\"\n"), 0o755); err != nil {
+	if err := os.WriteFile(filepath.Join(bin, "restate-lint"),
+		[]byte("#!/bin/sh\nRESTATE_LINT_AS_PROGRAM=1 exec '"+program+"' \"$@\"\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	// Behind -- the program would take the question of the shell for an argument, and run.
+	// After "--", the completion flag would count as a positional argument and the command would
+	// run.
 	const writing = "restate-lint config init -- zzz"
 	defer func() {
-		if os.Remove(completing) == nil {
+		if os.Remove(completionFlag) == nil {
 			t.Error("a script ran the command")
 		}
 	}()
@@ -168,7 +173,7 @@ func TestCompletionInShells(t *testing.T) {
 			"restate-lint check --format ":      "github gitlab html json junit markdown ndjson sarif text",
 			writing:                             "",
 			"restate-lint check --format=s":     "--format=sarif",
-			"restate-lint check ./completion_t": "./completion_test.go", // a file
+			"restate-lint check ./completion_t": "./completion_test.go", // a file name
 		} {
 			cmd := exec.Command(fish, "--no-config", "-c", "restate-lint completion fish | source; complete -C $argv", line)
 			cmd.Env = append(os.Environ(), "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
@@ -183,12 +188,12 @@ func TestCompletionInShells(t *testing.T) {
 			}
 		}
 	}
-	for _, shell := range shells {
+	for _, shell := range supportedShells {
 		path, err := exec.LookPath(shell)
 		if err != nil {
 			continue
 		}
-		script, err := completions.ReadFile("completions/" + shell)
+		script, err := completionScripts.ReadFile("completions/" + shell)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -200,11 +205,11 @@ func TestCompletionInShells(t *testing.T) {
 	}
 }
 
-func TestTheManualHasEveryCommandAndFlag(t *testing.T) {
-	program := newCall(Environment{}).program()
-	_, page, _ := runQuietly([]string{"man"})
+func TestMan_ListsEveryCommandAndFlag(t *testing.T) {
+	program := newInvocation(Environment{}).rootCommand()
+	_, page, _ := runBuffered([]string{"man"})
 	plain := strings.NewReplacer(`\-`, "-", `\fB`, "", `\fP`, "", `\&`, "").Replace(page)
-	eachCommand(program.Subcommands, nil, func(path []string, command *cli.Command) {
+	walkCommands(program.Subcommands, nil, func(path []string, command *cli.Command) {
 		_, section, ok := strings.Cut(plain, "usage: "+Name+" "+strings.Join(path, " "))
 		if !ok {
 			t.Errorf("no section on %q", path)
@@ -228,9 +233,10 @@ func TestTheManualHasEveryCommandAndFlag(t *testing.T) {
 	}
 }
 
-func TestTheRuleSetIsThatOfTheRules(t *testing.T) {
+func TestRuleSetDigest_DependsOnRules(t *testing.T) {
 	a, b := lint.Rule{ID: "a", Severity: lint.Error}, lint.Rule{ID: "a", Severity: lint.Note}
-	if ruleSet([]*lint.Rule{&a}) == ruleSet([]*lint.Rule{&b}) || ruleSet(nil) == ruleSet([]*lint.Rule{&a}) || !strings.HasPrefix(ruleSet([]*lint.Rule{&a}), "1, ") {
+	if ruleSetDigest([]*lint.Rule{&a}) == ruleSetDigest([]*lint.Rule{&b}) ||
+		ruleSetDigest(nil) == ruleSetDigest([]*lint.Rule{&a}) || !strings.HasPrefix(ruleSetDigest([]*lint.Rule{&a}), "1, ") {
 		t.Error("other rules have the same rule set")
 	}
 }

@@ -13,48 +13,49 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-func configCommand() command {
-	return command{name: "config", below: []command{
-		{name: "init", arguments: "[FILE]", run: initConfig},
-		{name: "show", arguments: "[CAPTURE...]", run: showConfig, flags: withConfig(
-			choiceFlag("format", "how to print the answer", "text", "json"),
-			toggle("all", "show every severity and option, also those that are as usual"),
+func configCommand() commandSpec {
+	return commandSpec{name: "config", subcommands: []commandSpec{
+		{name: "init", argsUsage: "[FILE]", run: runConfigInit},
+		{name: "show", argsUsage: "[CAPTURE...]", run: runConfigShow, flags: withConfigFlags(
+			newEnumFlag("format", "how to print the answer", "text", "json"),
+			boolFlag("all", "show every severity and option, also those that are as usual"),
 			profileFlag("show it with a profile: "),
 		)},
-		{name: "schema", run: func(c *call) error {
+		{name: "schema", run: func(c *invocation) error {
 			c.print(string(config.Schema()))
 			return nil
 		}},
 	}}
 }
 
-func initConfig(c *call) error {
+func runConfigInit(c *invocation) error {
 	if c.NArg() > 1 {
-		return usagef("config init takes one FILE; unexpected %q", c.Args().Get(1))
+		return usageErrorf("config init takes one FILE; unexpected %q", c.Args().Get(1))
 	}
 	name := cmp.Or(c.Args().First(), config.FileName)
-	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666) //nolint:gosec // as the umask wants it; it is no secret
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666) //nolint:gosec // not secret; the umask applies
 	if errors.Is(err, fs.ErrExist) {
-		return usagef("%s exists already; \"%s config show\" says what it changes", shown(name), Name)
+		return usageErrorf("%s exists already; \"%s config show\" says what it changes", displayName(name), Name)
 	}
 	if err == nil {
-		_, err = file.Write(config.Starter)
+		_, err = file.Write(config.StarterFile)
 		err = errors.Join(err, file.Close())
 	}
 	if err == nil {
-		c.print("wrote " + shown(name) + "\n")
+		c.print("wrote " + displayName(name) + "\n")
 	}
 	return err
 }
 
-// showConfig describes every configuration that applies to some capture, in the order of the first of them.
-func showConfig(c *call) error {
+// runConfigShow prints each effective configuration once, with the captures that it applies to,
+// ordered by first use.
+func runConfigShow(c *invocation) error {
 	if !c.Args().Present() {
 		c.inputs = []load.Capture{{}}
-	} else if _, err := c.findAll(); err != nil {
+	} else if _, err := c.findArgumentCaptures(); err != nil {
 		return err
 	}
-	configurations, today, err := c.configurations(c.inputs)
+	configurations, today, err := c.resolveConfigs(c.inputs)
 	if err != nil {
 		return err
 	}
@@ -62,11 +63,13 @@ func showConfig(c *call) error {
 	if c.IsSet("profile") {
 		from = "--profile"
 	}
-	all := []*config.Effective{}
-	for i, applies := range configurations {
-		e := config.NewEffective(applies.file, applies.profile, from, today, c.Bool("all"))
-		e.Origin = applies.origin
-		if k := slices.IndexFunc(all, func(other *config.Effective) bool { return other.File == e.File && other.Origin == e.Origin }); k >= 0 {
+	all := []*config.EffectiveConfig{}
+	for i, cfg := range configurations {
+		e := config.NewEffectiveConfig(cfg.file, cfg.profile, from, today, c.Bool("all"))
+		e.Origin = cfg.origin
+		if k := slices.IndexFunc(all, func(other *config.EffectiveConfig) bool {
+			return other.File == e.File && other.Origin == e.Origin
+		}); k >= 0 {
 			e = all[k]
 		} else {
 			all = append(all, e)

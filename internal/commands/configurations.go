@@ -16,55 +16,61 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// withConfig adds the flags that choose a configuration to others.
-func withConfig(flags ...cli.Flag) []cli.Flag {
+// withConfigFlags appends --config and --no-config to flags.
+func withConfigFlags(flags ...cli.Flag) []cli.Flag {
 	return append(flags,
-		&cli.StringFlag{Name: "config", Usage: "use the configuration `FILE` for all captures, instead of the nearest " + config.FileName + "; see \"config --help\""},
-		toggle("no-config", "use no configuration. Captures that you do not trust can contain one that hides findings"),
+		&cli.StringFlag{
+			Name:  "config",
+			Usage: "use the configuration `FILE` for all captures, instead of the nearest " + config.FileName + "; see \"config --help\"",
+		},
+		boolFlag("no-config", "use no configuration. Captures that you do not trust can contain one that hides findings"),
 	)
 }
 
-// A configuration is what applies to a capture.
-type configuration struct {
-	file    *config.File     // the zero value for none
-	profile *analyze.Profile // nil for none
-	origin  string           // why it is this file
-	// brought is true if the file lies in the directory of the capture itself: somebody else may have written it.
-	brought bool
+// A resolvedConfig is the configuration file and profile that apply to a capture.
+type resolvedConfig struct {
+	file    *config.File     // the zero File if no file applies
+	profile *analyze.Profile // nil if no profile applies
+	origin  string           // how the file was selected, for "config show"
+	// bundledWithCapture is true if the file is in the capture's own directory, and so may come
+	// from an untrusted party.
+	bundledWithCapture bool
 }
 
-// configurations has the configuration of each capture, and the day by which their entries expire. Captures with the same file share it.
-func (c *call) configurations(captures []load.Capture) (all []*configuration, today string, err error) {
-	given := c.String("config")
+// resolveConfigs returns the configuration of each capture, in order, and the current date for
+// expiring suppressions. Captures that use the same file share one *config.File.
+func (c *invocation) resolveConfigs(captures []load.Capture) (all []*resolvedConfig, today string, err error) {
+	explicitPath := c.String("config")
 	if c.IsSet("config") && c.Bool("no-config") {
-		return nil, "", usagef("choose one of --config and --no-config")
-	} else if c.IsSet("config") && given == "" {
-		return nil, "", usagef("--config: the empty text is not the name of a file")
+		return nil, "", usageErrorf("choose one of --config and --no-config")
+	} else if c.IsSet("config") && explicitPath == "" {
+		return nil, "", usageErrorf("--config: the empty text is not the name of a file")
 	}
 	files := map[string]*config.File{"": {}}
 	for _, capture := range captures {
-		path, origin, err := c.configurationFile(capture)
+		path, origin, err := c.findConfigFile(capture)
 		if err != nil {
-			return nil, "", usagef("%v", err)
+			return nil, "", usageErrorf("%v", err)
 		}
 		if _, known := files[path]; !known {
-			if files[path], err = config.Read(path, cmp.Or(given, shortPath(path))); err != nil {
-				return nil, "", usagef("%s", err.Error()) // a line for each problem
+			if files[path], err = config.Read(path, cmp.Or(explicitPath, relativeToWorkingDir(path))); err != nil {
+				return nil, "", usageErrorf("%s", err.Error()) // a line for each problem
 			}
 		}
-		profile, err := c.profile(files[path])
+		profile, err := c.selectedProfile(files[path])
 		if err != nil {
 			return nil, "", err
 		}
-		brought := given == "" && capture.Path != "" && path == filepath.Join(capture.Path, config.FileName)
-		all = append(all, &configuration{files[path], profile, origin, brought})
+		bundled := explicitPath == "" && capture.Path != "" && path == filepath.Join(capture.Path, config.FileName)
+		all = append(all, &resolvedConfig{files[path], profile, origin, bundled})
 	}
-	today, err = c.today()
+	today, err = c.currentDate()
 	return all, today, err
 }
 
-// configurationFile finds the one file that applies to a capture, and says why it does. The path is empty for none.
-func (c *call) configurationFile(capture load.Capture) (path, origin string, err error) {
+// findConfigFile returns the path of the configuration file for a capture, or "" if there is none,
+// and a description of how the file was selected.
+func (c *invocation) findConfigFile(capture load.Capture) (path, origin string, err error) {
 	switch dir := capture.Path; {
 	case c.Bool("no-config"):
 		return "", "--no-config", nil
@@ -84,8 +90,9 @@ func (c *call) configurationFile(capture load.Capture) (path, origin string, err
 	return path, "found from the working directory upwards", nil
 }
 
-// shortPath is a path as somebody in the working directory would write it.
-func shortPath(path string) string {
+// relativeToWorkingDir returns path relative to the working directory if it is below that
+// directory, and unchanged otherwise.
+func relativeToWorkingDir(path string) string {
 	dir, _ := os.Getwd()
 	if short, err := filepath.Rel(dir, path); err == nil && filepath.IsLocal(short) {
 		return short
@@ -93,14 +100,16 @@ func shortPath(path string) string {
 	return path
 }
 
-// today is the day by which things expire: that of SOURCE_DATE_EPOCH, as in reproducible builds, or of the clock.
-func (c *call) today() (string, error) {
+// currentDate returns the UTC date, as YYYY-MM-DD, against which suppressions expire. As in
+// reproducible builds, SOURCE_DATE_EPOCH overrides the system clock.
+func (c *invocation) currentDate() (string, error) {
 	now := time.Now()
 	content := strings.TrimSpace(c.Getenv("SOURCE_DATE_EPOCH"))
-	if seconds, err := strconv.ParseUint(content, 10, 37); err == nil { // so that years have four digits
+	// 37 bits keep the year at four digits
+	if seconds, err := strconv.ParseUint(content, 10, 37); err == nil {
 		now = time.Unix(int64(seconds), 0)
 	} else if content != "" {
-		return "", usagef("SOURCE_DATE_EPOCH: %q is not a number of seconds since 1970", text.Untrusted(content))
+		return "", usageErrorf("SOURCE_DATE_EPOCH: %q is not a number of seconds since 1970", text.Untrusted(content))
 	}
 	return now.UTC().Format(time.DateOnly), nil
 }

@@ -16,7 +16,8 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// failingCaptures writes every capture of the project that check fails on into a directory of its own.
+// failingCaptures copies each test capture on which check exits with 1 into its own temporary
+// directory, and returns the directories.
 func failingCaptures(t *testing.T) (dirs []string) {
 	t.Helper()
 	var all []fs.FS
@@ -47,15 +48,16 @@ func failingCaptures(t *testing.T) (dirs []string) {
 		if err := os.CopyFS(dir, files); err != nil {
 			t.Fatal(err)
 		}
-		if code, _, _ := runQuietly([]string{"check", "--quiet", dir}); code == int(found) {
+		if code, _, _ := runBuffered([]string{"check", "--quiet", dir}); code == int(exitFindings) {
 			dirs = append(dirs, dir)
 		}
 	}
 	return dirs
 }
 
-// alarms are what each format has for its readers if a capture is damaged.
-var alarms = map[string]string{
+// damagePatternByFormat holds, for each report format, a regular expression that the report of a
+// damaged capture must match.
+var damagePatternByFormat = map[string]string{
 	"text":     `(?i)could not be read`,
 	"json":     `"damaged": true|"failures": \[`,
 	"ndjson":   `"row":"unreadable".*"severity":"error"`,
@@ -67,8 +69,9 @@ var alarms = map[string]string{
 	"html":     `(?i)could not be (read|checked)`,
 }
 
-// To cut off, empty or garble one document of a failing capture repairs no cluster, and turns no format green.
-func TestLostEvidenceIsNoRepair(t *testing.T) {
+// Truncating, emptying or corrupting a document of a failing capture must not make the check pass:
+// every format has to report the damage.
+func TestCheck_ReportsDamagedDocumentInEveryFormat(t *testing.T) {
 	reports, command := t.TempDir(), []string{"check"}
 	for _, name := range formatNames(format.Formats()) {
 		command = append(command, "--format", name+"="+filepath.Join(reports, name))
@@ -81,7 +84,7 @@ func TestLostEvidenceIsNoRepair(t *testing.T) {
 			return slices.Concat(whole[:len(whole)/2], []byte("\x00\"\x00"), whole[len(whole)/2:])
 		},
 	}
-	met, tried := 0, 0
+	seen, tried := 0, 0
 	for _, dir := range failingCaptures(t) {
 		err := fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
 			if err != nil || entry.IsDir() || path.Ext(name) != ".json" {
@@ -89,22 +92,23 @@ func TestLostEvidenceIsNoRepair(t *testing.T) {
 			}
 			file := filepath.Join(dir, name)
 			whole, err := os.ReadFile(file)
-			if err != nil || len(whole) < 10 { // an empty list is whole if its end is missing
+			// a tiny file, such as an empty list, loses no data when truncated
+			if err != nil || len(whole) < 10 {
 				return err
 			}
-			if met++; met%5 != 0 { // a fifth of them takes long enough, and has all kinds
+			if seen++; seen%5 != 0 { // every fifth file covers all kinds and keeps the test fast
 				return nil
 			}
 			tried++
 			if err := os.WriteFile(file, damages[tried%len(damages)](whole), 0o600); err != nil {
 				return err
 			}
-			if code, out, _ := runQuietly(append(command, dir)); code != int(unreadable) {
+			if code, out, _ := runBuffered(append(command, dir)); code != int(exitUnreadable) {
 				t.Errorf("exit code %d without a part of %s\n%s", code, file, out)
 			}
 			for _, name := range formatNames(format.Formats()) {
 				report, err := os.ReadFile(filepath.Join(reports, name))
-				if err != nil || !regexp.MustCompile(alarms[name]).Match(report) {
+				if err != nil || !regexp.MustCompile(damagePatternByFormat[name]).Match(report) {
 					t.Errorf("%s says nothing of the damage in %s: %v\n%.3000s", name, file, err, report)
 				}
 			}

@@ -11,63 +11,70 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-func describeCommand() command {
-	return command{name: "describe", arguments: "CAPTURE [LOGLET]", run: describe, flags: []cli.Flag{
-		choiceFlag("format", "how to print the description", "text", "json"),
-		toggle("documents", "show every document and store that was read, with source, version and size"),
-		toggle("nodes", "show the nodes"),
-		toggle("logs", "show the logs"),
-		toggle("partitions", "show the partitions"),
-		toggle("services", "show which deployment serves each service"),
+func describeCommand() commandSpec {
+	return commandSpec{name: "describe", argsUsage: "CAPTURE [LOGLET]", run: runDescribe, flags: []cli.Flag{
+		newEnumFlag("format", "how to print the description", "text", "json"),
+		boolFlag("documents", "show every document and store that was read, with source, version and size"),
+		boolFlag("nodes", "show the nodes"),
+		boolFlag("logs", "show the logs"),
+		boolFlag("partitions", "show the partitions"),
+		boolFlag("services", "show which deployment serves each service"),
 		&cli.StringFlag{Name: "log", Usage: "show the chain of log `N`"},
 		&cli.StringFlag{Name: "loglet", Usage: "show the loglet `ID`: 0_1 or its raw number"},
 		allFlag(),
-		colourFlag(),
+		colorFlag(),
 	}}
 }
 
-func describe(c *call) error {
-	view, err := viewOf(c)
+func runDescribe(c *invocation) error {
+	view, err := parseDescribeView(c)
 	if err != nil {
 		return err
 	}
-	s, err := c.read(c.Args().First(), "one capture")
+	s, err := c.loadCapture(c.Args().First(), "one capture")
 	if err != nil {
 		return err
 	}
 	description, err := analyze.Describe(Version, s, view)
 	if err != nil {
-		return noAnswer(s, "", err)
+		return analysisError(s, "", err)
 	}
 	if c.String("format") == "json" {
 		if err := description.Hash(); err != nil {
 			return err
 		}
 	}
-	return c.answer(format.Describe(description))
+	return c.writeAnswer(format.Describe(description))
 }
 
-// viewOf is what the flags and the second argument ask for.
-func viewOf(c *call) (analyze.View, error) {
-	view := analyze.View{Nodes: c.Bool("nodes"), Logs: c.Bool("logs"), Partitions: c.Bool("partitions"), Services: c.Bool("services"), Documents: c.Bool("documents")}
+// parseDescribeView returns the sections that the flags and the optional LOGLET argument select.
+// The default is nodes, logs, partitions and services.
+func parseDescribeView(c *invocation) (analyze.View, error) {
+	view := analyze.View{
+		Nodes:      c.Bool("nodes"),
+		Logs:       c.Bool("logs"),
+		Partitions: c.Bool("partitions"),
+		Services:   c.Bool("services"),
+		Documents:  c.Bool("documents"),
+	}
 	if _, err := c.captureArguments(2); err != nil {
 		return view, err
 	} else if c.NArg() == 2 && c.IsSet("loglet") {
-		return view, usagef("describe takes one loglet: --loglet or a second argument")
+		return view, usageErrorf("describe takes one loglet: --loglet or a second argument")
 	}
 	if loglet := cmp.Or(c.String("loglet"), c.Args().Get(1)); loglet != "" || c.IsSet("loglet") {
 		id, err := cluster.ParseLogletID(loglet)
 		if node, other := cluster.ParseNodeID(loglet); err != nil && other == nil {
-			return view, usagef("%v is a node and no loglet: describe --nodes lists them, and removable %[1]v says what needs one", node)
+			return view, usageErrorf("%v is a node and no loglet: describe --nodes lists them, and removable %[1]v says what needs one", node)
 		} else if err != nil {
-			return view, usagef("%v", err)
+			return view, usageErrorf("%v", err)
 		}
 		view.Loglet = &id
 	}
 	if c.IsSet("log") {
 		n, err := strconv.ParseUint(c.String("log"), 10, 32)
 		if err != nil {
-			return view, usagef("--log: %q is not the number of a log", c.String("log"))
+			return view, usageErrorf("--log: %q is not the number of a log", c.String("log"))
 		}
 		view.Log = new(cluster.LogID(n))
 	}

@@ -7,31 +7,32 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-func diffCommand() command {
-	return command{name: "diff", arguments: "BEFORE AFTER", flags: withConfig(answerFlags(allFlag())...), run: diff}
+func diffCommand() commandSpec {
+	return commandSpec{name: "diff", argsUsage: "BEFORE AFTER", flags: withConfigFlags(answerFlags(allFlag())...), run: runDiff}
 }
 
-func diff(c *call) error {
+func runDiff(c *invocation) error {
 	arguments, err := c.captureArguments(2)
 	if err != nil {
 		return err
 	} else if len(arguments) != 2 {
-		return usagef("diff takes two captures: BEFORE AFTER")
+		return usageErrorf("diff takes two captures: BEFORE AFTER")
 	}
 	var results [2]*analyze.Result
 	for i, argument := range arguments {
-		s, err := c.read(argument, "two captures")
+		s, err := c.loadCapture(argument, "two captures")
 		if err != nil {
 			return err
 		}
-		checker, err := c.newChecker(c.inputs[i:], cluster.Release{}) // both may have the same name
+		// one checker each: the captures may have the same name
+		checker, err := c.newCaptureChecker(c.inputs[i:], cluster.Release{})
 		if err != nil {
 			return err
 		}
 		results[i] = checker.check(s)
-		c.fail(results[i].Locate())
+		c.reportIOError(results[i].Locate())
 	}
 	d := statediff.NewDiff(Version, results[0], results[1])
-	c.noteIf(d.Any(), found)
-	return c.answer(format.Diff(d))
+	c.raiseExitCodeIf(d.Any(), exitFindings)
+	return c.writeAnswer(format.Diff(d))
 }

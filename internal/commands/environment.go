@@ -19,47 +19,49 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// Name is how the program calls itself.
+// Name is the program name used in messages and reports.
 const Name = "restate-lint"
 
-// Version is the version of the program, as reports state it.
+// Version is the program version recorded in reports.
 const Version = "0.1.0"
 
-var tool = analyze.Tool{Name: Name, Version: Version}
+var toolInfo = analyze.Tool{Name: Name, Version: Version}
 
-// An Environment is what a command knows of the world around it.
+// An Environment provides the standard streams and environment variables to Run.
 type Environment struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
-	// Getenv returns an environment variable; empty when it is not set.
+	// Getenv returns the value of an environment variable, or "" if it is not set.
 	Getenv func(name string) string
 }
 
-// shown is a name or a path, of a capture or the command line, as people may see it.
-func shown(name string) string { return text.Untrusted(name).String() }
+// displayName escapes an untrusted name or path for printing on a terminal.
+func displayName(name string) string { return text.Untrusted(name).String() }
 
 func isTerminal(stream any) bool {
 	file, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
-// commit is the commit that the program was built from, where whoever builds it says so:
+// commit is the git commit that the program was built from. It is empty unless set at link time:
 //
 //	go build -ldflags "-X restate-lint/internal/commands.commit=COMMIT"
 var commit string
 
-// versionText says which program this is. Two programs with the same rule set have rules of the same ids and severities.
+// versionText returns the output of --version: program version, commit, Go version and platform,
+// and the rule set digest.
 func versionText() string {
 	from := commit
 	if info, ok := debug.ReadBuildInfo(); ok && from == "" {
-		from = info.Main.Version // which has the commit, or is the release that Go downloaded
+		from = info.Main.Version // a pseudo-version with the commit, or the module's release
 	}
 	return fmt.Sprintf("%s %s\ncommit    %s\ngo        %s %s/%s\nrule set  %s\n",
-		Name, Version, from, runtime.Version(), runtime.GOOS, runtime.GOARCH, ruleSet(rules.All()))
+		Name, Version, from, runtime.Version(), runtime.GOOS, runtime.GOARCH, ruleSetDigest(rules.All()))
 }
 
-// ruleSet is the number of rules, and a hash of their ids and severities: "78, 1f3870be274f". The rules are sorted by id.
-func ruleSet(all []*lint.Rule) string {
+// ruleSetDigest returns the number of rules and a hash of their ids and severities, such as "78,
+// 1f3870be274f". The rules must be sorted by id.
+func ruleSetDigest(all []*lint.Rule) string {
 	var list strings.Builder
 	for _, rule := range all {
 		fmt.Fprintf(&list, "%s %s\n", rule.ID, rule.Severity)
@@ -67,46 +69,48 @@ func ruleSet(all []*lint.Rule) string {
 	return fmt.Sprintf("%d, %.6x", len(all), sha256.Sum256([]byte(list.String())))
 }
 
-// An exitCode is what the program exits with.
+// An exitCode is a process exit status of the program.
 type exitCode int
 
-// The exit codes.
+// Exit codes of the program.
 const (
-	clean      exitCode = 0 // nothing at or above the threshold
-	found      exitCode = 1 // findings at or above it, or a difference from a golden
-	wrongUsage exitCode = 2 // wrong flags, arguments or configuration
-	unreadable exitCode = 3 // an input could not be read at all, output could not be written, or evidence is missing that was required
-	crashed    exitCode = 4 // a rule or the program itself crashed
+	exitOK         exitCode = 0 // no finding at or above the --fail-on threshold
+	exitFindings   exitCode = 1 // a finding at or above the threshold, or a golden mismatch
+	exitUsage      exitCode = 2 // invalid flags, arguments or configuration file
+	exitUnreadable exitCode = 3 // unreadable input, unwritable output, or missing required evidence
+	exitCrashed    exitCode = 4 // a rule or the program panicked
 )
 
-// precedence has the codes from the one that hides all others to the mildest.
-var precedence = [...]exitCode{crashed, wrongUsage, unreadable, found}
+// exitCodePrecedence lists the nonzero exit codes from highest to lowest precedence.
+var exitCodePrecedence = [...]exitCode{exitCrashed, exitUsage, exitUnreadable, exitFindings}
 
-// worst returns the code to exit with when several apply.
-func worst(codes ...exitCode) exitCode {
-	for _, bad := range precedence {
+// worstExitCode returns the code with the highest precedence, or exitOK if codes is empty.
+func worstExitCode(codes ...exitCode) exitCode {
+	for _, bad := range exitCodePrecedence {
 		if slices.Contains(codes, bad) {
 			return bad
 		}
 	}
-	return clean
+	return exitOK
 }
 
-// An exit is the end of a command: its code, and a message for standard error unless everything was said.
-type exit struct {
+// An exitError ends a command with an exit code and a message for standard error. The message is
+// empty if the error has already been printed.
+type exitError struct {
 	code    exitCode
 	message string
 }
 
-func (e *exit) Error() string { return e.message }
+func (e *exitError) Error() string { return e.message }
 
-// usagef ends a command that was called in a wrong way.
-func usagef(text string, args ...any) error {
-	return &exit{code: wrongUsage, message: message(text, args...)}
+// usageErrorf returns an error with the exit code exitUsage. It formats as formatMessage does.
+func usageErrorf(text string, args ...any) error {
+	return &exitError{code: exitUsage, message: formatMessage(text, args...)}
 }
 
-// message fills in a text. An error may hold line breaks of a capture, so it is cleaned.
-func message(text string, args ...any) string {
+// formatMessage is fmt.Sprintf, except that it escapes control characters in error arguments, which
+// may contain line breaks from a capture.
+func formatMessage(text string, args ...any) string {
 	filled := slices.Clone(args)
 	for i, arg := range args {
 		if err, ok := arg.(error); ok {

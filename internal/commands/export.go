@@ -18,19 +18,19 @@ import (
 	"restate-lint/snapshots/stores"
 )
 
-func exportCommand() command {
-	return command{name: "export", arguments: "CAPTURE", run: export, flags: []cli.Flag{
+func exportCommand() commandSpec {
+	return commandSpec{name: "export", argsUsage: "CAPTURE", run: runExport, flags: []cli.Flag{
 		&cli.StringFlag{Name: "to", Usage: "write to `DIR`; it is created if needed"},
-		toggle("overwrite", "replace existing files"),
+		boolFlag("overwrite", "replace existing files"),
 	}}
 }
 
-func export(c *call) error {
+func runExport(c *invocation) error {
 	dir := c.String("to")
 	if dir == "" && c.NArg() == 1 {
-		return usagef("export needs a directory to write to: --to DIR")
+		return usageErrorf("export needs a directory to write to: --to DIR")
 	}
-	s, err := c.readOnly()
+	s, err := c.loadSoleCapture()
 	if err != nil {
 		return err
 	}
@@ -50,14 +50,14 @@ func export(c *call) error {
 	names := slices.Sorted(maps.Keys(files))
 	for _, name := range names {
 		if _, err := root.Lstat(name); err == nil && !c.Bool("overwrite") {
-			return usagef("%s exists: nothing was written; --overwrite replaces files", shown(filepath.Join(dir, name)))
+			return usageErrorf("%s exists: nothing was written; --overwrite replaces files", displayName(filepath.Join(dir, name)))
 		}
 	}
 	for _, name := range names {
-		d, path := files[name], shown(filepath.Join(dir, name))
+		d, path := files[name], displayName(filepath.Join(dir, name))
 		switch err := exportDocument(root, name, d); {
 		case err != nil:
-			c.fail(fmt.Errorf("%s: not written: %w", path, safefile.Reason(err)))
+			c.reportIOError(fmt.Errorf("%s: not written: %w", path, safefile.StripPath(err)))
 		case d == nil:
 			c.print(path + ": null: the key does not exist\n")
 		default:
@@ -69,17 +69,19 @@ func export(c *call) error {
 	}
 	for _, gap := range s.Gaps {
 		if gap.Source != "" && !gap.Null && (gap.Kind == "" || gap.Kind.Stored()) {
-			c.fail(errors.New(gap.String()))
+			c.reportIOError(errors.New(gap.String()))
 		}
 	}
 	return nil
 }
 
-// documentsToExport are the documents of the metadata store by the names of their files; nil for a key that does not exist.
+// documentsToExport returns the metadata store documents of s, keyed by output file name. A nil
+// value stands for a key that is known not to exist.
 func documentsToExport(s *snapshots.Snapshot) map[string]*documents.Document {
 	files := make(map[string]*documents.Document)
 	for _, gap := range s.Gaps {
-		// Nobody asked a store for the epochs that it does not have.
+		// Keys that are absent from a copied store were never queried, so they are not exported as
+		// null. The schema registry is the exception.
 		stored := slices.ContainsFunc(s.Stores, func(store *stores.Store) bool { return s.StoreName(store) == gap.Source })
 		if gap.Null && gap.Key != "" && (gap.Kind == documents.SchemaRegistry || !stored) {
 			files[gap.Key+".json"] = nil
@@ -96,7 +98,7 @@ func documentsToExport(s *snapshots.Snapshot) map[string]*documents.Document {
 	return files
 }
 
-// exportDocument writes one file, which is there as a whole or not at all.
+// exportDocument atomically writes d to the file name in root. A nil d is written as "null".
 func exportDocument(root *os.Root, name string, d *documents.Document) error {
 	text := bytes.NewBufferString("null\n")
 	if d != nil {

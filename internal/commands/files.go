@@ -13,29 +13,30 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// fileError says what is wrong with a file; nil if nothing is.
+// fileError prefixes err with the escaped file name, replacing the path that package os put in the
+// error. It returns nil if err is nil.
 func fileError(name string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%s: %w", shown(name), safefile.Reason(err))
+	return fmt.Errorf("%s: %w", displayName(name), safefile.StripPath(err))
 }
 
-// readFile reads a file that has at most so many bytes.
-func readFile(name string, most int64) ([]byte, error) {
+// readBoundedFile reads a file, and returns an error if it is larger than maxBytes.
+func readBoundedFile(name string, maxBytes int64) ([]byte, error) {
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = file.Close() }() // only read from
-	text, err := io.ReadAll(io.LimitReader(file, most+1))
-	if int64(len(text)) > most {
-		return nil, fmt.Errorf("%s is larger than %d MiB", name, most>>20)
+	defer func() { _ = file.Close() }() // opened read-only
+	text, err := io.ReadAll(io.LimitReader(file, maxBytes+1))
+	if int64(len(text)) > maxBytes {
+		return nil, fmt.Errorf("%s is larger than %d MiB", name, maxBytes>>20)
 	}
 	return text, err
 }
 
-func exists(file string) bool {
+func pathExists(file string) bool {
 	_, err := os.Lstat(file)
 	return err == nil
 }
@@ -45,16 +46,18 @@ func isDir(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// apart refuses to write files into captures, whatever links lead there.
-func apart(captures []load.Capture, paths ...string) error {
+// checkOutsideCaptures returns a usage error if any of the output paths is inside one of the
+// captures or is one of their files, after resolving symlinks.
+func checkOutsideCaptures(captures []load.Capture, paths ...string) error {
 	type input struct {
 		capture string
 		info    fs.FileInfo
 	}
 	var inputs []input
 	for _, capture := range captures {
-		for _, file := range append([]string{"."}, capture.Files...) { // a file can be a link that leads elsewhere
-			if capture.Path == "" { // it came from standard input, where a file may lie behind it
+		// a capture file may be a symlink to another directory
+		for _, file := range append([]string{"."}, capture.Files...) {
+			if capture.Path == "" { // standard input, which may be redirected from a file
 				if info, err := os.Stdin.Stat(); err == nil && info.Mode().IsRegular() {
 					inputs = append(inputs, input{capture.Name, info})
 				}
@@ -65,14 +68,16 @@ func apart(captures []load.Capture, paths ...string) error {
 			}
 		}
 	}
-	free := make(map[string]bool) // the directories that are in no capture
+	visited := make(map[string]bool) // paths already known to be outside all captures
 	for _, path := range paths {
-		for _, at := range []string{resolved(path), resolved(filepath.Clean(path))} { // two places if .. follows a link
-			for ; !free[at]; at = filepath.Dir(at) {
-				free[at] = true
-				info, err := os.Stat(at)
+		// these differ if ".." follows a symlink
+		for _, ancestor := range []string{resolvePath(path), resolvePath(filepath.Clean(path))} {
+			for ; !visited[ancestor]; ancestor = filepath.Dir(ancestor) {
+				visited[ancestor] = true
+				info, err := os.Stat(ancestor)
 				if i := slices.IndexFunc(inputs, func(in input) bool { return err == nil && os.SameFile(in.info, info) }); i >= 0 {
-					return usagef("%s is in the capture %s, and nothing is written there; choose another place", shown(path), shown(inputs[i].capture))
+					return usageErrorf("%s is in the capture %s, and nothing is written there; choose another place",
+						displayName(path), displayName(inputs[i].capture))
 				}
 			}
 		}
@@ -80,23 +85,26 @@ func apart(captures []load.Capture, paths ...string) error {
 	return nil
 }
 
-// checkOutsideCaptureDir is apart for what looks like a part of a capture: it is not put beside a single file of one, either.
+// checkOutsideCaptureDir is like checkOutsideCaptures, but also rejects the directory of a
+// single-file capture. It is for output that could later be mistaken for part of the capture.
 func checkOutsideCaptureDir(capture load.Capture, path string) error {
-	capture.Path = directoryOf(capture)
-	return apart([]load.Capture{capture}, path)
+	capture.Path = captureDir(capture)
+	return checkOutsideCaptures([]load.Capture{capture}, path)
 }
 
-// resolved is the absolute path without links, also if its last steps do not exist yet.
-func resolved(path string) string {
+// resolvePath returns the absolute path with symlinks resolved, even if its last elements do not
+// exist yet.
+func resolvePath(path string) string {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
-	} else if target, _ := os.Readlink(path); target != "" && errors.Is(err, fs.ErrNotExist) { // it leads to what is not there yet
+		// a dangling symlink
+	} else if target, _ := os.Readlink(path); target != "" && errors.Is(err, fs.ErrNotExist) {
 		if !filepath.IsAbs(target) {
-			target = filepath.Join(resolved(filepath.Dir(path)), target)
+			target = filepath.Join(resolvePath(filepath.Dir(path)), target)
 		}
-		return resolved(target)
+		return resolvePath(target)
 	} else if dir := filepath.Dir(path); dir != path {
-		return filepath.Join(resolved(dir), filepath.Base(path))
+		return filepath.Join(resolvePath(dir), filepath.Base(path))
 	}
 	absolute, err := filepath.Abs(path)
 	if err != nil {
@@ -105,8 +113,9 @@ func resolved(path string) string {
 	return absolute
 }
 
-// directoryOf is the directory that the files of a capture are in. It is the capture's path where that leads to an archive.
-func directoryOf(capture load.Capture) string {
+// captureDir returns the directory that contains the files of a capture. For a capture in an
+// archive, it returns the capture's path.
+func captureDir(capture load.Capture) string {
 	if len(capture.Files) == 1 && filepath.Base(capture.Path) == capture.Files[0] {
 		return filepath.Dir(capture.Path)
 	}

@@ -14,52 +14,54 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// toggle is a flag without a value.
-func toggle(name, usage string, short ...string) cli.Flag {
+// boolFlag returns a boolean flag with optional short aliases.
+func boolFlag(name, usage string, short ...string) cli.Flag {
 	return &cli.BoolFlag{Name: name, Aliases: short, Usage: usage, DisableDefaultText: true}
 }
 
-// parsed is a flag whose value is read into a variable before the command runs.
-func parsed[T any](name, usage string, into *T, parse func(string) (T, error)) cli.Flag {
+// parsedFlag returns a string flag whose value is parsed into *target before the command runs. A
+// parse error becomes a usage error.
+func parsedFlag[T any](name, usage string, target *T, parse func(string) (T, error)) cli.Flag {
 	return &cli.StringFlag{Name: name, Usage: usage, Action: func(_ *cli.Context, text string) (err error) {
-		if *into, err = parse(text); err != nil {
-			return usagef("--%s: %v", name, err)
+		if *target, err = parse(text); err != nil {
+			return usageErrorf("--%s: %v", name, err)
 		}
 		return nil
 	}}
 }
 
-// A choice is a flag whose value is one of some words, the first of which is the default.
-type choice struct {
+// An enumFlag is a flag that accepts one of a fixed list of values. The first value is the default.
+type enumFlag struct {
 	*cli.StringFlag
-	words []string
+	values []string
 }
 
-func choiceFlag(name, usage string, words ...string) cli.Flag {
-	flag, wrong := &cli.StringFlag{Name: name, Value: words[0], Usage: usage + ": `" + strings.Join(words, "|") + "`"}, "--"+name+": unknown value"
-	if name == "format" { // people know -o from kubectl
-		flag.Aliases, wrong = []string{"o"}, "unknown format"
+func newEnumFlag(name, usage string, values ...string) cli.Flag {
+	flag, errorPrefix := &cli.StringFlag{Name: name, Value: values[0], Usage: usage + ": `" + strings.Join(values, "|") + "`"}, "--"+name+": unknown value"
+	if name == "format" { // -o as in kubectl
+		flag.Aliases, errorPrefix = []string{"o"}, "unknown format"
 	}
 	flag.Action = func(_ *cli.Context, word string) error {
-		if slices.Contains(words, word) {
+		if slices.Contains(values, word) {
 			return nil
 		}
-		return notOneOf(wrong, word, words)
+		return invalidChoiceError(errorPrefix, word, values)
 	}
-	return choice{flag, words}
+	return enumFlag{flag, values}
 }
 
-func notOneOf(what, word string, words []string) error {
-	return usagef("%s %q; choose one of %s%s", what, word, strings.Join(words, ", "), spelling.DidYouMean(word, words))
+func invalidChoiceError(prefix, value string, allowed []string) error {
+	return usageErrorf("%s %q; choose one of %s%s", prefix, value, strings.Join(allowed, ", "), spelling.DidYouMean(value, allowed))
 }
 
-func colourFlag() cli.Flag {
-	return choiceFlag("color", "colour the text; auto does on a terminal, or as NO_COLOR and FORCE_COLOR say", "auto", "always", "never")
+func colorFlag() cli.Flag {
+	return newEnumFlag("color", "colour the text; auto does on a terminal, or as NO_COLOR and FORCE_COLOR say", "auto", "always", "never")
 }
 
-func allFlag() cli.Flag { return toggle("all", "print long lists and tables as a whole") }
+func allFlag() cli.Flag { return boolFlag("all", "print long lists and tables as a whole") }
 
-// findFlag returns the flag of a command that an argument such as --name or --name=value gives; nil for none.
+// findFlag returns the flag of command that an argument such as --name or --name=value refers to,
+// or nil.
 func findFlag(command *cli.Command, argument string) cli.DocGenerationFlag {
 	name, _, _ := strings.Cut(strings.TrimLeft(argument, "-"), "=")
 	for _, flag := range command.Flags {
@@ -70,8 +72,9 @@ func findFlag(command *cli.Command, argument string) cli.DocGenerationFlag {
 	return nil
 }
 
-// text is the format for people as the flags and the terminal want it.
-func (c *call) text() format.Text {
+// textStyle returns the settings of the text format (colors, width, verbosity), derived from the
+// flags, the environment variables and the terminal.
+func (c *invocation) textStyle() format.Text {
 	text := format.Text{All: c.Bool("all"), ShowSuppressed: c.Bool("show-suppressed")}
 	switch when, force := c.String("color"), c.Getenv("FORCE_COLOR"); {
 	case when == "always":
@@ -83,46 +86,48 @@ func (c *call) text() format.Text {
 		text.Palette.On = c.Getenv("TERM") != "dumb" && isTerminal(c.Stdout)
 	}
 	if isTerminal(c.Stdout) {
-		text.Width, _, _ = term.GetSize(int(c.Stdout.(*os.File).Fd())) // 0 if it is not known
+		text.Width, _, _ = term.GetSize(int(c.Stdout.(*os.File).Fd())) // 0 if the width is unknown
 	}
 	return text
 }
 
-// mostListed bounds a file with names of nodes, in bytes.
-const mostListed = 1 << 20
+// maxNodeListBytes limits the size of an @FILE that lists nodes.
+const maxNodeListBytes = 1 << 20
 
-// nodeWords takes lists of nodes apart and reads the files that they name. What is the flag or argument that has them.
-func nodeWords(what string, values []string) (words []string, err error) {
+// parseNodeSelectors splits comma-separated lists of node selectors and expands each @FILE to the
+// selectors in that file. flagName names the flag or argument in error messages.
+func parseNodeSelectors(flagName string, values []string) (selectors []string, err error) {
 	for _, value := range values {
 		for word := range strings.SplitSeq(value, ",") {
 			word = strings.TrimSpace(word)
 			file, isFile := strings.CutPrefix(word, "@")
 			if file == "" {
-				return nil, usagef("%s: %q names no node", what, text.Untrusted(value))
+				return nil, usageErrorf("%s: %q names no node", flagName, text.Untrusted(value))
 			} else if !isFile {
-				words = append(words, word)
-			} else if words, err = appendListed(words, file); err != nil {
-				return nil, usagef("%s: %v", what, err)
+				selectors = append(selectors, word)
+			} else if selectors, err = appendSelectorsFromFile(selectors, file); err != nil {
+				return nil, usageErrorf("%s: %v", flagName, err)
 			}
 		}
 	}
-	return words, nil
+	return selectors, nil
 }
 
-// appendListed adds the nodes in a file: some on each line, with commas between them. A # begins a comment.
-func appendListed(words []string, file string) ([]string, error) {
-	text, err := readFile(file, mostListed)
-	before := len(words)
+// appendSelectorsFromFile appends the node selectors in file, which are separated by commas or line
+// breaks. "#" starts a comment. A file without selectors is an error.
+func appendSelectorsFromFile(selectors []string, file string) ([]string, error) {
+	text, err := readBoundedFile(file, maxNodeListBytes)
+	before := len(selectors)
 	for line := range strings.Lines(string(text)) {
 		line, _, _ = strings.Cut(line, "#")
 		for word := range strings.SplitSeq(line, ",") {
 			if word := strings.TrimSpace(word); word != "" {
-				words = append(words, word)
+				selectors = append(selectors, word)
 			}
 		}
 	}
-	if err == nil && len(words) == before {
-		err = fmt.Errorf("%s names no node", shown(file))
+	if err == nil && len(selectors) == before {
+		err = fmt.Errorf("%s names no node", displayName(file))
 	}
-	return words, err
+	return selectors, err
 }

@@ -14,53 +14,61 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-func goldenAcceptCommand() command {
+func goldenAcceptCommand() commandSpec {
 	flags := goldenFlags("accept", "accept the pending reports in `DIR`: all, or those that you name",
 		&cli.StringSliceFlag{Name: "key", Usage: "accept what this `KEY` names, even a new error: a rule, a fingerprint, or \"cluster\""},
-		toggle("force", "write in CI, too"),
+		boolFlag("force", "write in CI, too"),
 		allFlag(),
 	)
-	return command{name: "accept", arguments: "CAPTURE... | --pending DIR [NAME...]", flags: flags, run: withVerdicts(true, accept)}
+	return commandSpec{
+		name:      "accept",
+		argsUsage: "CAPTURE... | --pending DIR [NAME...]",
+		flags:     flags,
+		run:       goldenAction(true, runGoldenAccept),
+	}
 }
 
-// accept accepts what is named, or all that need not be named.
-func accept(run *goldenRun) error {
+// runGoldenAccept writes the changes selected by --key to the goldens. Without --key it accepts all
+// changes, but leaves a golden untouched if its report has a new error finding.
+func runGoldenAccept(run *goldenRun) error {
 	keys := run.StringSlice("key")
-	if err := known(keys, run.verdicts); err != nil {
+	if err := validateKeys(keys, run.verdicts); err != nil {
 		return err
 	}
 	for _, verdict := range run.verdicts {
 		if verdict.Difference == nil {
-			run.complainAbout(verdict)
+			run.reportVerdict(verdict)
 			continue
 		}
-		if unnamed := withNewErrors(verdict); len(keys) == 0 && len(unnamed) > 0 {
-			run.print(changes(run.text(), verdict))
-			run.note(found)
-			run.printError("%s: nothing written: a new error is accepted only if you name its rule: --key %s", shown(verdict.Capture), strings.Join(unnamed, " --key "))
+		if errorRules := rulesWithNewErrors(verdict); len(keys) == 0 && len(errorRules) > 0 {
+			run.print(formatChanges(run.textStyle(), verdict))
+			run.raiseExitCode(exitFindings)
+			run.printError("%s: nothing written: a new error is accepted only if you name its rule: --key %s",
+				displayName(verdict.Capture), strings.Join(errorRules, " --key "))
 			continue
 		}
-		wrote := run.write(verdict, func(key string) bool { return len(keys) == 0 || named(keys, key, verdict) })
-		if verdict.State == golden.Accepted && wrote == "" {
-			run.print(shown(verdict.Capture) + ": as accepted, nothing written\n")
+		wrote := run.updateGolden(verdict, func(key string) bool { return len(keys) == 0 || isSelectedByKeys(keys, key, verdict) })
+		if verdict.State == golden.Matching && wrote == "" {
+			run.print(displayName(verdict.Capture) + ": as accepted, nothing written\n")
 		} else {
-			run.print(changes(run.text(), verdict) + wrote)
+			run.print(formatChanges(run.textStyle(), verdict) + wrote)
 		}
 	}
 	return nil
 }
 
-// withNewErrors are the rules of the problems that have errors which the golden does not have.
-func withNewErrors(verdict *golden.Verdict) (ids []string) {
-	var there analyze.Result
+// rulesWithNewErrors returns the sorted rule ids of the problems (root causes with their effects)
+// that contain an error finding that the golden does not have.
+func rulesWithNewErrors(verdict *golden.Verdict) (ids []string) {
+	var current analyze.Result
 	isNew := make(map[string]bool)
 	for _, c := range verdict.Findings {
 		if c.Kind != statediff.Gone && c.Kind != statediff.Unseen {
-			there.Findings = append(there.Findings, *c.Finding)
+			current.Findings = append(current.Findings, *c.Finding)
 			isNew[c.Fingerprint] = verdict.IsNewError(c)
 		}
 	}
-	for _, problem := range there.Problems() {
+	for _, problem := range current.Problems() {
 		if slices.ContainsFunc(problem.Findings(), func(f *lint.Finding) bool { return isNew[f.Fingerprint] }) {
 			ids = append(ids, problem.Rule())
 		}
@@ -69,33 +77,37 @@ func withNewErrors(verdict *golden.Verdict) (ids []string) {
 	return slices.Compact(ids)
 }
 
-// named reports whether somebody named a difference, by its fingerprint or its rule, or one of its causes: a problem is one decision.
-func named(keys []string, key string, verdict *golden.Verdict) bool {
+// isSelectedByKeys reports whether keys, the values of --key, select the change with the given key:
+// by its fingerprint or rule id, or by those of one of its causes. A cause and its effects are
+// accepted together.
+func isSelectedByKeys(keys []string, key string, verdict *golden.Verdict) bool {
 	findings := slices.Concat(verdict.Current.Findings, verdict.Accepted.Findings)
-	for asked := []string{key}; len(asked) > 0; asked = asked[1:] {
-		i := slices.IndexFunc(findings, func(f lint.Finding) bool { return f.Fingerprint == asked[0] })
-		if slices.Contains(keys, asked[0]) || i >= 0 && slices.Contains(keys, findings[i].Rule) {
+	for queue := []string{key}; len(queue) > 0; queue = queue[1:] {
+		i := slices.IndexFunc(findings, func(f lint.Finding) bool { return f.Fingerprint == queue[0] })
+		if slices.Contains(keys, queue[0]) || i >= 0 && slices.Contains(keys, findings[i].Rule) {
 			return true
 		} else if i >= 0 {
-			asked = append(asked, findings[i].CausedBy...)
-			findings = slices.Delete(findings, i, i+1) // causes may run in a circle
+			queue = append(queue, findings[i].CausedBy...)
+			// visit each finding once: causes may form a cycle
+			findings = slices.Delete(findings, i, i+1)
 		}
 	}
 	return false
 }
 
-func known(keys []string, verdicts []*golden.Verdict) error {
-	there := []string{golden.Cluster}
+// validateKeys returns a usage error if a value of --key matches no change in verdicts.
+func validateKeys(keys []string, verdicts []*golden.Verdict) error {
+	validKeys := []string{golden.ClusterKey}
 	for _, verdict := range verdicts {
 		if verdict.Difference != nil {
 			for _, c := range verdict.Findings {
-				there = append(there, c.Finding.Rule, c.Fingerprint)
+				validKeys = append(validKeys, c.Finding.Rule, c.Fingerprint)
 			}
 		}
 	}
 	for _, key := range keys {
-		if !slices.Contains(there, key) {
-			return usagef("--key: no difference is called %q%s", text.Untrusted(key), spelling.DidYouMean(key, there))
+		if !slices.Contains(validKeys, key) {
+			return usageErrorf("--key: no difference is called %q%s", text.Untrusted(key), spelling.DidYouMean(key, validKeys))
 		}
 	}
 	return nil

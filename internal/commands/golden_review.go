@@ -14,104 +14,121 @@ import (
 	"restate-lint/rules"
 )
 
-func goldenReviewCommand() command {
-	flags := goldenFlags("review", "review the pending reports in `DIR`: all, or those that you name", toggle("force", "write in CI, too"), colourFlag())
-	return command{name: "review", arguments: "CAPTURE... | --pending DIR [NAME...]", flags: flags, run: func(c *call) error {
-		if !c.IsSet("pending") && timesStdin(c.Args().Slice()) > 0 {
-			return usagef("standard input cannot hold the capture and the answers: decide with golden accept")
+func goldenReviewCommand() commandSpec {
+	flags := goldenFlags("review", "review the pending reports in `DIR`: all, or those that you name",
+		boolFlag("force", "write in CI, too"), colorFlag())
+	return commandSpec{name: "review", argsUsage: "CAPTURE... | --pending DIR [NAME...]", flags: flags, run: func(c *invocation) error {
+		if !c.IsSet("pending") && countStdinArguments(c.Args().Slice()) > 0 {
+			return usageErrorf("standard input cannot hold the capture and the answers: decide with golden accept")
 		}
-		return withVerdicts(true, review)(c)
+		return goldenAction(true, runGoldenReview)(c)
 	}}
 }
 
-func review(run *goldenRun) error {
-	a := &asker{call: run.call, in: bufio.NewScanner(run.Stdin), style: format.Text{Palette: run.text().Palette}, rules: make(map[string]bool)}
+func runGoldenReview(run *goldenRun) error {
+	a := &reviewPrompter{
+		invocation:    run.invocation,
+		input:         bufio.NewScanner(run.Stdin),
+		style:         format.Text{Palette: run.textStyle().Palette},
+		acceptedRules: make(map[string]bool),
+	}
 	for _, verdict := range run.verdicts {
 		if verdict.Difference == nil {
-			run.complainAbout(verdict)
+			run.reportVerdict(verdict)
 			continue
 		}
-		questions := questionsOf(verdict)
-		accepted := a.decide(verdict.Capture, questions)
-		if err := a.in.Err(); err != nil {
+		questions := reviewQuestions(verdict)
+		accepted := a.reviewCapture(verdict.Capture, questions)
+		if err := a.input.Err(); err != nil {
 			return fmt.Errorf("standard input: %w", err)
 		} else if run.stdout.err != nil {
-			return nil //nolint:nilerr // nobody saw the questions, and the end of the call says why
+			return nil //nolint:nilerr // the prompts were not shown; finish reports the write error
 		}
-		text := fmt.Sprintf("%s: %d accepted, %d left\n", shown(verdict.Capture), len(accepted), len(questions)-len(accepted))
+		text := fmt.Sprintf("%s: %d accepted, %d left\n", displayName(verdict.Capture), len(accepted), len(questions)-len(accepted))
 		if len(questions) == 0 {
-			text = shown(verdict.Capture) + ": nothing to decide\n"
+			text = displayName(verdict.Capture) + ": nothing to decide\n"
 		}
-		run.noteIf(len(accepted) < len(questions), found)
+		run.raiseExitCodeIf(len(accepted) < len(questions), exitFindings)
 		if len(accepted) > 0 {
-			text += run.write(verdict, func(key string) bool { return accepted[key] })
+			text += run.updateGolden(verdict, func(key string) bool { return accepted[key] })
 		}
 		run.print(text)
 	}
 	return nil
 }
 
-// A question is about one difference.
-type question struct {
-	key, what string
-	shows     format.Answer
-	rule      string // empty for what happened to the cluster
-	isError   bool   // a new one, which is accepted by itself only
+// A reviewQuestion asks the user whether to accept one change to a golden.
+type reviewQuestion struct {
+	key, title string
+	details    format.Answer
+	rule       string // empty for changes to the cluster's state
+	isNewError bool   // "accept all" skips new errors
 }
 
-// questionsOf are the differences of a report: the cluster, then each finding. Without a golden, the whole report is one.
-func questionsOf(verdict *golden.Verdict) (questions []question) {
+// reviewQuestions returns one question for all changes to the cluster's state, followed by one per
+// changed finding. If there is no golden yet, a single question covers the whole report.
+func reviewQuestions(verdict *golden.Verdict) (questions []reviewQuestion) {
 	switch {
 	case verdict.Accepted == nil:
-		return []question{{key: golden.Cluster, what: verdict.Summary(), shows: format.Difference(&statediff.Difference{Findings: verdict.Findings})}}
+		return []reviewQuestion{{
+			key:     golden.ClusterKey,
+			title:   verdict.Summary(),
+			details: format.Difference(&statediff.Difference{Findings: verdict.Findings}),
+		}}
 	case len(verdict.Events)+len(verdict.Unseen) > 0:
-		questions = []question{{key: golden.Cluster, what: "the cluster", shows: format.Difference(&statediff.Difference{Events: verdict.Events, Unseen: verdict.Unseen})}}
+		questions = []reviewQuestion{{
+			key:     golden.ClusterKey,
+			title:   "the cluster",
+			details: format.Difference(&statediff.Difference{Events: verdict.Events, Unseen: verdict.Unseen}),
+		}}
 	}
 	for _, c := range verdict.Findings {
-		questions = append(questions, question{c.Fingerprint, string(c.Kind), format.Finding(c.Finding), c.Finding.Rule, verdict.IsNewError(c)})
+		questions = append(questions, reviewQuestion{c.Fingerprint, string(c.Kind), format.Finding(c.Finding),
+			c.Finding.Rule, verdict.IsNewError(c)})
 	}
 	return questions
 }
 
-// reviewKeys explains the answers of a review.
+// reviewHelp explains the keys of the review prompt.
 //
 //go:embed help/review-keys
-var reviewKeys string
+var reviewHelp string
 
-const prompt = "\n[a]ccept  [s]kip  [b]ack  [e]xplain  all of this rule: [ar]  all: [A]  [q]uit  [?]: "
+const reviewPrompt = "\n[a]ccept  [s]kip  [b]ack  [e]xplain  all of this rule: [ar]  all: [A]  [q]uit  [?]: "
 
-// An asker shows differences and asks what to do about them.
-type asker struct {
-	*call
-	in    *bufio.Scanner
+// A reviewPrompter shows changes one at a time and prompts the user to accept or skip each.
+type reviewPrompter struct {
+	*invocation
+	input *bufio.Scanner
 	style format.Text
-	// all accepts what follows, quit skips it, and rules has those that are accepted.
-	all, quit bool
-	rules     map[string]bool
+	// These fields record answers that also apply to later questions: "A", "q" and "ar".
+	acceptRest, skipRest bool
+	acceptedRules        map[string]bool
 }
 
-// decide returns the keys of the differences of a capture that are accepted.
-func (a *asker) decide(name string, questions []question) map[string]bool {
+// reviewCapture asks the questions about the named capture and returns the keys of the accepted
+// changes.
+func (a *reviewPrompter) reviewCapture(name string, questions []reviewQuestion) map[string]bool {
 	accepted := make(map[string]bool)
-	var asked []int // the differences that were shown before
+	var asked []int // indices of the questions shown so far, for going back
 	for i := 0; i < len(questions); i++ {
 		q := questions[i]
-		accepted[q.key] = a.rules[q.rule] || a.all && !q.isError
-		if accepted[q.key] || a.quit {
+		accepted[q.key] = a.acceptedRules[q.rule] || a.acceptRest && !q.isNewError
+		if accepted[q.key] || a.skipRest {
 			continue
 		}
 		if len(asked) == 0 {
-			a.print("\n== " + shown(name) + " ==\n")
+			a.print("\n== " + displayName(name) + " ==\n")
 		}
-		a.print(fmt.Sprintf("\n%d of %d: %s\n%s", i+1, len(questions), q.what, a.style.Of(q.shows)))
-		switch answer := a.ask(q); {
+		a.print(fmt.Sprintf("\n%d of %d: %s\n%s", i+1, len(questions), q.title, a.style.Of(q.details)))
+		switch answer := a.readAnswer(q); {
 		case answer != "b":
 			accepted[q.key], asked = answer != "s" && answer != "q", append(asked, i)
-			a.all, a.quit = a.all || answer == "A", answer == "q"
-			a.rules[q.rule] = answer == "ar"
+			a.acceptRest, a.skipRest = a.acceptRest || answer == "A", answer == "q"
+			a.acceptedRules[q.rule] = answer == "ar"
 		case len(asked) > 0:
 			i, asked = asked[len(asked)-1]-1, asked[:len(asked)-1]
-			delete(a.rules, questions[i+1].rule) // the answer to it is taken back
+			delete(a.acceptedRules, questions[i+1].rule) // undo a previous "ar" answer
 		default:
 			i--
 		}
@@ -120,16 +137,17 @@ func (a *asker) decide(name string, questions []question) map[string]bool {
 	return accepted
 }
 
-// ask reads answers until one of them decides about a question, or asks for the one before. The end of the input means to quit.
-func (a *asker) ask(q question) string {
+// readAnswer prompts until the user accepts, skips, goes back or quits, and returns the key that
+// was typed. End of input counts as quit.
+func (a *reviewPrompter) readAnswer(q reviewQuestion) string {
 	for {
-		a.print(prompt)
-		if !a.in.Scan() {
+		a.print(reviewPrompt)
+		if !a.input.Scan() {
 			a.print("\n")
 			return "q"
 		}
-		answer := strings.TrimSpace(a.in.Text())
-		if !isTerminal(a.Stdin) { // nothing has shown it
+		answer := strings.TrimSpace(a.input.Text())
+		if !isTerminal(a.Stdin) { // echo the answer, since no terminal did
 			a.print(format.Clean(answer) + "\n")
 		}
 		switch rule := rules.Find(q.rule); {
@@ -138,11 +156,11 @@ func (a *asker) ask(q question) string {
 		case slices.Contains([]string{"a", "A", "ar", "s", "q", "b"}, answer):
 			return answer
 		case answer == "e" && rule == nil:
-			a.print("\nthis version has no rule " + shown(q.rule) + "\n")
+			a.print("\nthis version has no rule " + displayName(q.rule) + "\n")
 		case answer == "e":
 			a.print("\n" + a.style.Of(format.Explain(rule)))
 		case answer == "?":
-			a.print("\n" + reviewKeys)
+			a.print("\n" + reviewHelp)
 		default:
 			a.print("type one of these letters, then Enter. ? explains them\n")
 		}

@@ -20,44 +20,54 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// goldenFlags are those of every golden command, with its own ones. Verb says what it does with differences, and pending what with that flag.
+// goldenFlags appends the flags shared by all golden subcommands to own. verb begins the usage text
+// of --only, and pending is the usage text of --pending.
 func goldenFlags(verb, pending string, own ...cli.Flag) []cli.Flag {
-	return withConfig(append(own,
-		&cli.StringFlag{Name: "dir", Value: "goldens", Usage: "keep the accepted reports in `DIR`, as DIR/NAME" + golden.Suffix + " for the capture NAME"},
+	return withConfigFlags(append(own,
+		&cli.StringFlag{
+			Name:  "dir",
+			Value: "goldens",
+			Usage: "keep the accepted reports in `DIR`, as DIR/NAME" + golden.FileSuffix + " for the capture NAME",
+		},
 		&cli.StringFlag{Name: "pending", Usage: pending},
-		choiceFlag("only", verb+" only what is new or graver, or what is gone or milder", "all", string(golden.OnlyNew), string(golden.OnlyGone)),
+		newEnumFlag("only", verb+" only what is new or graver, or what is gone or milder", "all",
+			string(golden.OnlyNew), string(golden.OnlyGone)),
 	)...)
 }
 
-// A goldenRun compares reports with their goldens.
+// A goldenRun holds the state of a golden subcommand: the stores, and the verdict for each report.
 type goldenRun struct {
-	*call
-	store      golden.Store
-	accepted   []string // the names of the captures that have a golden
-	redactions golden.Redactions
-	pending    *golden.Store // the one that --pending names, or nil
-	// fromPending is true if the reports are taken from there. Otherwise they are made of captures.
-	fromPending bool
-	allFound    bool // every argument led to captures
-	verdicts    []*golden.Verdict
-	remarks     []analyze.Remark
+	*invocation
+	store       golden.Store
+	goldenNames []string // names of the captures that have a golden
+	redactions  golden.Redactions
+	pending     *golden.Store // nil without --pending
+	// fromPending is true if reports are read from the pending store instead of being computed from
+	// captures.
+	fromPending      bool
+	allCapturesFound bool // no argument failed to resolve
+	verdicts         []*golden.Verdict
+	remarks          []analyze.Remark
 }
 
-// withVerdicts compares reports with their goldens, and goes on with a step. One that decides may write goldens.
-func withVerdicts(decides bool, step func(*goldenRun) error) func(*call) error {
-	return func(c *call) error {
-		run := &goldenRun{call: c, store: golden.Store{Dir: c.String("dir")}, fromPending: decides && c.IsSet("pending")}
+// goldenAction returns a command action that compares reports with their goldens and then calls
+// step. If writesGoldens is true, the action refuses to run in CI without --force, and reads the
+// reports from --pending if that is set.
+func goldenAction(writesGoldens bool, step func(*goldenRun) error) func(*invocation) error {
+	return func(c *invocation) error {
+		run := &goldenRun{invocation: c, store: golden.Store{Dir: c.String("dir")}, fromPending: writesGoldens && c.IsSet("pending")}
 		err := run.openStores()
 		switch {
 		case err != nil:
-		case decides && !slices.Contains([]string{"", "0", "false"}, c.Getenv("CI")) && !c.Bool("force"): // a job that accepts what it finds checks nothing
-			err = usagef("golden %s does not write in CI. Use --force to write anyway", c.Command.Name)
+		// a CI job that accepts its own output verifies nothing
+		case writesGoldens && !slices.Contains([]string{"", "0", "false"}, c.Getenv("CI")) && !c.Bool("force"):
+			err = usageErrorf("golden %s does not write in CI. Use --force to write anyway", c.Command.Name)
 		case run.fromPending:
-			err = run.judgePending()
-		case decides:
-			err = run.judgeCaptures(&run.store)
+			err = run.comparePending()
+		case writesGoldens:
+			err = run.compareCaptures(&run.store)
 		default:
-			err = run.judgeCaptures(run.pending)
+			err = run.compareCaptures(run.pending)
 		}
 		if err != nil {
 			return err
@@ -68,25 +78,26 @@ func withVerdicts(decides bool, step func(*goldenRun) error) func(*call) error {
 
 func (run *goldenRun) openStores() (err error) {
 	if info, err := os.Stat(run.store.Dir); run.store.Dir == "" || err == nil && !info.IsDir() {
-		return usagef("--dir: %q is not a directory", text.Untrusted(run.store.Dir))
+		return usageErrorf("--dir: %q is not a directory", text.Untrusted(run.store.Dir))
 	}
 	if run.IsSet("pending") {
 		run.pending = &golden.Store{Dir: run.String("pending"), Pending: true}
 		if run.pending.Dir == "" {
-			return usagef("--pending: the name of the directory is empty")
+			return usageErrorf("--pending: the name of the directory is empty")
 		}
 	}
-	if run.redactions, err = run.store.Redactions(); err != nil {
-		return usagef("%s", err.Error()) // it may show lines of the file
+	if run.redactions, err = run.store.ReadRedactions(); err != nil {
+		return usageErrorf("%s", err.Error()) // the error may quote several lines of the file
 	}
-	run.accepted, err = run.store.List()
+	run.goldenNames, err = run.store.List()
 	return err
 }
 
-// judgePending compares the pending reports that are named, or all.
-func (run *goldenRun) judgePending() error {
+// comparePending compares the pending reports named by the arguments, or all pending reports, with
+// their goldens.
+func (run *goldenRun) comparePending() error {
 	if !isDir(run.pending.Dir) {
-		return errors.New(shown(run.pending.Dir) + ": not a directory")
+		return errors.New(displayName(run.pending.Dir) + ": not a directory")
 	}
 	names, err := run.pending.List()
 	if err != nil {
@@ -94,110 +105,117 @@ func (run *goldenRun) judgePending() error {
 	}
 	for _, name := range run.Args().Slice() {
 		if !slices.Contains(names, name) {
-			return usagef("%s has no pending report for %q%s", shown(run.pending.Dir), name, spelling.DidYouMean(name, names))
+			return usageErrorf("%s has no pending report for %q%s", displayName(run.pending.Dir), name, spelling.DidYouMean(name, names))
 		}
 	}
 	if run.Args().Present() {
 		names = run.Args().Slice()
 	}
 	for _, name := range names {
-		verdict := golden.Unjudged(name, "the pending report cannot be read")
+		verdict := golden.UnreadableVerdict(name, "the pending report cannot be read")
 		current, err := run.pending.Read(name)
 		if err == nil {
-			verdict = run.judge(current)
+			verdict = run.compareWithGolden(current)
 		}
-		run.fail(err)
+		run.reportIOError(err)
 		run.verdicts = append(run.verdicts, verdict)
 	}
 	return nil
 }
 
-// judgeCaptures checks the captures that are named, and compares their reports. The store that will be written to must not lie in them; it may be nil.
-func (run *goldenRun) judgeCaptures(written *golden.Store) error {
-	failures, err := run.findAll()
-	if err == nil && written != nil {
+// compareCaptures checks the captures named by the arguments and compares their reports with the
+// goldens. outputStore is the store that the command will write to, or nil; its files must be
+// outside the captures.
+func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
+	failures, err := run.findArgumentCaptures()
+	if err == nil && outputStore != nil {
 		var paths []string
 		for _, capture := range run.inputs {
-			paths = append(paths, written.Path(capture.Name))
+			paths = append(paths, outputStore.Path(capture.Name))
 		}
-		err = apart(run.inputs, paths...)
+		err = checkOutsideCaptures(run.inputs, paths...)
 	}
 	if err != nil {
 		return err
 	}
-	checker, err := run.newChecker(run.inputs, cluster.Release{})
+	checker, err := run.newCaptureChecker(run.inputs, cluster.Release{})
 	if err != nil {
 		return err
 	}
-	type judged struct {
+	type comparison struct {
 		verdict *golden.Verdict
-		crash   *analyze.Outcome // of a rule: there is no verdict then
+		crash   *analyze.Outcome // set instead of verdict if a rule panicked
 	}
-	for capture, read := range readAll(run.call, func(_ load.Capture, s *snapshots.Snapshot) (judged, error) {
+	for capture, outcome := range processCaptures(run.invocation, func(_ load.Capture, s *snapshots.Snapshot) (comparison, error) {
 		result := checker.check(s)
 		if i := slices.IndexFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.State == analyze.Crashed }); i >= 0 {
-			return judged{crash: &result.Outcomes[i]}, nil
+			return comparison{crash: &result.Outcomes[i]}, nil
 		}
 		err := result.Locate()
-		return judged{verdict: run.judge(golden.Of(result))}, err
+		return comparison{verdict: run.compareWithGolden(golden.FromResult(result))}, err
 	}) {
-		verdict, crash := read.made.verdict, read.made.crash
+		verdict, crash := outcome.value.verdict, outcome.value.crash
 		switch {
-		case read.err != nil:
-			return read.err
-		case read.failure != nil:
-			checker.plans[capture.Name].account.Unread(capture.Name)
-			verdict = golden.Unjudged(capture.Name, "the capture cannot be read")
+		case outcome.err != nil:
+			return outcome.err
+		case outcome.failure != nil:
+			checker.plansByCapture[capture.Name].suppressor.MarkUnreadable(capture.Name)
+			verdict = golden.UnreadableVerdict(capture.Name, "the capture cannot be read")
 		case crash != nil:
-			verdict = golden.Unjudged(capture.Name, "the rule "+crash.Rule+" crashed")
-			run.note(crashed)
+			verdict = golden.UnreadableVerdict(capture.Name, "the rule "+crash.Rule+" crashed")
+			run.raiseExitCode(exitCrashed)
 			run.printError("%s: %s; please report it: %s", capture.Name, verdict.Problem, format.Clean(crash.Crash))
-		case verdict.State == golden.Accepted && written != &run.store:
-			verdict.Accepted, verdict.Current = nil, nil // there is nothing to write, and a fleet has many
+		case verdict.State == golden.Matching && outputStore != &run.store:
+			// nothing to write; release the memory for large fleets
+			verdict.Accepted, verdict.Current = nil, nil
 		}
 		run.verdicts = append(run.verdicts, verdict)
 	}
-	run.allFound, run.remarks = len(failures) == 0, checker.conclude()
-	// A redaction that matches nothing in all captures of the store is wrong: they may say what it hides in other words.
-	if useless := run.redactions.Useless(); len(useless) > 0 && run.code == clean && len(run.orphans()) == 0 {
-		return usagef("%s: match %q: matches nothing in these reports: correct it, or remove it",
-			shown(filepath.Join(run.store.Dir, golden.RedactionsFile)), useless[0].Match)
+	run.allCapturesFound, run.remarks = len(failures) == 0, checker.reportRemarks()
+	// A redaction that matches nothing in any capture of the store is probably mistyped, and the
+	// text that it should hide may end up in the goldens.
+	if unused := run.redactions.Unused(); len(unused) > 0 && run.exitCode == exitOK && len(run.orphanedGoldens()) == 0 {
+		return usageErrorf("%s: match %q: matches nothing in these reports: correct it, or remove it",
+			displayName(filepath.Join(run.store.Dir, golden.RedactionsFile)), unused[0].Match)
 	}
 	return nil
 }
 
-func (run *goldenRun) judge(current *golden.Golden) *golden.Verdict {
-	verdict := run.store.Judge(run.redactions.Apply(current), golden.Part(run.String("only")))
+func (run *goldenRun) compareWithGolden(current *golden.Golden) *golden.Verdict {
+	verdict := run.store.CompareWithBaseline(run.redactions.Apply(current), golden.ChangeFilter(run.String("only")))
 	if verdict.Difference != nil && verdict.Accepted != nil {
-		run.redactions.Apply(verdict.Accepted) // notes which redactions were of use when it was accepted
+		// marks the redactions whose placeholders the golden contains as used
+		run.redactions.Apply(verdict.Accepted)
 	}
 	return verdict
 }
 
-// orphans are the captures that have a golden and are not among those that were found.
-func (run *goldenRun) orphans() []string {
-	kept := run.store.Baselines()
+// orphanedGoldens returns the names of the goldens that belong to no input capture and are not the
+// baseline for dated captures.
+func (run *goldenRun) orphanedGoldens() []string {
+	kept := run.store.BaselineNames()
 	for _, capture := range run.inputs {
 		kept = append(kept, capture.Name)
 	}
-	return slices.DeleteFunc(slices.Clone(run.accepted), func(name string) bool { return slices.Contains(kept, name) })
+	return slices.DeleteFunc(slices.Clone(run.goldenNames), func(name string) bool { return slices.Contains(kept, name) })
 }
 
-// complainAbout says why there is no golden to compare a report with.
-func (run *goldenRun) complainAbout(verdict *golden.Verdict) {
-	run.noteIf(!run.fromPending && verdict.State != golden.Accepted, found)
+// reportVerdict raises the exit code if a checked capture does not match its golden, and prints an
+// error if the golden is missing or unreadable.
+func (run *goldenRun) reportVerdict(verdict *golden.Verdict) {
+	run.raiseExitCodeIf(!run.fromPending && verdict.State != golden.Matching, exitFindings)
 	if !run.fromPending && verdict.State == golden.Missing {
-		run.printError("%s: no golden %s", shown(verdict.Capture), shown(run.store.Path(verdict.Capture)))
+		run.printError("%s: no golden %s", displayName(verdict.Capture), displayName(run.store.Path(verdict.Capture)))
 	} else if verdict.State == golden.Unreadable {
-		run.fail(verdict.Err)
+		run.reportIOError(verdict.Err)
 	}
 }
 
-// changes says of each report in a line how it stands to its golden, then what happened.
-func changes(style format.Text, verdicts ...*golden.Verdict) string {
+// formatChanges returns, for each verdict, a summary line followed by the list of changes.
+func formatChanges(style format.Text, verdicts ...*golden.Verdict) string {
 	var text strings.Builder
 	for _, v := range verdicts {
-		text.WriteString(shown(v.Capture) + ": " + v.Summary() + "\n")
+		text.WriteString(displayName(v.Capture) + ": " + v.Summary() + "\n")
 		if v.Accepted != nil {
 			text.WriteString(style.Of(format.Difference(v.Difference.Difference)))
 		}
@@ -205,19 +223,22 @@ func changes(style format.Text, verdicts ...*golden.Verdict) string {
 	return text.String()
 }
 
-// write writes the golden with what is taken over, removes a pending report that is done with, and returns what to say.
-func (run *goldenRun) write(verdict *golden.Verdict, take func(key string) bool) (text string) {
-	next := verdict.Next(take)
+// updateGolden writes the golden with the changes for which isAccepted returns true, and removes
+// the pending report if no changes remain. It returns a "wrote PATH" line, or "" if no file was
+// written.
+func (run *goldenRun) updateGolden(verdict *golden.Verdict, isAccepted func(key string) bool) (text string) {
+	next := verdict.Accept(isAccepted)
 	d := golden.Compare(verdict.Accepted, next)
-	if d.Any() || len(d.Added) > 0 || verdict.Accepted.Capture == next.Capture && !bytes.Equal(verdict.Accepted.Encode(), next.Encode()) {
+	if d.HasChanges() || len(d.AddedFacts) > 0 ||
+		verdict.Accepted.Capture == next.Capture && !bytes.Equal(verdict.Accepted.Encode(), next.Encode()) {
 		if err := run.store.Write(next); err != nil {
-			run.fail(err)
+			run.reportIOError(err)
 			return ""
 		}
-		text = "wrote " + shown(run.store.Path(next.Capture)) + "\n"
+		text = "wrote " + displayName(run.store.Path(next.Capture)) + "\n"
 	}
-	if run.fromPending && !golden.Compare(next, verdict.Current).Any() {
-		run.fail(run.pending.Remove(verdict.Capture))
+	if run.fromPending && !golden.Compare(next, verdict.Current).HasChanges() {
+		run.reportIOError(run.pending.Remove(verdict.Capture))
 	}
 	return text
 }

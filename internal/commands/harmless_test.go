@@ -18,30 +18,34 @@ import (
 	"golang.org/x/tools/txtar"
 )
 
-// hostileNames would do something if a shell or a command took them for more than a name. What they touch is called "run".
+// hostileNames have side effects if they reach a shell or a command unquoted. The shell injections
+// create a file named "run".
 var hostileNames = []string{
-	"-delete", "-f", "--help", "-", "!", "../", "*", "a b", "it's", `"`, "a\ntouch run\n", "$(touch run)", "`touch run`", "';touch run;'", "&touch run&",
+	"-delete", "-f", "--help", "-", "!", "../", "*", "a b", "it's", `"`, "a\ntouch run\n", "$(touch run)",
+	"`touch run`", "';touch run;'", "&touch run&",
 	"files() {\n\t:\n", "address=''\n",
 }
 
-// serverStandIn takes the place of everything that asks or changes a cluster. It has a new, empty metadata store.
-const serverStandIn = `#!/bin/sh
+// fakeClusterTool is a shell script that replaces restatectl, restate, restate-server and aws. It
+// imitates a new, empty metadata store.
+const fakeClusterTool = `#!/bin/sh
 case "$*" in
 *"metadata put"*) echo '"version": 99999999' ;;
 *"--key nodes_config") echo '"cluster_fingerprint": 1,' ;;
 *"--key partition_table") echo '"num_partitions": 0,' ;;
 esac`
 
-// A workplace is a folder in which somebody types what the program printed. There are files that must stay.
-type workplace struct {
+// A shellSandbox is a temporary directory for running the shell commands that the program suggests.
+// It contains sentinel files that must stay unchanged.
+type shellSandbox struct {
 	*testing.T
-	dir    string
-	tools  string
-	path   string
-	before map[string]string
+	dir          string
+	toolsDir     string
+	searchPath   string
+	initialFiles map[string]string
 }
 
-func newWorkplace(t *testing.T) *workplace {
+func newShellSandbox(t *testing.T) *shellSandbox {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("it starts the program hundreds of times")
@@ -55,27 +59,33 @@ func newWorkplace(t *testing.T) *workplace {
 		t.Fatal(err)
 	}
 	root, tools := t.TempDir(), t.TempDir()
-	w := &workplace{T: t, dir: filepath.Join(root, "home"), tools: tools, path: tools + string(os.PathListSeparator) + filepath.Dir(shell) + string(os.PathListSeparator) + os.Getenv("PATH")}
-	for _, name := range []string{"restatectl", "restate-server", "restate", "aws"} {
-		w.write(filepath.Join(tools, name), serverStandIn)
+	w := &shellSandbox{
+		T:          t,
+		dir:        filepath.Join(root, "home"),
+		toolsDir:   tools,
+		searchPath: tools + string(os.PathListSeparator) + filepath.Dir(shell) + string(os.PathListSeparator) + os.Getenv("PATH"),
 	}
-	w.write(filepath.Join(tools, "restate-lint"), "#!/bin/sh\n"+asProgram+"=1 exec '"+program+"' \"$@\"")
-	w.write(filepath.Join(w.dir, "precious"), "precious")
-	w.write(filepath.Join(w.dir, "7", "latest.json"), "{}")
-	w.write(filepath.Join(root, "above"), "precious")
-	w.before = w.files()
+	for _, name := range []string{"restatectl", "restate-server", "restate", "aws"} {
+		w.writeFile(filepath.Join(tools, name), fakeClusterTool)
+	}
+	w.writeFile(filepath.Join(tools, "restate-lint"), "#!/bin/sh\n"+runAsProgramEnv+"=1 exec '"+program+"' \"$@\"")
+	w.writeFile(filepath.Join(w.dir, "precious"), "precious")
+	w.writeFile(filepath.Join(w.dir, "7", "latest.json"), "{}")
+	w.writeFile(filepath.Join(root, "above"), "precious")
+	w.initialFiles = w.readAllFiles()
 	return w
 }
 
-func (w *workplace) write(file, content string) {
+func (w *shellSandbox) writeFile(file, content string) {
 	w.Helper()
-	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(content), 0o700)); err != nil { //nolint:gosec // some are programs
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(content), 0o700)); err != nil { //nolint:gosec // some files are scripts
 		w.Fatal(err)
 	}
 }
 
-// files are all files in the folder and beside it, with what they hold.
-func (w *workplace) files() map[string]string {
+// readAllFiles returns the content of every file in the sandbox and its parent directory, keyed by
+// path.
+func (w *shellSandbox) readAllFiles() map[string]string {
 	w.Helper()
 	files, root := make(map[string]string), filepath.Dir(w.dir)
 	err := filepath.WalkDir(root, func(file string, entry fs.DirEntry, err error) error {
@@ -92,52 +102,57 @@ func (w *workplace) files() map[string]string {
 	return files
 }
 
-// run runs a program in the folder, and returns its exit code. A shell or program that does not understand its arguments exits with 2 or more than 125.
-func (w *workplace) run(stdin, program string, arguments ...string) (code int, stdout, stderr string) {
+// run runs a program in the sandbox and returns its exit code and output. It fails the test on exit
+// codes that indicate a syntax or usage error: 2, or above 125.
+func (w *shellSandbox) run(stdin, program string, arguments ...string) (code int, stdout, stderr string) {
 	w.Helper()
-	var out, complaints strings.Builder
-	patience, cancel := context.WithTimeout(w.Context(), time.Minute)
+	var out, errOut strings.Builder
+	ctx, cancel := context.WithTimeout(w.Context(), time.Minute)
 	defer cancel()
-	command := exec.CommandContext(patience, program, arguments...)
+	command := exec.CommandContext(ctx, program, arguments...)
 	command.WaitDelay = time.Second
-	command.Dir, command.Env, command.Stdin, command.Stdout, command.Stderr = w.dir, append(os.Environ(), "CI=", "PATH="+w.path), strings.NewReader(stdin), &out, &complaints
+	command.Dir, command.Env, command.Stdin, command.Stdout, command.Stderr = w.dir, append(os.Environ(), "CI=",
+		"PATH="+w.searchPath), strings.NewReader(stdin), &out, &errOut
 	if err := command.Run(); err != nil && command.ProcessState == nil {
 		w.Fatal(err)
 	}
 	code = command.ProcessState.ExitCode()
 	if code == 2 || code > 125 {
-		w.Errorf("exit code %d of %q\n%s", code, arguments, complaints.String())
+		w.Errorf("exit code %d of %q\n%s", code, arguments, errOut.String())
 	}
-	return code, out.String(), complaints.String()
+	return code, out.String(), errOut.String()
 }
 
-// types types a line in the folder.
-func (w *workplace) types(line string) (code int, stdout, stderr string) {
+// runShell runs a shell command line in the sandbox.
+func (w *shellSandbox) runShell(line string) (code int, stdout, stderr string) {
 	w.Helper()
 	return w.run("", "sh", "-c", line)
 }
 
-// program runs restate-lint in the folder, and returns all that it says.
-func (w *workplace) program(arguments ...string) string {
+// runLinter runs restate-lint in the sandbox and returns its standard output followed by its
+// standard error.
+func (w *shellSandbox) runLinter(arguments ...string) string {
 	w.Helper()
-	_, stdout, stderr := w.run("", filepath.Join(w.tools, "restate-lint"), arguments...)
+	_, stdout, stderr := w.run("", filepath.Join(w.toolsDir, "restate-lint"), arguments...)
 	return stdout + stderr
 }
 
-// unharmed fails unless all files are as before. There may be new ones at the given places alone.
-func (w *workplace) unharmed(places ...string) {
+// assertFilesUnchanged fails the test if a file was changed, removed or created, except under
+// allowedPaths.
+func (w *shellSandbox) assertFilesUnchanged(allowedPaths ...string) {
 	w.Helper()
-	after := w.files()
+	after := w.readAllFiles()
 	maps.DeleteFunc(after, func(file, _ string) bool {
-		return slices.ContainsFunc(places, func(place string) bool { return strings.HasPrefix(file, filepath.Join("/home", place)) })
+		return slices.ContainsFunc(allowedPaths, func(place string) bool { return strings.HasPrefix(file, filepath.Join("/home", place)) })
 	})
-	if !maps.Equal(after, w.before) {
-		w.Errorf("of %q\nwas left %q", slices.Sorted(maps.Keys(w.before)), slices.Sorted(maps.Keys(after)))
+	if !maps.Equal(after, w.initialFiles) {
+		w.Errorf("of %q\nwas left %q", slices.Sorted(maps.Keys(w.initialFiles)), slices.Sorted(maps.Keys(after)))
 	}
 }
 
-// commandsIn are the commands of all steps in a report, behind which there may be complaints.
-func commandsIn(t *testing.T, report string) (found []string) {
+// suggestedCommands returns the distinct "command" values in a JSON report, sorted. Text after the
+// JSON value is ignored.
+func suggestedCommands(t *testing.T, report string) (found []string) {
 	t.Helper()
 	var all any
 	if err := json.NewDecoder(strings.NewReader(report)).Decode(&all); err != nil {
@@ -164,19 +179,19 @@ func commandsIn(t *testing.T, report string) (found []string) {
 	return slices.Compact(found)
 }
 
-func TestCaptureScriptHarmsNothing(t *testing.T) {
-	w := newWorkplace(t)
-	w.write(filepath.Join(w.dir, "-bucket", "7", "latest.json"), "{}")
-	w.write(filepath.Join(w.dir, "-log"), "it started")
-	w.before = w.files()
+func TestCaptureScript_QuotesHostileArguments(t *testing.T) {
+	w := newShellSandbox(t)
+	w.writeFile(filepath.Join(w.dir, "-bucket", "7", "latest.json"), "{}")
+	w.writeFile(filepath.Join(w.dir, "-log"), "it started")
+	w.initialFiles = w.readAllFiles()
 	arguments := []string{"capture", "--address=" + strings.Join(hostileNames, ","), "--snapshots=-bucket", "--server-log=-log"}
 	for _, name := range hostileNames {
 		for _, flag := range []string{"server-config=", "data-dir=", "snapshots=", "snapshots=file://", "snapshots=s3://", "server-log="} {
 			arguments = append(arguments, "--"+flag+name)
 		}
 	}
-	_, archive, _ := w.run(w.program(arguments...), "sh", "-c", "sh | tar -t")
-	w.unharmed()
+	_, archive, _ := w.run(w.runLinter(arguments...), "sh", "-c", "sh | tar -t")
+	w.assertFilesUnchanged()
 	for _, file := range []string{"capture/snapshots/bucket/7/latest.json", "capture/logs/log"} {
 		if !strings.Contains(archive, file+"\n") {
 			t.Errorf("%s was not captured, but\n%s", file, archive)
@@ -184,9 +199,10 @@ func TestCaptureScriptHarmsNothing(t *testing.T) {
 	}
 }
 
-// The first round gives each capture one of the hostile names for all its names, and the others give it another one.
-func TestStepsHarmNothing(t *testing.T) {
-	w, tried := newWorkplace(t), make(map[string]bool)
+// Each round replaces all names and addresses in each capture with a different hostile name, and
+// runs every command that check suggests.
+func TestSuggestedCommands_QuoteHostileNames(t *testing.T) {
+	w, tried := newShellSandbox(t), make(map[string]bool)
 	captures, err := filepath.Glob("../../snapshots/testdata/captures/*-*")
 	if err != nil {
 		t.Fatal(err)
@@ -202,28 +218,28 @@ func TestStepsHarmNothing(t *testing.T) {
 					return err
 				}
 				content, err := os.ReadFile(filepath.Join(capture, file))
-				w.write(filepath.Join(hostile, filepath.Base(capture), file), string(named.ReplaceAll(content, value)))
+				w.writeFile(filepath.Join(hostile, filepath.Base(capture), file), string(named.ReplaceAll(content, value)))
 				return err
 			})
 			if err != nil {
 				t.Fatal(err)
 			}
 		}
-		for _, command := range commandsIn(t, w.program("check", "--format=json", hostile+"/...")) {
+		for _, command := range suggestedCommands(t, w.runLinter("check", "--format=json", hostile+"/...")) {
 			if !tried[command] {
 				tried[command] = true
-				w.types(command)
+				w.runShell(command)
 			}
 		}
 	}
 	if len(tried) < 30 {
 		t.Errorf("only %d commands were suggested", len(tried))
 	}
-	w.unharmed("nodes_config.json", "logs.json", "sql-logs.json", "partitions.json", "sql-partitions.json")
+	w.assertFilesUnchanged("nodes_config.json", "logs.json", "sql-logs.json", "partitions.json", "sql-partitions.json")
 }
 
-// Whatever a capture, a plan or a folder is called, what is suggested about it works.
-func TestSuggestedPathsWork(t *testing.T) {
+// Suggested commands must work even if the capture or plan directory has a name that needs quoting.
+func TestSuggestedCommands_WorkWithHostilePaths(t *testing.T) {
 	captures, err := filepath.Abs("../../snapshots/testdata/captures")
 	if err != nil {
 		t.Fatal(err)
@@ -231,21 +247,22 @@ func TestSuggestedPathsWork(t *testing.T) {
 	for _, name := range []string{"-x", "+x", "--help", "it's", "$(touch run)", "`touch run`;touch run"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorkplace(t)
-			// try types what a pattern finds in all that the program says.
+			w := newShellSandbox(t)
+			// try runs restate-lint, and then the suggested commands that pattern captures from its
+			// output.
 			try := func(pattern string, arguments ...string) {
 				t.Helper()
-				said := w.program(arguments...)
-				found := regexp.MustCompile(pattern).FindStringSubmatch(said)
+				output := w.runLinter(arguments...)
+				found := regexp.MustCompile(pattern).FindStringSubmatch(output)
 				if found == nil {
-					t.Fatalf("%q suggests nothing:\n%s", arguments, said)
+					t.Fatalf("%q suggests nothing:\n%s", arguments, output)
 				}
 				for _, line := range found[1:] {
 					if !strings.HasPrefix(line, "restate-lint ") {
 						line = "restate-lint check --fail-on never " + line
 					}
-					if code, _, complaints := w.types(line); code != 0 {
-						t.Errorf("exit code %d of %s\n%s", code, line, complaints)
+					if code, _, stderr := w.runShell(line); code != 0 {
+						t.Errorf("exit code %d of %s\n%s", code, line, stderr)
 					}
 				}
 			}
@@ -253,38 +270,42 @@ func TestSuggestedPathsWork(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			w.write(filepath.Join(w.dir, name, "repository"), string(repository))
+			w.writeFile(filepath.Join(w.dir, name, "repository"), string(repository))
 			try(`(restate-lint recover .*)`, "recover", "--", "./"+name+"/repository")
-			plan := w.program("recover", "--format=json", "--output="+name+"/plan", "--", "./"+name+"/repository")
-			for _, command := range commandsIn(t, plan) {
-				code, said, complaints := w.types(command)
-				if strings.HasPrefix(command, "sh ") && (code != 0 || !strings.HasSuffix(said, "done\n")) {
-					t.Errorf("exit code %d of %s\n%s", code, command, complaints)
+			plan := w.runLinter("recover", "--format=json", "--output="+name+"/plan", "--", "./"+name+"/repository")
+			for _, command := range suggestedCommands(t, plan) {
+				code, output, stderr := w.runShell(command)
+				if strings.HasPrefix(command, "sh ") && (code != 0 || !strings.HasSuffix(output, "done\n")) {
+					t.Errorf("exit code %d of %s\n%s", code, command, stderr)
 				}
 			}
-			if err := os.RemoveAll(filepath.Join(w.dir, name, "plan")); err != nil { // the stand-ins left files there that hold no document
+			// the fake tools wrote files there that are not valid documents
+			if err := os.RemoveAll(filepath.Join(w.dir, name, "plan")); err != nil {
 				t.Fatal(err)
 			}
 			for _, capture := range []string{"1", "2"} {
-				if err := os.CopyFS(filepath.Join(w.dir, name, name, capture), os.DirFS(filepath.Join(captures, "healthy-3node-1.7.12"))); err != nil {
+				if err := os.CopyFS(filepath.Join(w.dir, name, name, capture),
+					os.DirFS(filepath.Join(captures, "healthy-3node-1.7.12"))); err != nil {
 					t.Fatal(err)
 				}
 			}
 			try(`below it: try (.*)`, "check", "--", name)
-			if err := pack(filepath.Join(w.dir, name+".tar"), filepath.Join(w.dir, name, name)); err != nil {
+			if err := packArchive(filepath.Join(w.dir, name+".tar"), filepath.Join(w.dir, name, name)); err != nil {
 				t.Fatal(err)
 			}
 			try(`such as (.*), or all of them: (.*)`, "check", "--", name+".tar")
 			try(`(restate-lint golden accept .*)`, "golden", "check", "--pending="+name, "--", name+"/"+name+"/1")
-			w.write(filepath.Join(w.dir, name, "logs", "restate.log"), "2026-01-02T03:04:05.678901Z INFO restate_server: Starting Restate Server 1.8.1\n")
+			w.writeFile(filepath.Join(w.dir, name, "logs", "restate.log"),
+				"2026-01-02T03:04:05.678901Z INFO restate_server: Starting Restate Server 1.8.1\n")
 			try(`(restate-lint timeline .*)`, "check", "--", name+"/logs")
-			w.unharmed(name, "plan", "goldens")
+			w.assertFilesUnchanged(name, "plan", "goldens")
 		})
 	}
 }
 
-// However far somebody gets with the steps of an answer, most members of the metadata store vote: without a majority it has ended for good.
-func TestNoStepTakesTheLastMajority(t *testing.T) {
+// After every step that removable suggests, a majority of the metadata servers must still be able
+// to vote, because a lost metadata quorum cannot be restored.
+func TestRemovable_StepsPreserveMetadataQuorum(t *testing.T) {
 	samples, err := filepath.Glob("../../analyze/health/testdata/*/*.txtar")
 	if err != nil || len(samples) == 0 {
 		t.Fatal("no samples", err)
@@ -312,7 +333,7 @@ func TestNoStepTakesTheLastMajority(t *testing.T) {
 		if err := os.CopyFS(capture, files); err != nil {
 			t.Fatal(err)
 		}
-		_, report, _ := run(t, nil, "check", "--format=json", capture)
+		_, report, _ := runCLI(t, nil, "check", "--format=json", capture)
 		var now struct {
 			Snapshots []struct {
 				Condition struct {
@@ -335,7 +356,7 @@ func TestNoStepTakesTheLastMajority(t *testing.T) {
 			votes[silent] = false
 		}
 		for node := range votes {
-			_, answer, _ := run(t, nil, "removable", "--format=json", node, capture)
+			_, answer, _ := runCLI(t, nil, "removable", "--format=json", node, capture)
 			asked++
 			left := maps.Clone(votes)
 			for _, found := range change.FindAllStringSubmatch(answer, -1) {
@@ -361,8 +382,8 @@ func TestNoStepTakesTheLastMajority(t *testing.T) {
 	}
 }
 
-// A value that a step names is typed as it stands, also if it looks like the id of a node.
-func TestValuesToTypeAreValues(t *testing.T) {
+// A setting value in a remediation step must be printed verbatim, even if it looks like a node id.
+func TestCheck_StepsQuoteSettingValuesVerbatim(t *testing.T) {
 	samples, err := filepath.Glob("../../analyze/health/testdata/*/*.txtar")
 	if err != nil || len(samples) == 0 {
 		t.Fatal("no samples", err)
@@ -382,7 +403,7 @@ func TestValuesToTypeAreValues(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	_, report, _ := run(t, nil, "check", "--format=json", captures+"/...")
+	_, report, _ := runCLI(t, nil, "check", "--format=json", captures+"/...")
 	values := value.FindAllStringSubmatch(report, -1)
 	for _, found := range values {
 		if !regexp.MustCompile(`^[\w-]+$`).MatchString(found[1]) {

@@ -8,37 +8,39 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// helpFiles has a text for each command. Its first line says what the command does.
+// helpFiles holds the help text of each command. The first line of each file is the summary.
 //
 //go:embed help
 var helpFiles embed.FS
 
-// helpTemplate is how the library prints the help of the program and of each command.
+// helpTemplate is the urfave/cli template for the help of the program and of every command.
 //
 //go:embed help/template
 var helpTemplate string
 
-// The library breaks lines only if it is told where.
+// urfave/cli wraps help text only if the template function wrapAt is defined.
 func init() {
 	cli.HelpPrinter = func(w io.Writer, template string, command any) {
 		cli.HelpPrinterCustom(w, template, command, map[string]any{"wrapAt": func() int { return 78 }, "split": strings.Split})
 	}
 }
 
-// helpOf says in a line what a command does, and then how it is called and all the rest.
-func helpOf(typed string, d command) (usage, text string) {
-	file, _ := helpFiles.ReadFile("help/" + strings.ReplaceAll(strings.TrimPrefix(typed, Name+" "), " ", "-") + ".txt") // a test misses it
+// loadHelp returns the one-line summary of a command and its full help text, which begins with the
+// usage line. fullName includes the program name and parent commands.
+func loadHelp(fullName string, spec commandSpec) (usage, text string) {
+	// a test checks that the file exists
+	file, _ := helpFiles.ReadFile("help/" + strings.ReplaceAll(strings.TrimPrefix(fullName, Name+" "), " ", "-") + ".txt")
 	usage, text, _ = strings.Cut(string(file), "\n")
-	if d.below != nil {
-		typed += " COMMAND"
-	} else if d.flags != nil {
-		typed += " [FLAGS]"
+	if spec.subcommands != nil {
+		fullName += " COMMAND"
+	} else if spec.flags != nil {
+		fullName += " [FLAGS]"
 	}
-	return usage, strings.TrimSpace("usage: " + strings.TrimSpace(typed+" "+d.arguments) + "\n" + text)
+	return usage, strings.TrimSpace("usage: " + strings.TrimSpace(fullName+" "+spec.argsUsage) + "\n" + text)
 }
 
-func manCommand() command {
-	return command{name: "man", run: func(c *call) error {
+func manCommand() commandSpec {
+	return commandSpec{name: "man", run: func(c *invocation) error {
 		page, err := c.App.ToManWithSection(1)
 		c.print(page)
 		return err

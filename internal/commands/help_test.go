@@ -8,9 +8,9 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-func TestHelpFitsEightyColumns(t *testing.T) {
+func TestHelp_FitsEightyColumns(t *testing.T) {
 	fits := func(path []string, command *cli.Command) {
-		_, help, _ := runQuietly(append(path, "--help"))
+		_, help, _ := runBuffered(append(path, "--help"))
 		for line := range strings.SplitSeq(help, "\n") {
 			if utf8.RuneCountInString(line) > 80 {
 				t.Errorf("%q: %q", path, line)
@@ -21,5 +21,5 @@ func TestHelpFitsEightyColumns(t *testing.T) {
 		}
 	}
 	fits(nil, nil)
-	eachCommand(newCall(Environment{}).program().Subcommands, nil, fits)
+	walkCommands(newInvocation(Environment{}).rootCommand().Subcommands, nil, fits)
 }

@@ -16,19 +16,36 @@ import (
 	"unicode"
 )
 
-// hostileMembers are members of an archive whose names mean something elsewhere, and that are no files.
+// hostileMembers are archive entries with path traversal, control characters, duplicate or very
+// long names, links and device files.
 var hostileMembers = []tar.Header{
-	{Name: "../../nodes_config.json"}, {Name: "/etc/nodes_config.json"}, {Name: "a/../../../bifrost_config.json"}, {Name: `..\..\partition_table.json`},
-	{Name: "metadata/\x1b[2J\x1b]0;owned\x07nodes_config.json"}, {Name: "metadata/new\nline\r.json"}, {Name: "metadata/\u202enosj.json"}, {Name: "metadata/\xff\xfe.json"},
-	{Name: "metadata/nodes_config.json"}, {Name: "metadata/nodes_config.json"}, {Name: "metadata/NODES_CONFIG.json"}, {Name: "metadata/nodes_config.json/below"},
-	{Name: "nodes_config.json", Typeflag: tar.TypeSymlink, Linkname: "/etc/passwd"}, {Name: "partition_table.json", Typeflag: tar.TypeSymlink, Linkname: "nowhere"},
-	{Name: "bifrost_config.json", Typeflag: tar.TypeLink, Linkname: "../../secret"}, {Name: "hard.json", Typeflag: tar.TypeLink, Linkname: "metadata/NODES_CONFIG.json"},
-	{Name: "metadata/pp_epoch_0.json", Typeflag: tar.TypeChar}, {Name: "metadata/pp_epoch_1.json", Typeflag: tar.TypeFifo}, {Name: "metadata/pp_epoch_2.json", Typeflag: tar.TypeBlock},
-	{Name: "loop", Typeflag: tar.TypeSymlink, Linkname: "."}, {Name: strings.Repeat("deep/", 200) + "nodes_config.json"}, {Name: strings.Repeat("long", 1000) + ".json"},
+	{Name: "../../nodes_config.json"}, {Name: "/etc/nodes_config.json"}, {Name: "a/../../../bifrost_config.json"},
+	{Name: `..\..\partition_table.json`},
+	{Name: "metadata/\x1b[2J\x1b]0;owned\x07nodes_config.json"}, {Name: "metadata/new\nline\r.json"},
+	{Name: "metadata/\u202enosj.json"}, {Name: "metadata/\xff\xfe.json"},
+	{Name: "metadata/nodes_config.json"}, {Name: "metadata/nodes_config.json"}, {Name: "metadata/NODES_CONFIG.json"},
+	{Name: "metadata/nodes_config.json/below"},
+	{Name: "nodes_config.json", Typeflag: tar.TypeSymlink, Linkname: "/etc/passwd"}, {
+		Name:     "partition_table.json",
+		Typeflag: tar.TypeSymlink,
+		Linkname: "nowhere",
+	},
+	{Name: "bifrost_config.json", Typeflag: tar.TypeLink, Linkname: "../../secret"}, {
+		Name:     "hard.json",
+		Typeflag: tar.TypeLink,
+		Linkname: "metadata/NODES_CONFIG.json",
+	},
+	{Name: "metadata/pp_epoch_0.json", Typeflag: tar.TypeChar}, {Name: "metadata/pp_epoch_1.json", Typeflag: tar.TypeFifo}, {
+		Name:     "metadata/pp_epoch_2.json",
+		Typeflag: tar.TypeBlock,
+	},
+	{Name: "loop", Typeflag: tar.TypeSymlink, Linkname: "."},
+	{Name: strings.Repeat("deep/", 200) + "nodes_config.json"}, {Name: strings.Repeat("long", 1000) + ".json"},
 }
 
-// hostileArchive writes a tar or a zip with all of them. Each file holds a document, with a version of its own.
-func hostileArchive(t *testing.T, file string) {
+// writeHostileArchive writes a tar or zip file, depending on the extension, with all
+// hostileMembers. Each regular member holds a nodes configuration with a distinct version.
+func writeHostileArchive(t *testing.T, file string) {
 	t.Helper()
 	var text bytes.Buffer
 	tars, zips := tar.NewWriter(&text), zip.NewWriter(&text)
@@ -42,9 +59,14 @@ func hostileArchive(t *testing.T, file string) {
 		}
 		var err error
 		if filepath.Ext(file) == ".zip" {
-			of := &zip.FileHeader{Name: header.Name, Method: zip.Deflate}
-			of.SetMode(map[byte]fs.FileMode{tar.TypeReg: 0o644, tar.TypeSymlink: fs.ModeSymlink | 0o777, tar.TypeChar: fs.ModeDevice | fs.ModeCharDevice, tar.TypeFifo: fs.ModeNamedPipe}[header.Typeflag])
-			member, createErr := zips.CreateHeader(of)
+			zipHeader := &zip.FileHeader{Name: header.Name, Method: zip.Deflate}
+			zipHeader.SetMode(map[byte]fs.FileMode{
+				tar.TypeReg:     0o644,
+				tar.TypeSymlink: fs.ModeSymlink | 0o777,
+				tar.TypeChar:    fs.ModeDevice | fs.ModeCharDevice,
+				tar.TypeFifo:    fs.ModeNamedPipe,
+			}[header.Typeflag])
+			member, createErr := zips.CreateHeader(zipHeader)
 			if err = createErr; err == nil {
 				_, err = member.Write([]byte(document))
 			}
@@ -67,8 +89,9 @@ func hostileArchive(t *testing.T, file string) {
 	}
 }
 
-// everything is what lies below a directory, links not followed.
-func everything(t *testing.T, root string) map[string]string {
+// readTree returns the mode and the content or link target of everything below root, keyed by
+// relative path. It does not follow symlinks.
+func readTree(t *testing.T, root string) map[string]string {
 	t.Helper()
 	all := make(map[string]string)
 	err := filepath.WalkDir(root, func(file string, entry fs.DirEntry, err error) error {
@@ -99,9 +122,9 @@ func everything(t *testing.T, root string) map[string]string {
 	return all
 }
 
-// Whatever members are called and whatever they are, nothing of them reaches a terminal, and nothing is written but where
-// it was asked for: not through links that lie there, and not over what is there.
-func TestHostileMembersStayInTheirArchive(t *testing.T) {
+// Hostile archive entries must not put control characters in the output or cause writes outside the
+// requested directory. export must neither write through a symlink nor overwrite a file unasked.
+func TestRun_HostileArchiveMembersAreContained(t *testing.T) {
 	for _, form := range []string{"x.tar", "x.zip"} {
 		root := t.TempDir()
 		archive, out := filepath.Join(root, "in", form), filepath.Join(root, "out")
@@ -110,16 +133,18 @@ func TestHostileMembersStayInTheirArchive(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		hostileArchive(t, archive)
+		writeHostileArchive(t, archive)
 		if err := os.WriteFile(filepath.Join(root, "secret"), []byte("treasure"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		before := everything(t, root)
+		before := readTree(t, root)
 		check := func(arguments ...string) (int, string) {
 			t.Helper()
-			code, stdout, stderr := run(t, nil, arguments...)
+			code, stdout, stderr := runCLI(t, nil, arguments...)
 			for _, text := range []string{stdout, stderr} {
-				if i := strings.IndexFunc(text, func(r rune) bool { return r != '\n' && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r)) }); i >= 0 {
+				if i := strings.IndexFunc(text, func(r rune) bool {
+					return r != '\n' && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r))
+				}); i >= 0 {
 					t.Errorf("%v: %q", arguments, text[i:min(len(text), i+40)])
 				}
 				if strings.Contains(text, "treasure") || strings.Contains(text, "root:") {
@@ -132,25 +157,27 @@ func TestHostileMembersStayInTheirArchive(t *testing.T) {
 			return code, stdout + stderr
 		}
 		for _, arguments := range [][]string{
-			{"describe", "--documents"}, {"check"}, {"check", "--format", "json"}, {"check", "--format", "sarif"}, {"check", "--format", "github"}, {"check", "--format", "markdown"},
+			{"describe", "--documents"}, {"check"}, {"check", "--format", "json"}, {"check", "--format", "sarif"},
+			{"check", "--format", "github"}, {"check", "--format", "markdown"},
 		} {
 			check(append(arguments, archive)...)
 			check(append(arguments, archive+"/...")...)
 		}
-		if after := everything(t, root); !maps.Equal(after, before) {
+		if after := readTree(t, root); !maps.Equal(after, before) {
 			t.Errorf("%s: reading it changed\n%v\nto\n%v", form, before, after)
 		}
 
-		// A link that somebody has put where a file is to be written.
+		// Plant a symlink where export will write a file.
 		document := filepath.Join(out, "nodes_config.json")
 		if err := os.Symlink(filepath.Join(root, "secret"), document); err != nil {
 			t.Skip(err)
 		}
-		before = everything(t, root)
-		if code, text := check("export", "--to", out, archive+"/metadata"); code != 2 || !strings.Contains(text, "nodes_config.json exists: nothing was written") {
+		before = readTree(t, root)
+		if code, text := check("export", "--to", out, archive+"/metadata"); code != 2 ||
+			!strings.Contains(text, "nodes_config.json exists: nothing was written") {
 			t.Errorf("%s: exit code %d: %s", form, code, text)
 		}
-		if after := everything(t, root); !maps.Equal(after, before) {
+		if after := readTree(t, root); !maps.Equal(after, before) {
 			t.Errorf("%s: it was written all the same: %v", form, slices.Sorted(maps.Keys(after)))
 		}
 		if _, text := check("export", "--overwrite", "--to", out, archive); !strings.Contains(text, "is not a regular file") {
@@ -160,7 +187,7 @@ func TestHostileMembersStayInTheirArchive(t *testing.T) {
 			t.Fatal(err)
 		}
 		check("export", "--overwrite", "--to", out, archive)
-		after := everything(t, root)
+		after := readTree(t, root)
 		if !strings.HasPrefix(after["out/nodes_config.json"], "-rw------- {\n") {
 			t.Errorf("%s: exported %q", form, after["out/nodes_config.json"])
 		}

@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// costlyCaptures are small when packed, and once took minutes, gigabytes, or another exit code in another format.
-func costlyCaptures() map[string]map[string]string {
+// pathologicalCaptures returns captures that compress well and once caused minutes of run time,
+// gigabytes of allocations, or an exit code that depended on the format.
+func pathologicalCaptures() map[string]map[string]string {
 	const (
 		nodes   = `{"version":3,"cluster_name":"%s","name_lookup":{"n1":1},"nodes":[[1,{"Node":{"name":"n1","current_generation":[1,1],"address":"http://n1:5122/","roles":["log-server","worker"],"log_server_config":{"storage_state":"%s"}}}]]}`
 		segment = `[%d,{"index":%d,"kind":"replicated","params":"{\"loglet_id\":%[2]d,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[1]}"}]`
@@ -29,22 +30,29 @@ func costlyCaptures() map[string]map[string]string {
 	}
 	deep := func(levels int) string { return strings.Repeat("[", levels) + strings.Repeat("]", levels) }
 	return map[string]map[string]string{
-		"empty segments":     {"nodes_config.json": plain, "bifrost_config.json": logs(strings.Repeat("[],", 600_000) + "[]")},
-		"long storage state": {"nodes_config.json": fmt.Sprintf(nodes, "c", long), "bifrost_config.json": logs(strings.Join(segments, ","))},
-		"long cluster name":  {"nodes_config.json": fmt.Sprintf(nodes, long, "read-write"), "markers.json": strings.Join(markers, "\n")},
-		"many copies":        {"nodes_config.json": fmt.Sprintf(nodes, long, "read-write") + "\n" + strings.Join(copies, "\n")},
-		"damaged object":     {"meta/nodes_config": "e\xa2gversioneV1evalue\x82\xa2gversion\x01", "partition_table.json": `{"version":1,"num_partitions":0,"partitions":[]}`},
-		"deep element":       {"nodes_config.json": plain, "bifrost_config.json": logs(segments[0] + "," + deep(253) + "," + segments[1])},
+		"empty segments": {"nodes_config.json": plain, "bifrost_config.json": logs(strings.Repeat("[],", 600_000) + "[]")},
+		"long storage state": {
+			"nodes_config.json":   fmt.Sprintf(nodes, "c", long),
+			"bifrost_config.json": logs(strings.Join(segments, ",")),
+		},
+		"long cluster name": {"nodes_config.json": fmt.Sprintf(nodes, long, "read-write"), "markers.json": strings.Join(markers, "\n")},
+		"many copies":       {"nodes_config.json": fmt.Sprintf(nodes, long, "read-write") + "\n" + strings.Join(copies, "\n")},
+		"damaged object": {
+			"meta/nodes_config":    "e\xa2gversioneV1evalue\x82\xa2gversion\x01",
+			"partition_table.json": `{"version":1,"num_partitions":0,"partitions":[]}`,
+		},
+		"deep element": {"nodes_config.json": plain, "bifrost_config.json": logs(segments[0] + "," + deep(253) + "," + segments[1])},
 	}
 }
 
-// No capture takes more memory than it deserves, and its findings and the exit code are the same in every format.
-func TestCostlyCaptures(t *testing.T) {
+// Allocations and output size must stay bounded, and the exit code of check must be the same in
+// every format.
+func TestRun_BoundsMemoryOnPathologicalCaptures(t *testing.T) {
 	if testing.Short() {
 		t.Skip("the race detector takes memory of its own")
 	}
-	const most = 300 << 20 // allocated in all, freed or not: at its peak it is about half
-	for name, files := range costlyCaptures() {
+	const maxAllocatedBytes = 300 << 20 // cumulative; the peak heap is about half of this
+	for name, files := range pathologicalCaptures() {
 		dir := t.TempDir()
 		for file, text := range files {
 			path := filepath.Join(dir, file)
@@ -55,36 +63,37 @@ func TestCostlyCaptures(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		want, _, _ := runQuietly([]string{"check", dir})
+		want, _, _ := runBuffered([]string{"check", dir})
 		for _, arguments := range [][]string{
-			{"check", "--format=json"}, {"check", "--format=sarif"}, {"check", "--format=junit"}, {"check", "--format=gitlab"}, {"check", "--format=github"}, {"check", "--format=markdown"}, {"check", "--format=html"},
+			{"check", "--format=json"}, {"check", "--format=sarif"}, {"check", "--format=junit"},
+			{"check", "--format=gitlab"}, {"check", "--format=github"}, {"check", "--format=markdown"}, {"check", "--format=html"},
 			{"describe", "--log=0", "--format=json"}, {"upgrade", "--to=1.7"},
 		} {
 			if name == "empty segments" && arguments[len(arguments)-1] != "--format=json" {
-				continue // it takes the longest
+				continue // the slowest capture is tested only with JSON
 			}
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
-			code, out, complaints := runQuietly(append(arguments, dir))
+			code, out, stderr := runBuffered(append(arguments, dir))
 			runtime.ReadMemStats(&after)
-			if arguments[0] == "check" && code != want || code == int(crashed) {
-				t.Errorf("%s: %q exits with %d, and text with %d: %s", name, arguments, code, want, complaints)
+			if arguments[0] == "check" && code != want || code == int(exitCrashed) {
+				t.Errorf("%s: %q exits with %d, and text with %d: %s", name, arguments, code, want, stderr)
 			}
-			if took := after.TotalAlloc - before.TotalAlloc; took > most || len(out) > 16<<20 {
+			if took := after.TotalAlloc - before.TotalAlloc; took > maxAllocatedBytes || len(out) > 16<<20 {
 				t.Errorf("%s: %q allocates %d MB and prints %d KB", name, arguments, took>>20, len(out)>>10)
 			}
-			if arguments[len(arguments)-1] == "--format=json" && code != int(wrongUsage) && !json.Valid([]byte(out)) {
+			if arguments[len(arguments)-1] == "--format=json" && code != int(exitUsage) && !json.Valid([]byte(out)) {
 				t.Errorf("%s: %q prints no JSON", name, arguments)
 			}
 		}
 	}
 }
 
-// A small capture makes no report of any size.
-func TestReportsAreBoundedByTheirCaptures(t *testing.T) {
+// A small capture must not produce an arbitrarily large report.
+func TestRun_ReportSizeIsBoundedByCaptureSize(t *testing.T) {
 	const nodes = `{"version":1,"cluster_name":"c","nodes":[[1,{"Node":{"name":"a"}}]]}`
 	var rows []string
-	for log := range 88 { // no node of these nodesets exists
+	for log := range 88 { // all members of these nodesets are unknown nodes
 		var nodeset []string
 		for i := range 180 {
 			nodeset = append(nodeset, fmt.Sprint(10+180*log+i))
@@ -92,8 +101,11 @@ func TestReportsAreBoundedByTheirCaptures(t *testing.T) {
 		rows = append(rows, fmt.Sprintf(`{"log_id":%d,"base_lsn":1,"kind":"replicated","replication":"2","nodeset":"%s"}`, log, strings.Join(nodeset, ",")))
 	}
 	for name, files := range map[string]map[string]string{
-		"partitions without an epoch": {"partition_table.json": `{"version":1,"num_partitions":65535,`, "pp_epoch_0.json": `{"version":8,"epoch":4,"leader_metadata":{"node_id":[4,2],"partition_id":0}}`},
-		"unknown members":             {"nodes_config.json": nodes, "sql-logs.json": "[" + strings.Join(rows, ",") + "]"},
+		"partitions without an epoch": {
+			"partition_table.json": `{"version":1,"num_partitions":65535,`,
+			"pp_epoch_0.json":      `{"version":8,"epoch":4,"leader_metadata":{"node_id":[4,2],"partition_id":0}}`,
+		},
+		"unknown members": {"nodes_config.json": nodes, "sql-logs.json": "[" + strings.Join(rows, ",") + "]"},
 	} {
 		dir, size := t.TempDir(), 0
 		for file, text := range files {
@@ -102,21 +114,22 @@ func TestReportsAreBoundedByTheirCaptures(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		for _, arguments := range [][]string{{"check", "--format=json"}, {"check", "--format=html"}, {"check", "--all"}, {"describe", "--format=json"}} {
-			if _, out, _ := runQuietly(append(arguments, dir)); len(out) > 64<<10+128*size {
+		for _, arguments := range [][]string{{"check", "--format=json"}, {"check", "--format=html"},
+			{"check", "--all"}, {"describe", "--format=json"}} {
+			if _, out, _ := runBuffered(append(arguments, dir)); len(out) > 64<<10+128*size {
 				t.Errorf("%s: %q prints %d KB for %d", name, arguments, len(out)>>10, size>>10)
 			}
 		}
 	}
 }
 
-func TestFilesWithNamesOfNodesAreBounded(t *testing.T) {
+func TestParseNodeSelectors_LimitsFileSize(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "nodes.txt")
-	for size, ok := range map[int]bool{mostListed: true, mostListed + 1: false} {
+	for size, ok := range map[int]bool{maxNodeListBytes: true, maxNodeListBytes + 1: false} {
 		if err := os.WriteFile(path, []byte(strings.Repeat("x", size)), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := nodeWords("NODE", []string{"@" + path}); (err == nil) != ok {
+		if _, err := parseNodeSelectors("NODE", []string{"@" + path}); (err == nil) != ok {
 			t.Errorf("%d bytes: %v", size, err)
 		}
 	}

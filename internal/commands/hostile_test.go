@@ -15,43 +15,50 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// hostileTexts are what somebody who means harm might call a node, a file, or anything else.
+// hostileTexts are strings that an attacker might use as the name of a node or a file: markup,
+// escape sequences, workflow commands and invalid UTF-8.
 var hostileTexts = []string{
-	"::error::<script>alert(1)</script>]]>", "##[error]\x1b[2J\x07\u009b31m", "a|b\n::error::pwned\r\n", "\xff\xfe\u202eevil\u2066\x00", strings.Repeat("long ", 2000), "x " + planted, strings.Repeat("long", 17) + " " + planted,
+	"::error::<script>alert(1)</script>]]>", "##[error]\x1b[2J\x07\u009b31m", "a|b\n::error::pwned\r\n",
+	"\xff\xfe\u202eevil\u2066\x00", strings.Repeat("long ", 2000), "x " + injectedCommand,
+	strings.Repeat("long", 17) + " " + injectedCommand,
 }
 
-// planted is a text that reads like a command of the program. It may only stand in quotes, or with spaces that break no line.
-const planted = "restatectl nodes evil --force"
+// injectedCommand is capture content that looks like a suggested command. Output may contain it
+// only in quotes or with non-breaking spaces.
+const injectedCommand = "restatectl nodes evil --force"
 
-// excerpt is a line of a capture, behind its number or in a box of a page.
-var excerpt = regexp.MustCompile(`^ *\d+ \| .*|<pre>.*</pre>`)
+// sourceExcerptPattern matches a quoted source line of a capture, in text or HTML output.
+var sourceExcerptPattern = regexp.MustCompile(`^ *\d+ \| .*|<pre>.*</pre>`)
 
-// workflowCommand is what the log of a GitHub workflow executes.
-var workflowCommand = regexp.MustCompile(`^\s*::[A-Za-z][^: ]*( .*?)?::|##\[`)
+// workflowCommandPattern matches the log lines that GitHub Actions interprets as workflow commands.
+var workflowCommandPattern = regexp.MustCompile(`^\s*::[A-Za-z][^: ]*( .*?)?::|##\[`)
 
-// harmless checks what a command with the arguments printed for people.
-func harmless(t *testing.T, arguments []string, text string) {
+// assertSafeOutput fails the test if text contains invalid UTF-8, control characters, a workflow
+// command, or an unquoted injectedCommand. arguments identifies the run in the failure message.
+func assertSafeOutput(t *testing.T, arguments []string, text string) {
 	t.Helper()
 	if !utf8.ValidString(text) {
 		t.Errorf("%.300q prints what is not UTF-8", arguments)
 	}
 	for line := range strings.Lines(text) {
 		line = strings.TrimSuffix(line, "\n")
-		if strings.ContainsFunc(line, func(r rune) bool { return unicode.IsControl(r) || unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp) }) {
+		if strings.ContainsFunc(line, func(r rune) bool {
+			return unicode.IsControl(r) || unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp)
+		}) {
 			t.Errorf("%.300q prints a control character: %.300q", arguments, line)
 		}
-		if before, _, found := strings.Cut(html.UnescapeString(excerpt.ReplaceAllString(line, "")), planted); found && strings.Count(strings.ReplaceAll(before, `\"`, ""), `"`)%2 == 0 {
+		if before, _, found := strings.Cut(html.UnescapeString(sourceExcerptPattern.ReplaceAllString(line, "")), injectedCommand); found && strings.Count(strings.ReplaceAll(before, `\"`, ""), `"`)%2 == 0 {
 			t.Errorf("%.300q prints a planted command: %.300q", arguments, line)
 		}
-		if workflowCommand.MatchString(line) {
+		if workflowCommandPattern.MatchString(line) {
 			t.Errorf("%.300q prints a workflow command: %.300q", arguments, line)
 		}
 	}
 }
 
-// hostileCapture writes a capture with a text wherever the documents may hold one, and in names of files as far as the system
-// allows.
-func hostileCapture(t *testing.T, text string) string {
+// writeHostileCapture writes a capture with text in every string field and, as far as the file
+// system allows, in file names. It returns the directory.
+func writeHostileCapture(t *testing.T, text string) string {
 	t.Helper()
 	dir := t.TempDir()
 	name := strings.NewReplacer("/", "", "\x00", "").Replace(text)
@@ -82,7 +89,8 @@ func hostileCapture(t *testing.T, text string) string {
 		"latest.json":          `TEXT {`,
 		"restate.toml":         `node-name = "TEXT"`,
 	} {
-		if err := os.WriteFile(filepath.Join(dir, file), []byte(fill.Replace(document)), 0o600); err != nil && strings.HasPrefix(file, name) {
+		if err := os.WriteFile(filepath.Join(dir, file), []byte(fill.Replace(document)), 0o600); err != nil &&
+			strings.HasPrefix(file, name) {
 			err = os.WriteFile(filepath.Join(dir, "bifrost_config.json"), []byte(fill.Replace(document)), 0o600)
 			if err != nil {
 				t.Fatal(err)
@@ -92,60 +100,70 @@ func hostileCapture(t *testing.T, text string) string {
 	return dir
 }
 
-func runQuietly(arguments []string) (code int, out, complaints string) {
+func runBuffered(arguments []string) (code int, out, errOut string) {
 	var stdout, stderr bytes.Buffer
-	code = Run(arguments, Environment{Stdin: strings.NewReader("q\n"), Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" }})
+	code = Run(arguments, Environment{
+		Stdin:  strings.NewReader("q\n"),
+		Stdout: &stdout,
+		Stderr: &stderr,
+		Getenv: func(string) string { return "" },
+	})
 	return code, stdout.String(), stderr.String()
 }
 
-// Whatever stands in a capture does no harm in what any command prints about it.
-func TestNoCommandPrintsWhatDoesHarm(t *testing.T) {
+// Every command must escape hostile text from a capture.
+func TestRun_EscapesHostileCaptureText(t *testing.T) {
 	for _, text := range hostileTexts {
-		dir := hostileCapture(t, text)
+		dir := writeHostileCapture(t, text)
 		to := t.TempDir()
 		for _, command := range [][]string{
-			{"check"}, {"check", "--all", "--color=always"}, {"check", "--format=json"}, {"check", "--format=sarif"}, {"check", "--format=junit"}, {"check", "--format=gitlab"}, {"check", "--format=markdown"}, {"check", "--format=html"},
+			{"check"}, {"check", "--all", "--color=always"}, {"check", "--format=json"}, {"check", "--format=sarif"},
+			{"check", "--format=junit"}, {"check", "--format=gitlab"}, {"check", "--format=markdown"}, {"check", "--format=html"},
 			{"describe"}, {"describe", "--documents"}, {"describe", "--log=0"}, {"describe", "--format=json"}, {"describe", "0_2"},
-			{"whatif", "--without=N1"}, {"whatif", "--without=N1", "--format=json"}, {"whatif", "--survey"}, {"whatif", "--survey", "--format=json"},
+			{"whatif", "--without=N1"}, {"whatif", "--without=N1", "--format=json"}, {"whatif", "--survey"}, {"whatif",
+				"--survey", "--format=json"},
 			{"whatif", "--replication={zone: 2}"}, {"whatif", "--replication={zone: 2}", "--format=json"},
 			{"removable"}, {"removable", "N2"}, {"removable", "--format=json"},
 			{"recover"}, {"recover", "--lost=N1"}, {"recover", "--format=json"},
 			{"upgrade", "--to=1.7"}, {"upgrade", "--to=1.7", "--format=json"},
-			{"whatif", "--format=markdown"}, {"whatif", "--without=N1", "--format=html"}, {"removable", "--format=html"}, {"removable", "N2", "--format=markdown"},
+			{"whatif", "--format=markdown"}, {"whatif", "--without=N1", "--format=html"},
+			{"removable", "--format=html"}, {"removable", "N2", "--format=markdown"},
 			{"upgrade", "--to=1.7", "--format=markdown"}, {"upgrade", "--to=1.7", "--format=html"},
 			{"export", "--to=" + filepath.Join(to, "export")},
-			{"golden", "accept", "--dir=" + filepath.Join(to, "goldens")}, {"golden", "check", "--diff", "--dir=" + filepath.Join(to, "none")},
-			{"golden", "review", "--dir=" + filepath.Join(to, "none")}, {"golden", "review", "--format=json", "--dir=" + filepath.Join(to, "none")},
+			{"golden", "accept", "--dir=" + filepath.Join(to, "goldens")}, {"golden", "check", "--diff",
+				"--dir=" + filepath.Join(to, "none")},
+			{"golden", "review", "--dir=" + filepath.Join(to, "none")},
+			{"golden", "review", "--format=json", "--dir=" + filepath.Join(to, "none")},
 		} {
-			code, out, complaints := runQuietly(append(command, dir))
-			if code == int(crashed) {
-				t.Errorf("%q crashed on %q: %s", command, text, complaints)
+			code, out, stderr := runBuffered(append(command, dir))
+			if code == int(exitCrashed) {
+				t.Errorf("%q crashed on %q: %s", command, text, stderr)
 			}
 			if command[len(command)-1] == "--color=always" {
 				out = regexp.MustCompile("\x1b\\[[0-9;]*m").ReplaceAllString(out, "")
 			}
-			harmless(t, append(command, text), out)
-			harmless(t, append(command, text), complaints)
+			assertSafeOutput(t, append(command, text), out)
+			assertSafeOutput(t, append(command, text), stderr)
 		}
 	}
 }
 
-// Nor does what stands on the command line, whatever the command and the flag.
-func TestNoComplaintDoesHarm(t *testing.T) {
+// Every command must escape hostile text from its arguments and flag values.
+func TestRun_EscapesHostileArguments(t *testing.T) {
 	t.Chdir(t.TempDir())
 	try := func(arguments ...string) {
 		t.Helper()
-		code, out, complaints := runQuietly(arguments)
-		if code == int(crashed) {
-			t.Errorf("%.300q crashed: %s", arguments, complaints)
+		code, out, stderr := runBuffered(arguments)
+		if code == int(exitCrashed) {
+			t.Errorf("%.300q crashed: %s", arguments, stderr)
 		}
-		harmless(t, arguments, out)
-		harmless(t, arguments, complaints)
+		assertSafeOutput(t, arguments, out)
+		assertSafeOutput(t, arguments, stderr)
 	}
 	for _, text := range hostileTexts {
 		try(text)
 		try("--" + text)
-		eachCommand(newCall(Environment{}).program().Subcommands, nil, func(path []string, command *cli.Command) {
+		walkCommands(newInvocation(Environment{}).rootCommand().Subcommands, nil, func(path []string, command *cli.Command) {
 			try(append(path, text)...)
 			try(append(path, text, text)...)
 			try(append(path, "--"+text)...)

@@ -10,100 +10,114 @@ import (
 	"restate-lint/rules/spelling"
 )
 
-// completing ends a command line by which a shell asks what may follow.
-const completing = "--generate-bash-completion"
+// completionFlag is the last argument when a shell requests completion candidates.
+const completionFlag = "--generate-bash-completion"
 
-// flagAliases are flags that people know from other programs.
-var flagAliases = map[string]string{"--json": "--format=json", "--no-color": "--color=never", "--no-colour": "--color=never", "version": "--version"}
+// flagAliases maps spellings that are common in other tools to the flags of this program.
+var flagAliases = map[string]string{
+	"--json":      "--format=json",
+	"--no-color":  "--color=never",
+	"--no-colour": "--color=never",
+	"version":     "--version",
+}
 
-// reorderArgs puts a command line into the order in which the library reads it: commands and flags, "--", then the arguments. People put flags
-// behind the arguments too, where the library would take them for files.
-func reorderArgs(program *cli.Command, words []string) ([]string, error) {
-	var path, front, files []string
-	command, help := program, false
-	completes := len(words) > 0 && words[len(words)-1] == completing && !slices.Contains(words, "--")
+// reorderArgs rewrites a command line into the order that urfave/cli requires: commands and flags,
+// then "--", then positional arguments. This allows flags after positional arguments. It also
+// expands flagAliases, and inserts "check" if the first argument is a capture.
+func reorderArgs(root *cli.Command, words []string) ([]string, error) {
+	var path, commandsAndFlags, positional []string
+	command, help := root, false
+	isCompletion := len(words) > 0 && words[len(words)-1] == completionFlag && !slices.Contains(words, "--")
 	for len(words) > 0 {
 		word := words[0]
 		words = words[1:]
-		if meant := flagAliases[word]; meant != "" && findFlag(command, meant) != nil {
-			word = meant
+		if canonical := flagAliases[word]; canonical != "" && findFlag(command, canonical) != nil {
+			word = canonical
 		}
-		if command == program && files == nil && program.Command(word) == nil && word != "help" && isCapture(word) && !(completes && word == "-") {
+		if command == root && positional == nil && root.Command(word) == nil && word != "help" &&
+			isCaptureArgument(word) && !(isCompletion && word == "-") {
 			word, words = "check", slices.Insert(slices.Clone(words), 0, word)
 		}
 		switch flag := findFlag(command, word); {
 		case word == "--":
-			files, words = append(files, words...), nil
-		case word == "--help" || word == "-h" || word == "help" && command == program:
+			positional, words = append(positional, words...), nil
+		case word == "--help" || word == "-h" || word == "help" && command == root:
 			help = true
-		case files == nil && command.Command(word) != nil:
+		case positional == nil && command.Command(word) != nil:
 			command = command.Command(word)
-			path, front = append(path, word), append(front, word)
-		case !looksLikeFlag(word) || completes:
-			files = append(files, word)
+			path, commandsAndFlags = append(path, word), append(commandsAndFlags, word)
+		case !looksLikeFlag(word) || isCompletion:
+			positional = append(positional, word)
 		case flag == nil:
-			return nil, unknownFlag(command, path, word)
+			return nil, unknownFlagError(command, path, word)
 		case !flag.TakesValue() || strings.Contains(word, "="):
-			front = append(front, word)
+			commandsAndFlags = append(commandsAndFlags, word)
 		case len(words) == 0 || looksLikeFlag(words[0]):
-			return nil, usagef("the flag %s needs a value%s", word, hint(Name, path...))
+			return nil, usageErrorf("the flag %s needs a value%s", word, helpHint(Name, path...))
 		default:
-			front, words = append(front, word+"="+words[0]), words[1:]
+			commandsAndFlags, words = append(commandsAndFlags, word+"="+words[0]), words[1:]
 		}
 	}
 	switch {
-	case completes: // nothing else is handed on, so that the command never runs
-		return append(path, completing), nil
-	case help && (files == nil || command.Subcommands == nil):
+	case isCompletion: // drop all other arguments, so that completion never runs the command
+		return append(path, completionFlag), nil
+	case help && (positional == nil || command.Subcommands == nil):
 		return append(path, "--help"), nil
 	}
-	return slices.Concat(front, []string{"--"}, files), nil
+	return slices.Concat(commandsAndFlags, []string{"--"}, positional), nil
 }
 
-// isCapture reports whether an argument without a command is something to check.
-func isCapture(argument string) bool {
-	return argument == "-" || !looksLikeFlag(argument) && exists(strings.TrimSuffix(argument, "/..."))
+// isCaptureArgument reports whether argument is "-" or an existing path, optionally followed by
+// "/...".
+func isCaptureArgument(argument string) bool {
+	return argument == "-" || !looksLikeFlag(argument) && pathExists(strings.TrimSuffix(argument, "/..."))
 }
 
-// looksLikeFlag is false for "-", which stands for standard input, and for what leads into an archive there.
+// looksLikeFlag reports whether argument starts with "-". The exceptions are "-" and "-/PATH",
+// which name standard input.
 func looksLikeFlag(argument string) bool {
 	return len(argument) > 1 && argument[0] == '-' && argument[1] != '/'
 }
 
-func unknownFlag(command *cli.Command, path []string, word string) error {
+func unknownFlagError(command *cli.Command, path []string, word string) error {
 	word, _, _ = strings.Cut(word, "=")
 	suggestion := ""
 	if strings.ContainsAny(word, "./") {
 		suggestion = "; a file whose name starts with - goes behind --"
-	} else { // the library names a flag for any word
+	} else { // cli.SuggestFlag always returns a flag, so check that it is similar
 		name := strings.TrimLeft(word, "-")
-		meant := cli.SuggestFlag(command.Flags, name, true)
-		if spelling.Nearest(name, []string{strings.TrimLeft(meant, "-")}) != "" {
-			suggestion = "; did you mean " + meant + "?"
+		closest := cli.SuggestFlag(command.Flags, name, true)
+		if spelling.Nearest(name, []string{strings.TrimLeft(closest, "-")}) != "" {
+			suggestion = "; did you mean " + closest + "?"
 		}
 	}
-	return usagef("unknown flag %q%s%s", word, suggestion, hint(Name, path...))
+	return usageErrorf("unknown flag %q%s%s", word, suggestion, helpHint(Name, path...))
 }
 
-// otherNames are what people call commands that have another name here.
-var otherNames = map[string]string{
-	"status": "check", "lint": "check", "health": "check", "doctor": "check", "nodes": "describe", "show": "describe", "compare": "diff", "history": "timeline", "logs": "timeline",
+// commandSynonyms maps command names that are common in other tools to the command to suggest.
+var commandSynonyms = map[string]string{
+	"status": "check", "lint": "check", "health": "check", "doctor": "check", "nodes": "describe", "show": "describe",
+	"compare": "diff", "history": "timeline", "logs": "timeline",
 	"update": "accept",
 }
 
-// unknownCommand says what the first word may have meant. People type whole questions, too.
-func unknownCommand(above *cli.Command, words []string) error {
+// unknownCommandError returns a usage error for the unknown subcommand words[0] of parent, with a
+// suggestion if a command is similar. A command line that contains the word "restart" gets a
+// pointer to whatif.
+func unknownCommandError(parent *cli.Command, words []string) error {
 	if slices.Contains(strings.Fields(strings.Join(words, " ")), "restart") {
-		return usagef("may a node be restarted? Ask: %s whatif --without NODE CAPTURE", Name)
+		return usageErrorf("may a node be restarted? Ask: %s whatif --without NODE CAPTURE", Name)
 	}
-	suggestion, name := "", cmp.Or(otherNames[words[0]], words[0])
-	near := slices.DeleteFunc(slices.Clone(above.Subcommands), func(c *cli.Command) bool { return spelling.Nearest(name, c.Names()) == "" })
+	suggestion, name := "", cmp.Or(commandSynonyms[words[0]], words[0])
+	near := slices.DeleteFunc(slices.Clone(parent.Subcommands), func(c *cli.Command) bool {
+		return spelling.Nearest(name, c.Names()) == ""
+	})
 	if len(near) > 0 {
 		suggestion = ". " + cli.SuggestCommand(near, name)
 	}
-	return usagef("%q is not a command%s%s", words[0], suggestion, hint(above.HelpName))
+	return usageErrorf("%q is not a command%s%s", words[0], suggestion, helpHint(parent.HelpName))
 }
 
-func hint(name string, below ...string) string {
-	return "\nrun \"" + strings.Join(append([]string{name}, below...), " ") + " --help\" for usage"
+func helpHint(name string, subcommands ...string) string {
+	return "\nrun \"" + strings.Join(append([]string{name}, subcommands...), " ") + " --help\" for usage"
 }

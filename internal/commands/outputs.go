@@ -13,26 +13,33 @@ import (
 	"restate-lint/analyze/format"
 )
 
-// A formatFlag knows the formats of its command.
+// A formatFlag is a repeatable --format flag together with the formats that its command supports.
 type formatFlag struct {
 	*cli.StringSliceFlag
 	formats []format.Format
 }
 
-// formatFlags choose the formats of a report, and where it goes; see outputsOf. More flags follow them.
+// formatFlags returns --format and --output, followed by more. parseOutputs interprets the two
+// flags.
 func formatFlags(formats []format.Format, more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
 		formatFlag{formats: formats, StringSliceFlag: &cli.StringSliceFlag{
-			Name:  "format",
-			Usage: "print the report as `FORMAT[=FILE]`: " + strings.Join(formatNames(formats), ", ") + " (default: text). Only one can go to standard output",
+			Name: "format",
+			Usage: "print the report as `FORMAT[=FILE]`: " + strings.Join(formatNames(formats), ", ") +
+				" (default: text). Only one can go to standard output",
 		}},
-		&cli.StringSliceFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the report to `FILE`; without --format, its name says the format, as in report.html. -o json is --format json"},
+		&cli.StringSliceFlag{
+			Name:    "output",
+			Aliases: []string{"o"},
+			Usage:   "write the report to `FILE`; without --format, its name says the format, as in report.html. -o json is --format json",
+		},
 	}, more...)
 }
 
-// answerFlags are those of a command that answers a question, with its own ones.
+// answerFlags returns the output and color flags of a command that prints a format.Answer, such as
+// whatif or diff, together with the command's own flags.
 func answerFlags(own ...cli.Flag) []cli.Flag {
-	return formatFlags(format.AnswerFormats(), append(own, colourFlag())...)
+	return formatFlags(format.AnswerFormats(), append(own, colorFlag())...)
 }
 
 func formatNames(formats []format.Format) (names []string) {
@@ -42,40 +49,45 @@ func formatNames(formats []format.Format) (names []string) {
 	return names
 }
 
-// outputsOf are the outputs that a command was asked for. One without formatFlags writes to standard output.
-func outputsOf(c *cli.Context) (outputs []*output, err error) {
-	formats, wishes := format.Formats(), []wish{{format: cmp.Or(c.String("format"), "text")}}
+// parseOutputs returns the outputs that --format and --output request. A command without
+// formatFlags has a single output on standard output. Two outputs with the same destination are a
+// usage error.
+func parseOutputs(c *cli.Context) (outputs []*output, err error) {
+	formats, requests := format.Formats(), []outputRequest{{format: cmp.Or(c.String("format"), "text")}}
 	if flag, ok := findFlag(c.Command, "format").(formatFlag); ok {
 		formats = flag.formats
-		if wishes, err = wishesOf(c, formatNames(formats)); err != nil {
+		if requests, err = parseOutputRequests(c, formatNames(formats)); err != nil {
 			return nil, err
 		}
 	}
-	for _, w := range wishes {
+	for _, w := range requests {
 		i, file := slices.Index(formatNames(formats), w.format), ""
 		if i < 0 {
-			return nil, notOneOf("unknown format", w.format, formatNames(formats))
+			return nil, invalidChoiceError("unknown format", w.format, formatNames(formats))
 		} else if w.file != "" && w.file != "-" {
 			file = filepath.Clean(w.file)
 		}
-		if k := slices.IndexFunc(outputs, func(o *output) bool { return resolved(o.file) == resolved(file) }); k >= 0 {
-			return nil, usagef("%s and %s cannot both go to %s; name a file: --format %[2]s=FILE", outputs[k].format.Name, w.format, cmp.Or(file, "standard output"))
+		if k := slices.IndexFunc(outputs, func(o *output) bool { return resolvePath(o.path) == resolvePath(file) }); k >= 0 {
+			return nil, usageErrorf("%s and %s cannot both go to %s; name a file: --format %[2]s=FILE",
+				outputs[k].format.Name, w.format, cmp.Or(file, "standard output"))
 		}
-		outputs = append(outputs, &output{format: formats[i], file: file})
+		outputs = append(outputs, &output{format: formats[i], path: file})
 	}
 	return outputs, nil
 }
 
-// A wish is an output as people wrote it.
-type wish struct{ format, file string }
+// An outputRequest is a format name and a file name from the command line, not yet validated.
+type outputRequest struct{ format, file string }
 
-// wishesOf is what --format and --output ask for together. A format that names no file goes to that of --output.
-func wishesOf(c *cli.Context, names []string) (wishes []wish, err error) {
+// parseOutputRequests combines --format and --output. A format without "=FILE" is written to the
+// --output file, if any. names lists the supported formats, the default first.
+func parseOutputRequests(c *cli.Context, names []string) (requests []outputRequest, err error) {
 	words := slices.Clone(c.StringSlice("format"))
 	var files []string
 	for _, to := range c.StringSlice("output") {
 		bare := to != "-" && !strings.ContainsAny(to, `./\`)
-		if slices.Contains(names, to) || bare && to != "" && !c.IsSet("format") { // "-o json", as with kubectl; a file has a dot or a slash
+		// "-o json" selects a format, as in kubectl; a file name needs a dot or a slash
+		if slices.Contains(names, to) || bare && to != "" && !c.IsSet("format") {
 			words = append(words, to)
 		} else if to != "" {
 			files = append(files, to)
@@ -86,25 +98,25 @@ func wishesOf(c *cli.Context, names []string) (wishes []wish, err error) {
 		name, file, named := strings.Cut(word, "=")
 		switch {
 		case named && file == "":
-			return nil, usagef("--format %s: the file name after = is missing", word)
+			return nil, usageErrorf("--format %s: the file name after = is missing", word)
 		case !named && len(files) > 1:
-			return nil, usagef("%s cannot go to both %s and %s; name one file: --format %[1]s=FILE", word, files[0], files[1])
+			return nil, usageErrorf("%s cannot go to both %s and %s; name one file: --format %[1]s=FILE", word, files[0], files[1])
 		case !named && len(files) == 1:
 			file, unused = files[0], nil
 		}
-		wishes = append(wishes, wish{name, file})
+		requests = append(requests, outputRequest{name, file})
 	}
 	for _, file := range unused {
-		wishes = append(wishes, wish{formatOf(file), file})
+		requests = append(requests, outputRequest{formatForFile(file), file})
 	}
-	if wishes == nil {
-		wishes = []wish{{format: names[0]}}
+	if requests == nil {
+		requests = []outputRequest{{format: names[0]}}
 	}
-	return wishes, nil
+	return requests, nil
 }
 
-// formatOf is the format that the name of a file says, or else the default.
-func formatOf(file string) string {
+// formatForFile returns the format that the file's extension implies, or the default format.
+func formatForFile(file string) string {
 	extension := strings.ToLower(strings.TrimPrefix(filepath.Ext(file), "."))
 	if extension == "md" {
 		return "markdown"
@@ -114,26 +126,27 @@ func formatOf(file string) string {
 	return format.Formats()[0].Name
 }
 
-// open makes the files of the outputs, unless one would be among those of a capture. It keeps the colours and the width of a terminal out of them.
-func (c *call) open(options format.Options) error {
+// openOutputs creates the output files, after checking that none is inside a capture. Files do not
+// inherit the colors and width of a terminal on standard output.
+func (c *invocation) openOutputs(options format.Options) error {
 	for _, o := range c.outputs {
-		if o.file != "" {
-			if err := apart(c.inputs, o.file); err != nil {
+		if o.path != "" {
+			if err := checkOutsideCaptures(c.inputs, o.path); err != nil {
 				return err
 			}
 		}
 	}
 	for _, o := range c.outputs {
-		o.to, o.options = c.stdout, options
-		if o.file == "" {
+		o.writer, o.options = c.stdout, options
+		if o.path == "" {
 			continue
 		}
-		file, err := os.Create(o.file)
+		file, err := os.Create(o.path)
 		if err != nil {
-			return fileError(o.file, err)
+			return fileError(o.path, err)
 		}
-		o.to = &sink{name: o.file, to: file}
-		c.files = append(c.files, o.to)
+		o.writer = &stickyErrorWriter{name: o.path, dest: file}
+		c.outputFiles = append(c.outputFiles, o.writer)
 		if isTerminal(c.Stdout) {
 			o.options.Text.Palette, o.options.Text.Width = format.Palette{}, 0
 		}
@@ -141,57 +154,59 @@ func (c *call) open(options format.Options) error {
 	return nil
 }
 
-// gist prints the main point if all outputs go to files: the log of a job tells it all the same.
-func (c *call) gist(line func() string) {
-	if len(c.files) == len(c.outputs) {
+// printSummaryIfRedirected prints a summary to standard output if all outputs go to files, so that
+// a CI log still shows the result.
+func (c *invocation) printSummaryIfRedirected(line func() string) {
+	if len(c.outputFiles) == len(c.outputs) {
 		c.print(line() + "\n")
 	}
 }
 
-// answer writes an answer in each format that was asked for.
-func (c *call) answer(a format.Answer) error {
-	if err := c.open(format.Options{Tool: tool, Text: c.text()}); err != nil {
+// writeAnswer opens the outputs and writes a in each requested format.
+func (c *invocation) writeAnswer(a format.Answer) error {
+	if err := c.openOutputs(format.Options{Tool: toolInfo, Text: c.textStyle()}); err != nil {
 		return err
 	}
-	c.gist(a.Gist)
+	c.printSummaryIfRedirected(a.Gist)
 	for _, o := range c.outputs {
-		if err := o.format.Answer(o.to, o.options, a); err != nil {
+		if err := o.format.Answer(o.writer, o.options, a); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// A report is what a command writes while it goes through captures, in each format that was asked for.
-type report struct {
+// A reportWriter streams the results of captures to all requested outputs, and tallies them for the
+// final summary.
+type reportWriter struct {
 	format.Tally
-	c        *call
-	formats  []format.Format
-	printers []format.Printer
+	invocation *invocation
+	formats    []format.Format
+	printers   []format.Printer
 }
 
-func (c *call) openReport(options format.Options) (*report, error) {
-	if err := c.open(options); err != nil {
+func (c *invocation) openReport(options format.Options) (*reportWriter, error) {
+	if err := c.openOutputs(options); err != nil {
 		return nil, err
 	}
-	r := &report{c: c}
+	r := &reportWriter{invocation: c}
 	for _, o := range c.outputs {
-		r.formats, r.printers = append(r.formats, o.format), append(r.printers, o.format.New(o.to, o.options))
+		r.formats, r.printers = append(r.formats, o.format), append(r.printers, o.format.New(o.writer, o.options))
 	}
 	return r, nil
 }
 
-func (r *report) add(result *analyze.Result) {
+func (r *reportWriter) writeResult(result *analyze.Result) {
 	r.Add(result)
-	r.c.gist(func() string { return format.Line(result) })
+	r.invocation.printSummaryIfRedirected(func() string { return format.Line(result) })
 	for _, printer := range r.printers {
-		r.c.fail(printer.Result(result))
+		r.invocation.reportIOError(printer.Result(result))
 	}
 }
 
-func (r *report) end() {
+func (r *reportWriter) finish() {
 	analyze.SortFailures(r.Failures)
 	for _, printer := range r.printers {
-		r.c.fail(printer.End(&r.Tally))
+		r.invocation.reportIOError(printer.End(&r.Tally))
 	}
 }

@@ -13,12 +13,16 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// Captures that are read side by side are reported as if one were read after the other, whatever is wrong with some of them. No more are
-// ahead than there are cores.
-func TestReadingSideBySideLooksLikeOneAfterTheOther(t *testing.T) {
+// Concurrent processing must give the same output as sequential processing, including for
+// unreadable and panicking captures, and must run ahead by at most one capture per core.
+func TestProcessCaptures_PreservesInputOrder(t *testing.T) {
 	var captures []load.Capture
 	for i := range 60 {
-		c := load.Capture{Name: fmt.Sprint("c", i), FS: fstest.MapFS{"x.json": {Data: []byte(`{"version":1,"cluster_name":"c","nodes":[]}`)}}, Files: []string{"x.json"}}
+		c := load.Capture{
+			Name:  fmt.Sprint("c", i),
+			FS:    fstest.MapFS{"x.json": {Data: []byte(`{"version":1,"cluster_name":"c","nodes":[]}`)}},
+			Files: []string{"x.json"},
+		}
 		switch i % 5 {
 		case 1:
 			c.FS = fstest.MapFS{"x.json": {Data: []byte("{")}}
@@ -27,30 +31,30 @@ func TestReadingSideBySideLooksLikeOneAfterTheOther(t *testing.T) {
 		}
 		captures = append(captures, c)
 	}
-	env, _, want := buffers()
+	env, _, want := bufferedEnvironment()
 	for _, capture := range captures {
-		alone := newCall(env)
-		alone.inputs = []load.Capture{capture}
-		for _, read := range readAll(alone, func(load.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
+		sequential := newInvocation(env)
+		sequential.inputs = []load.Capture{capture}
+		for _, read := range processCaptures(sequential, func(load.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
 			fmt.Fprintln(want, capture.Name, read.failure, read.err)
 		}
 	}
 	for _, cores := range []int{1, 2, 7} {
 		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(cores))
-		env, _, got := buffers()
-		var begun atomic.Int64
-		c, used := newCall(env), 0
+		env, _, got := bufferedEnvironment()
+		var started atomic.Int64
+		c, used := newInvocation(env), 0
 		c.inputs = captures
-		for capture, read := range readAll(c, func(capture load.Capture, _ *snapshots.Snapshot) (string, error) {
-			begun.Add(1)
+		for capture, read := range processCaptures(c, func(capture load.Capture, _ *snapshots.Snapshot) (string, error) {
+			started.Add(1)
 			time.Sleep(time.Duration(rand.IntN(1000)) * time.Microsecond)
 			return capture.Name, nil
 		}) {
-			if used++; int(begun.Load()) > used+cores {
-				t.Errorf("%d captures were begun with %d cores, and %d used", begun.Load(), cores, used)
+			if used++; int(started.Load()) > used+cores {
+				t.Errorf("%d captures were begun with %d cores, and %d used", started.Load(), cores, used)
 			}
-			if read.failure == nil && read.made != capture.Name {
-				t.Errorf("%s came of %s", read.made, capture.Name)
+			if read.failure == nil && read.value != capture.Name {
+				t.Errorf("%s came of %s", read.value, capture.Name)
 			}
 			fmt.Fprintln(got, capture.Name, read.failure, read.err)
 		}
@@ -60,13 +64,13 @@ func TestReadingSideBySideLooksLikeOneAfterTheOther(t *testing.T) {
 	}
 }
 
-// Whoever stops in the middle leaves nothing behind.
-func TestReadingSideBySideEndsWithItsUser(t *testing.T) {
+// Breaking out of the processCaptures loop must not leak goroutines.
+func TestProcessCaptures_StopsWorkersOnBreak(t *testing.T) {
 	before := runtime.NumGoroutine()
-	env, _, _ := buffers()
-	c := newCall(env)
+	env, _, _ := bufferedEnvironment()
+	c := newInvocation(env)
 	c.inputs = make([]load.Capture, 20)
-	for range readAll(c, func(load.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
+	for range processCaptures(c, func(load.Capture, *snapshots.Snapshot) (int, error) { return 0, nil }) {
 		break
 	}
 	for deadline := time.Now().Add(10 * time.Second); runtime.NumGoroutine() > before; time.Sleep(time.Millisecond) {

@@ -14,17 +14,19 @@ import (
 	"restate-lint/internal/commands"
 )
 
-// A block is one fenced piece of a README: its language and its lines.
-type block struct {
+// A codeBlock is a fenced code block in a README.
+type codeBlock struct {
 	language string
 	lines    []string
-	at       string // the file and the line
+	pos      string // "file:line"
 }
 
-// readmeBlocks are those of the README, and of the READMEs that it leads to.
-func readmeBlocks(t *testing.T) (blocks []block) {
+// readmeCodeBlocks returns the code blocks of the top-level README and of the READMEs that it links
+// to.
+func readmeCodeBlocks(t *testing.T) (blocks []codeBlock) {
 	t.Helper()
-	for _, path := range []string{"README.md", "snapshots/README.md", "golden/README.md", "golden/config/README.md", "analyze/format/README.md", "rules/README.md"} {
+	for _, path := range []string{"README.md", "snapshots/README.md", "golden/README.md", "golden/config/README.md",
+		"analyze/format/README.md", "rules/README.md"} {
 		text, err := os.ReadFile("../../" + path)
 		if err != nil {
 			t.Fatal(err)
@@ -34,7 +36,7 @@ func readmeBlocks(t *testing.T) (blocks []block) {
 			switch {
 			case strings.HasPrefix(line, "```") && !open:
 				open = true
-				blocks = append(blocks, block{language: strings.TrimPrefix(line, "```"), at: fmt.Sprintf("%s:%d", path, i+1)})
+				blocks = append(blocks, codeBlock{language: strings.TrimPrefix(line, "```"), pos: fmt.Sprintf("%s:%d", path, i+1)})
 			case strings.HasPrefix(line, "```"):
 				open = false
 			case open:
@@ -46,8 +48,8 @@ func readmeBlocks(t *testing.T) (blocks []block) {
 	return blocks
 }
 
-// Everybody reads the first page to its end.
-func TestTheReadmeIsShort(t *testing.T) {
+// The top-level README must stay short enough to read in full, and its relative links must resolve.
+func TestReadme_IsShortAndLinksResolve(t *testing.T) {
 	text, err := os.ReadFile("../../README.md")
 	if err != nil {
 		t.Fatal(err)
@@ -62,20 +64,21 @@ func TestTheReadmeIsShort(t *testing.T) {
 	}
 }
 
-var duration = regexp.MustCompile(` · (below )?[0-9.]+ (µs|ms|s)\b`)
+var durationPattern = regexp.MustCompile(` · (below )?[0-9.]+ (µs|ms|s)\b`)
 
-// Everything that the README shows as a session is run here and must print what it shows. Only durations may differ. A line
-// with nothing but "…" stands for any number of lines, and "…" within a line for any text: so can the number of rules change.
-func TestReadmeSessionsPrintWhatTheyShow(t *testing.T) {
+// Every console session in the READMEs is run and must print the output shown, except for
+// durations. A line with only "…" matches any number of lines, and "…" within a line matches any
+// text.
+func TestReadme_SessionsMatchOutput(t *testing.T) {
 	sessions := 0
-	for _, b := range readmeBlocks(t) {
+	for _, b := range readmeCodeBlocks(t) {
 		if b.language != "console" {
 			continue
 		}
 		for i := 0; i < len(b.lines); {
 			command, ok := strings.CutPrefix(b.lines[i], "$ ")
 			if !ok {
-				t.Fatalf("%s: a session starts with a command", b.at)
+				t.Fatalf("%s: a session starts with a command", b.pos)
 			}
 			i++
 			var want []string
@@ -84,12 +87,12 @@ func TestReadmeSessionsPrintWhatTheyShow(t *testing.T) {
 				i++
 			}
 			if command == "go test ./..." {
-				continue // which is what is running
+				continue // this would run the tests recursively
 			}
 			sessions++
 			t.Run(command, func(t *testing.T) {
 				got := runInRepository(t, command)
-				if !matches(strings.Split(strings.TrimRight(got, "\n"), "\n"), want) {
+				if !matchesTranscript(strings.Split(strings.TrimRight(got, "\n"), "\n"), want) {
 					t.Errorf("it should print\n%s\nbut it prints\n%s", strings.Join(want, "\n"), got)
 				}
 			})
@@ -100,8 +103,9 @@ func TestReadmeSessionsPrintWhatTheyShow(t *testing.T) {
 	}
 }
 
-// What a reader types into a shell works with a restatectl that answers, and a kubectl that runs what it is given.
-func TestReadmeShellCommandsWork(t *testing.T) {
+// The shell commands in the READMEs must work with a fake restatectl and a kubectl that runs its
+// command locally.
+func TestReadme_ShellCommandsWork(t *testing.T) {
 	if _, err := exec.LookPath("sh"); err != nil || runtime.GOOS == "windows" {
 		t.Skip("there is no shell")
 	}
@@ -114,32 +118,37 @@ func TestReadmeShellCommandsWork(t *testing.T) {
 		t.Fatal(err)
 	}
 	tools := t.TempDir()
-	for name, script := range map[string]string{"restatectl": standIn, "kubectl": "#!/bin/sh\nshift 4\nexec \"$@\"\n", commands.Name: "#!/bin/sh\nexec " + program + " \"$@\"\n"} {
+	for name, script := range map[string]string{
+		"restatectl":  fakeRestatectl,
+		"kubectl":     "#!/bin/sh\nshift 4\nexec \"$@\"\n",
+		commands.Name: "#!/bin/sh\nexec " + program + " \"$@\"\n",
+	} {
 		if err := os.WriteFile(filepath.Join(tools, name), []byte(script), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for _, b := range readmeBlocks(t) {
+	for _, b := range readmeCodeBlocks(t) {
 		if b.language != "sh" {
 			continue
 		}
 		dir := t.TempDir()
 		for _, line := range b.lines {
-			command := exec.Command("sh", "-c", line) //nolint:gosec // the project's own
+			command := exec.Command("sh", "-c", line) //nolint:gosec // the command comes from this repository
 			command.Dir = dir
-			command.Env = append(os.Environ(), asProgram+"=1", "CAPTURE="+capture, "PATH="+tools+":"+os.Getenv("PATH"))
-			if said, err := command.CombinedOutput(); err != nil {
-				t.Errorf("%s: %s: %v\n%s", b.at, line, err, said)
+			command.Env = append(os.Environ(), runAsProgramEnv+"=1", "CAPTURE="+capture, "PATH="+tools+":"+os.Getenv("PATH"))
+			if output, err := command.CombinedOutput(); err != nil {
+				t.Errorf("%s: %s: %v\n%s", b.pos, line, err, output)
 			}
 		}
-		if code, said, _ := run(t, nil, "check", filepath.Join(dir, "capture.tar")); code != 0 || !strings.Contains(said, "3 nodes, 8 logs") {
-			t.Errorf("%s: the capture gives %d: %s", b.at, code, said)
+		if code, output, _ := runCLI(t, nil, "check", filepath.Join(dir, "capture.tar")); code != 0 ||
+			!strings.Contains(output, "3 nodes, 8 logs") {
+			t.Errorf("%s: the capture gives %d: %s", b.pos, code, output)
 		}
 	}
 }
 
-// runInRepository runs one command line of the README from the top of the repository. A last "; echo $?" prints the
-// exit code, as it does in a shell.
+// runInRepository runs a README command line in the repository root and returns its output. A
+// trailing "; echo $?" appends the exit code, as in a shell.
 func runInRepository(t *testing.T, line string) string {
 	t.Helper()
 	t.Chdir("../..")
@@ -155,13 +164,13 @@ func runInRepository(t *testing.T, line string) string {
 	}
 	for i, a := range arguments {
 		arguments[i] = strings.Trim(a, "'")
-		arguments[i] = strings.ReplaceAll(arguments[i], "/tmp/", scratch(t)+"/")
+		arguments[i] = strings.ReplaceAll(arguments[i], "/tmp/", sharedScratchDir(t)+"/")
 	}
 	var out bytes.Buffer
 	code := commands.Run(arguments, commands.Environment{
-		Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: onOneDay,
+		Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Getenv: getenvWithFixedDate,
 	})
-	text := strings.ReplaceAll(out.String(), scratch(t)+"/", "/tmp/")
+	text := strings.ReplaceAll(out.String(), sharedScratchDir(t)+"/", "/tmp/")
 	if echo {
 		text += string(rune('0'+code)) + "\n"
 	}
@@ -170,8 +179,9 @@ func runInRepository(t *testing.T, line string) string {
 
 var scratchDir string
 
-// scratch stands in for /tmp: all sessions share it, as they do when a reader tries them one after the other.
-func scratch(t *testing.T) string {
+// sharedScratchDir returns the directory that replaces /tmp in README sessions. All sessions share
+// it, because later ones read the files of earlier ones.
+func sharedScratchDir(t *testing.T) string {
 	t.Helper()
 	if scratchDir == "" {
 		dir, err := os.MkdirTemp("", "readme")
@@ -191,22 +201,23 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// onOneDay is an environment in which it always is the same day, so that nothing expires in the README.
-func onOneDay(name string) string {
+// getenvWithFixedDate is a Getenv that pins the current date, so that suppressions in the READMEs
+// never expire.
+func getenvWithFixedDate(name string) string {
 	if name == "SOURCE_DATE_EPOCH" {
 		return "1795500000"
 	}
 	return ""
 }
 
-// The configuration that the README shows is the one that its sessions use.
-func TestReadmeConfigurationIsThatOfItsSessions(t *testing.T) {
+// The configuration file shown in the README must be the one that its console sessions use.
+func TestReadme_ShowsExampleConfig(t *testing.T) {
 	text, err := os.ReadFile("../../golden/config/testdata/example.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
 	shown := false
-	for _, b := range readmeBlocks(t) {
+	for _, b := range readmeCodeBlocks(t) {
 		shown = shown || b.language == "yaml" && strings.Join(b.lines, "\n")+"\n" == string(text)
 	}
 	if !shown {
@@ -214,25 +225,28 @@ func TestReadmeConfigurationIsThatOfItsSessions(t *testing.T) {
 	}
 }
 
-func matches(got, want []string) bool {
+func matchesTranscript(got, want []string) bool {
 	if len(want) == 0 {
 		return len(got) == 0 || len(got) == 1 && got[0] == ""
 	}
 	if want[0] == "…" {
 		for i := range len(got) + 1 {
-			if matches(got[i:], want[1:]) {
+			if matchesTranscript(got[i:], want[1:]) {
 				return true
 			}
 		}
 		return false
 	}
-	normal := func(line string) string { return strings.TrimRight(duration.ReplaceAllString(line, " · 0 ms"), " ") }
+	normal := func(line string) string {
+		return strings.TrimRight(durationPattern.ReplaceAllString(line, " · 0 ms"), " ")
+	}
 	line := strings.ReplaceAll(regexp.QuoteMeta(normal(want[0])), "…", ".*")
-	return len(got) > 0 && regexp.MustCompile("^"+line+"$").MatchString(normal(got[0])) && matches(got[1:], want[1:])
+	return len(got) > 0 && regexp.MustCompile("^"+line+"$").MatchString(normal(got[0])) && matchesTranscript(got[1:], want[1:])
 }
 
-// The Go code that the README shows is code that is compiled and run as a test.
-func TestReadmeGoCodeIsThatOfAnExample(t *testing.T) {
+// Go code in the READMEs must be copied from an example or a rule, so that it is compiled and
+// tested.
+func TestReadme_GoCodeComesFromExamples(t *testing.T) {
 	examples := ""
 	for _, pattern := range []string{"../../golden/goldentest/example_test.go", "../../analyze/example*_test.go", "../../rules/*.go"} {
 		paths, err := filepath.Glob(pattern)
@@ -247,9 +261,9 @@ func TestReadmeGoCodeIsThatOfAnExample(t *testing.T) {
 			examples += unindent(string(code))
 		}
 	}
-	for _, b := range readmeBlocks(t) {
+	for _, b := range readmeCodeBlocks(t) {
 		if b.language == "go" && !strings.Contains(examples, unindent(strings.Join(b.lines, "\n"))) {
-			t.Errorf("%s: this code stands in no example", b.at)
+			t.Errorf("%s: this code stands in no example", b.pos)
 		}
 	}
 }
@@ -262,13 +276,13 @@ func unindent(code string) string {
 	return strings.Join(lines, "\n")
 }
 
-// What the README calls its test command is what continuous integration runs.
-func TestReadmeTestCommandIsRunByContinuousIntegration(t *testing.T) {
+// The test command shown in the README must be the one that CI runs.
+func TestReadme_TestCommandRunsInCI(t *testing.T) {
 	script, err := os.ReadFile("../../.ci/run")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, b := range readmeBlocks(t) {
+	for _, b := range readmeCodeBlocks(t) {
 		for _, line := range b.lines {
 			if command, ok := strings.CutPrefix(line, "$ go test"); ok && !strings.Contains(string(script), "\n  go test"+command+"\n") {
 				t.Errorf(".ci/run does not run %q", "go test"+command)

@@ -11,11 +11,11 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-func removableCommand() command {
-	return command{name: "removable", arguments: "[NODE...] CAPTURE", flags: answerFlags(allFlag()), run: removable}
+func removableCommand() commandSpec {
+	return commandSpec{name: "removable", argsUsage: "[NODE...] CAPTURE", flags: answerFlags(allFlag()), run: runRemovable}
 }
 
-func removable(c *call) error {
+func runRemovable(c *invocation) error {
 	arguments, err := c.captureArguments(math.MaxInt)
 	if err != nil {
 		return err
@@ -23,30 +23,34 @@ func removable(c *call) error {
 	last := len(arguments) - 1
 	_, err = cluster.ParseNodeID(arguments[last])
 	onlyNodes := err == nil || last == 0 && !strings.ContainsAny(arguments[0], `-/\.`)
-	if onlyNodes && !slices.ContainsFunc(arguments, exists) {
-		return usagef("the capture is missing. To make one now: %s capture | sh | %[1]s removable %s -", Name, strings.Join(arguments, " "))
+	if onlyNodes && !slices.ContainsFunc(arguments, pathExists) {
+		return usageErrorf("the capture is missing. To make one now: %s capture | sh | %[1]s removable %s -", Name,
+			strings.Join(arguments, " "))
 	}
-	if last > 0 && exists(arguments[0]) && !exists(arguments[last]) {
-		arguments = append(arguments[1:], arguments[0]) // people name the capture first, too
+	if last > 0 && pathExists(arguments[0]) && !pathExists(arguments[last]) {
+		// also accept the capture as the first argument
+		arguments = append(arguments[1:], arguments[0])
 	}
-	words, err := nodeWords("NODE", arguments[:last])
+	selectors, err := parseNodeSelectors("NODE", arguments[:last])
 	if err != nil {
 		return err
 	}
-	s, err := c.read(arguments[last], "one capture")
+	s, err := c.loadCapture(arguments[last], "one capture")
 	if err != nil {
 		return err
 	}
-	answer, err := whatif.NewRemovable(Version, s, words)
+	answer, err := whatif.NewRemovable(Version, s, selectors)
 	if err != nil {
-		return noAnswer(s, "", err)
+		return analysisError(s, "", err)
 	}
-	named := len(words) > 0 // in a list of all nodes most are needed, which is no fault
+	// when all nodes are listed, nodes that are still needed are not a failure
+	named := len(selectors) > 0
 	for _, node := range answer.Nodes {
-		c.noteIf(node.Verdict == whatif.RemovedTooEarly || node.Verdict == whatif.Blocked && named, found)
-		c.noteIf(node.Verdict == whatif.NotKnown && named, unreadable)
+		c.raiseExitCodeIf(node.Verdict == whatif.RemovedTooEarly || node.Verdict == whatif.Blocked && named, exitFindings)
+		c.raiseExitCodeIf(node.Verdict == whatif.NotKnown && named, exitUnreadable)
 	}
-	c.noteIf(answer.Condition.Service == health.Outage || answer.Together != nil && len(answer.Together.Blockers) > 0, found)
-	c.noteIf(s.Damaged(), unreadable)
-	return c.answer(format.Removable(answer, !named))
+	c.raiseExitCodeIf(answer.Condition.Service == health.Outage ||
+		answer.Together != nil && len(answer.Together.Blockers) > 0, exitFindings)
+	c.raiseExitCodeIf(s.Damaged(), exitUnreadable)
+	return c.writeAnswer(format.Removable(answer, !named))
 }

@@ -12,23 +12,33 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-func renderCommand() command {
-	return command{name: "render", arguments: "REPORT", flags: formatFlags(format.Formats(), reportFlags("in junit, fail tests")...), run: render}
+func renderCommand() commandSpec {
+	return commandSpec{
+		name:      "render",
+		argsUsage: "REPORT",
+		flags:     formatFlags(format.Formats(), reportFlags("in junit, fail tests")...),
+		run:       runRender,
+	}
 }
 
-func render(c *call) error {
+func runRender(c *invocation) error {
 	if c.NArg() != 1 {
-		return usagef("render needs one REPORT: a file that \"%s check --format json\" wrote, or - for standard input", Name)
+		return usageErrorf("render needs one REPORT: a file that \"%s check --format json\" wrote, or - for standard input", Name)
 	}
 	name := c.Args().First()
 	saved, err := readReport(name, c.Stdin)
 	if err != nil {
-		return errors.New(message("%v", fileError(name, err)))
+		return errors.New(formatMessage("%v", fileError(name, err)))
 	}
 	c.inputs = []load.Capture{{Name: name, Path: name}}
-	text, thresholds := c.text(), c.thresholds(nil)
+	text, thresholds := c.textStyle(), c.effectiveThresholds(nil)
 	text.Show, text.Named = thresholds.show, len(saved.Captures) > 1
-	report, err := c.openReport(format.Options{Tool: saved.Tool, Rules: rules.All(), Text: text, FailOn: func(*analyze.Result) lint.Severity { return thresholds.failOn }})
+	report, err := c.openReport(format.Options{
+		Tool:   saved.Tool,
+		Rules:  rules.All(),
+		Text:   text,
+		FailOn: func(*analyze.Result) lint.Severity { return thresholds.failOn },
+	})
 	if err != nil {
 		return err
 	}
@@ -37,9 +47,9 @@ func render(c *call) error {
 		c.printError("%s", format.Clean(remark.String()))
 	}
 	for _, result := range saved.Captures {
-		report.add(result)
+		report.writeResult(result)
 	}
-	report.end()
+	report.finish()
 	return nil
 }
 
@@ -51,6 +61,6 @@ func readReport(name string, stdin io.Reader) (*analyze.Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = file.Close() }() // only read from
+	defer func() { _ = file.Close() }() // opened read-only
 	return analyze.ReadReport(file, rules.All())
 }

@@ -13,49 +13,49 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-func rulesCommand() command {
-	return command{name: "rules", run: listRules, flags: []cli.Flag{
-		choiceFlag("format", "how to print the list", "text", "json"),
+func rulesCommand() commandSpec {
+	return commandSpec{name: "rules", run: runRules, flags: []cli.Flag{
+		newEnumFlag("format", "how to print the list", "text", "json"),
 		profileFlag("list only the rules of a profile, with its thresholds: "),
-		colourFlag(),
+		colorFlag(),
 	}}
 }
 
-func listRules(c *call) error {
+func runRules(c *invocation) error {
 	profile := analyze.FindProfile(c.String("profile"))
 	if profile == nil && c.IsSet("profile") {
-		configurations, _, err := c.configurations([]load.Capture{{}})
+		configurations, _, err := c.resolveConfigs([]load.Capture{{}})
 		if err != nil {
 			return err
 		}
 		profile = configurations[0].profile
 	}
-	return c.answer(format.Rules(profile, new(config.File).Chosen(profile), len(rules.All())))
+	return c.writeAnswer(format.Rules(profile, new(config.File).EnabledRules(profile), len(rules.All())))
 }
 
-func explainCommand() command {
-	return command{name: "explain", arguments: "RULE...", run: explain, flags: []cli.Flag{
-		choiceFlag("format", "how to print the documentation", "text", "markdown"),
-		toggle("all", "explain every rule"),
-		colourFlag(),
+func explainCommand() commandSpec {
+	return commandSpec{name: "explain", argsUsage: "RULE...", run: runExplain, flags: []cli.Flag{
+		newEnumFlag("format", "how to print the documentation", "text", "markdown"),
+		boolFlag("all", "explain every rule"),
+		colorFlag(),
 	}}
 }
 
-func explain(c *call) error {
+func runExplain(c *invocation) error {
 	all := slices.Concat(rules.All(), upgrade.Gates())
 	switch {
 	case c.Bool("all") && c.Args().Present():
-		return usagef("explain takes a RULE or --all, not both")
+		return usageErrorf("explain takes a RULE or --all, not both")
 	case c.Bool("all") && c.String("format") == "markdown":
-		return c.answer(format.Reference(all))
+		return c.writeAnswer(format.Reference(all))
 	case c.Bool("all"):
-		return c.answer(format.Explain(all...))
+		return c.writeAnswer(format.Explain(all...))
 	case !c.Args().Present():
-		return usagef("explain needs a RULE, or --all; \"%s rules\" lists them", Name)
+		return usageErrorf("explain needs a RULE, or --all; \"%s rules\" lists them", Name)
 	}
-	meant, err := matching(all, c.Args().Slice())
+	matched, err := matchRules(all, c.Args().Slice())
 	if err != nil {
-		return usagef("%v", err)
+		return usageErrorf("%v", err)
 	}
-	return c.answer(format.Explain(meant...))
+	return c.writeAnswer(format.Explain(matched...))
 }

@@ -18,12 +18,12 @@ import (
 	"restate-lint/internal/commands"
 )
 
-// took is how long something took, as the text ends with it.
-var took = regexp.MustCompile(` · ((below 1|[0-9]+) ms|[0-9.]+ s)\n`)
+// elapsedTimePattern matches the run time at the end of a text report.
+var elapsedTimePattern = regexp.MustCompile(` · ((below 1|[0-9]+) ms|[0-9.]+ s)\n`)
 
-// The same input gives the same bytes: whatever the order of the arguments, the number of cores, the working directory,
-// and the way in which paths are written.
-func TestSameInputGivesTheSameBytes(t *testing.T) {
+// Output must not depend on the order of arguments, the number of cores, the working directory, or
+// whether paths are relative or absolute.
+func TestRun_OutputIsDeterministic(t *testing.T) {
 	captures, err := filepath.Abs("../../snapshots/testdata/captures")
 	if err != nil {
 		t.Fatal(err)
@@ -38,7 +38,8 @@ func TestSameInputGivesTheSameBytes(t *testing.T) {
 	}
 	packed := gzip.NewWriter(fleet)
 	archive := tar.NewWriter(packed)
-	if err := errors.Join(archive.AddFS(os.DirFS(filepath.Join(captures, "removed-node-1.7.12"))), archive.Close(), packed.Close(), fleet.Close()); err != nil {
+	if err := errors.Join(archive.AddFS(os.DirFS(filepath.Join(captures, "removed-node-1.7.12"))), archive.Close(),
+		packed.Close(), fleet.Close()); err != nil {
 		t.Fatal(err)
 	}
 	inputs := []string{
@@ -53,38 +54,38 @@ func TestSameInputGivesTheSameBytes(t *testing.T) {
 		code := commands.Run(slices.Concat(command, inputs), commands.Environment{
 			Stdin: strings.NewReader(""), Stdout: &out, Stderr: &bytes.Buffer{}, Getenv: func(string) string { return "" },
 		})
-		return took.ReplaceAllString(out.String(), ""), code
+		return elapsedTimePattern.ReplaceAllString(out.String(), ""), code
 	}
 	files := t.TempDir()
-	// every has each format beside JSON in a file.
-	every := []string{"check", "--format", "json", "--root", captures}
+	// checkAllFormats prints JSON to standard output and writes every other format to a file.
+	checkAllFormats := []string{"check", "--format", "json", "--root", captures}
 	var others []string
 	for _, f := range format.Formats() {
 		if f.Name != "json" {
 			others = append(others, filepath.Join(files, f.Name))
-			every = append(every, "--format", f.Name+"="+others[len(others)-1])
+			checkAllFormats = append(checkAllFormats, "--format", f.Name+"="+others[len(others)-1])
 		}
 	}
-	whole := func(inputs []string) (string, int) {
-		text, code := run(every, inputs)
+	runAllFormats := func(inputs []string) (string, int) {
+		text, code := run(checkAllFormats, inputs)
 		for _, file := range others {
 			written, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)
 			}
-			text += took.ReplaceAllString(string(written), "")
+			text += elapsedTimePattern.ReplaceAllString(string(written), "")
 		}
 		return text, code
 	}
 	directories := []string{captures, filepath.Join(captures, "removed-node-1.7.12"), t.TempDir()}
 	for _, command := range [][]string{
-		every,
+		checkAllFormats,
 		{"golden", "check", "--format", "json", "--dir", goldens},
 	} {
 		t.Run(strings.Join(command[:2], " "), func(t *testing.T) {
 			run := func(inputs []string) (string, int) { return run(command, inputs) }
 			if command[0] == "check" {
-				run = whole
+				run = runAllFormats
 			}
 			want, wantCode := run(inputs)
 			if len(want) < 100 {
@@ -112,9 +113,9 @@ func TestSameInputGivesTheSameBytes(t *testing.T) {
 	}
 }
 
-// A report that was saved as JSON gives the bytes that "check" printed, in every format but text and html, which have
-// excerpts of the sources. That holds for what the flags of both chose, too.
-func TestRenderGivesTheBytesOfCheck(t *testing.T) {
+// Rendering a saved JSON report must give the same bytes as check with the same flags. Text and
+// HTML are exempt, because they include source excerpts.
+func TestRender_MatchesCheckOutput(t *testing.T) {
 	captures, err := filepath.Abs("../../snapshots/testdata/captures")
 	if err != nil {
 		t.Fatal(err)

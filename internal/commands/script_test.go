@@ -17,26 +17,28 @@ import (
 	"restate-lint/internal/commands"
 )
 
-// asProgram makes the test binary be the program, so that scripts can run it in their own directory.
-const asProgram = "RESTATE_LINT_AS_PROGRAM"
+// runAsProgramEnv is the environment variable that makes the test binary act as restate-lint, so
+// that tests can run the program as a subprocess.
+const runAsProgramEnv = "RESTATE_LINT_AS_PROGRAM"
 
 func init() {
-	if os.Getenv(asProgram) != "" {
+	if os.Getenv(runAsProgramEnv) != "" {
 		os.Exit(commands.Run(os.Args[1:], commands.Environment{
 			Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv,
 		}))
 	}
 }
 
-// Every script is a whole session. It has some commands of its own:
+// TestScripts runs the testscript files in testdata/script, with these additional commands:
 //
-//	restate-lint ARGUMENTS          runs the program, which must exit with 0
-//	exits CODE restate-lint ...     runs it, and it must exit with exactly that code
-//	pack ARCHIVE PATH               makes a .tar, .tar.gz, .tar.zst, .zip, .gz or .zst of a file or directory; see pack
-//	cut FILE BYTES                  takes so many bytes off the end of a file
+//	restate-lint ARGUMENTS        runs the program, which must exit with 0
+//	exits CODE restate-lint ...   runs the program, which must exit with CODE
+//	pack ARCHIVE PATH             packs a file or directory; see packArchive
+//	cut FILE BYTES                removes BYTES bytes from the end of FILE
 //
-// $CAPTURES is the folder of captures, $INCIDENTS that of incidents, $REPOSITORY that of the project, $PROGRAM the program, for a shell, and $LF and $CR
-// end lines. With the flag -update, files that `cmp` compares are written anew.
+// $CAPTURES and $INCIDENTS are the directories of test captures, $REPOSITORY is the repository
+// root, $PROGRAM is the path of the program, and $LF and $CR are line terminators. With -update,
+// the files that cmp compares with are rewritten.
 func TestScripts(t *testing.T) {
 	captures, err := filepath.Abs("../../snapshots/testdata/captures")
 	if err != nil {
@@ -68,7 +70,8 @@ func TestScripts(t *testing.T) {
 		RequireUniqueNames: true,
 		UpdateScripts:      update != nil && update.Value.String() == "true" && os.Getenv("CI") == "",
 		Setup: func(e *testscript.Env) error {
-			e.Vars = slices.Concat(e.Vars, []string{asProgram + "=1", "CAPTURES=" + captures, "INCIDENTS=" + filepath.Join(captures, "../incidents"), "REPOSITORY=" + repository, "PROGRAM=" + program, "LF=\n", "CR=\r"})
+			e.Vars = slices.Concat(e.Vars, []string{runAsProgramEnv + "=1", "CAPTURES=" + captures,
+				"INCIDENTS=" + filepath.Join(captures, "../incidents"), "REPOSITORY=" + repository, "PROGRAM=" + program, "LF=\n", "CR=\r"})
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
@@ -79,7 +82,8 @@ func TestScripts(t *testing.T) {
 				run(ts, 0, arguments)
 			},
 			"pack": func(ts *testscript.TestScript, _ bool, arguments []string) {
-				ts.Check(pack(ts.MkAbs(arguments[0]), ts.MkAbs(arguments[1])+strings.TrimPrefix(arguments[1], strings.TrimSuffix(arguments[1], "/."))))
+				ts.Check(packArchive(ts.MkAbs(arguments[0]),
+					ts.MkAbs(arguments[1])+strings.TrimPrefix(arguments[1], strings.TrimSuffix(arguments[1], "/."))))
 			},
 			"cut": func(ts *testscript.TestScript, _ bool, arguments []string) {
 				file := ts.MkAbs(arguments[0])

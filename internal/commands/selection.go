@@ -13,79 +13,90 @@ import (
 	"restate-lint/rules/spelling"
 )
 
-// matching are the rules that some patterns mean, each once.
-func matching(all []*lint.Rule, patterns []string) (meant []*lint.Rule, err error) {
+// matchRules returns the rules in all that match any of the id patterns, without duplicates. A
+// pattern that matches no rule is an error.
+func matchRules(all []*lint.Rule, patterns []string) (matched []*lint.Rule, err error) {
 	for _, pattern := range patterns {
-		some, err := rules.Matching(all, pattern)
+		matches, err := rules.Matching(all, pattern)
 		if err != nil {
 			return nil, err
 		}
-		meant = append(meant, slices.DeleteFunc(slices.Clone(some), func(rule *lint.Rule) bool { return slices.Contains(meant, rule) })...)
+		matched = append(matched, slices.DeleteFunc(slices.Clone(matches), func(rule *lint.Rule) bool {
+			return slices.Contains(matched, rule)
+		})...)
 	}
-	return meant, nil
+	return matched, nil
 }
 
-// selectedRules are the rules that a command runs: those of its profile and configuration, or those of --rule, without those of --skip.
-func (c *call) selectedRules(profile *analyze.Profile, file *config.File) ([]*lint.Rule, error) {
-	selected, err := matching(rules.All(), c.StringSlice("rule"))
+// selectedRules returns the rules to run: those matching --rule, or else those enabled by profile
+// and file, minus those matching --skip. profile may be nil. An empty selection is a usage error.
+func (c *invocation) selectedRules(profile *analyze.Profile, file *config.File) ([]*lint.Rule, error) {
+	selected, err := matchRules(rules.All(), c.StringSlice("rule"))
 	if err != nil {
-		return nil, usagef("--rule: %v", err)
+		return nil, usageErrorf("--rule: %v", err)
 	} else if selected == nil {
-		selected = file.Chosen(profile)
+		selected = file.EnabledRules(profile)
 	}
-	skipped, err := matching(rules.All(), c.StringSlice("skip"))
+	skipped, err := matchRules(rules.All(), c.StringSlice("skip"))
 	if err != nil {
-		return nil, usagef("--skip: %v", err)
+		return nil, usageErrorf("--skip: %v", err)
 	}
 	selected = slices.DeleteFunc(selected, func(rule *lint.Rule) bool { return slices.Contains(skipped, rule) })
 	if len(selected) == 0 {
-		return nil, usagef("the flags, profile and configuration leave no rule to run")
+		return nil, usageErrorf("the flags, profile and configuration leave no rule to run")
 	}
 	return selected, nil
 }
 
 func profileFlag(usage string) cli.Flag {
-	return &cli.StringFlag{Name: "profile", Usage: usage + strings.Join(new(config.File).ProfileNames(), ", ") + ", or a `NAME` from the configuration"}
+	return &cli.StringFlag{
+		Name:  "profile",
+		Usage: usage + strings.Join(new(config.File).ProfileNames(), ", ") + ", or a `NAME` from the configuration",
+	}
 }
 
-// profile is the one that a command was asked for, or that of the configuration; nil for none, and without a profileFlag.
-func (c *call) profile(file *config.File) (*analyze.Profile, error) {
+// selectedProfile returns the profile named by --profile, or else the default profile of file. It
+// returns nil if there is neither, or if the command has no --profile flag.
+func (c *invocation) selectedProfile(file *config.File) (*analyze.Profile, error) {
 	if !c.IsSet("profile") {
 		if findFlag(c.Command, "profile") == nil {
 			return nil, nil
 		}
-		return file.FindProfile(file.Profile.Is), nil
+		return file.FindProfile(file.Profile.Value), nil
 	}
 	name := c.String("profile")
 	profile := file.FindProfile(name)
 	if profile == nil {
 		names := file.ProfileNames()
-		return nil, usagef("--profile: %q is not a profile%s; there are %s", name, spelling.DidYouMean(name, names), strings.Join(names, ", "))
+		return nil, usageErrorf("--profile: %q is not a profile%s; there are %s", name,
+			spelling.DidYouMean(name, names), strings.Join(names, ", "))
 	}
 	return profile, nil
 }
 
-// reportFlags say which findings a report shows, and which ones fail. More flags follow them.
-func reportFlags(fails string, more ...cli.Flag) []cli.Flag {
+// reportFlags returns the flags that select which findings are shown and which fail the run,
+// followed by more. failOnUsage begins the usage text of --fail-on.
+func reportFlags(failOnUsage string, more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
-		choiceFlag("fail-on", fails+" on findings of this severity and above", "error", "warning", "note", "never"),
-		choiceFlag("show", "print findings of this severity and above", "warning", "note", "error"),
-		toggle("all", "print every finding in full, including notes"),
-		toggle("show-suppressed", "print suppressed findings too; they never count"),
-		colourFlag(),
+		newEnumFlag("fail-on", failOnUsage+" on findings of this severity and above", "error", "warning", "note", "never"),
+		newEnumFlag("show", "print findings of this severity and above", "warning", "note", "error"),
+		boolFlag("all", "print every finding in full, including notes"),
+		boolFlag("show-suppressed", "print suppressed findings too; they never count"),
+		colorFlag(),
 	}, more...)
 }
 
-// chosen are the thresholds of a run: those of the flags that were given, then of the profile, then the flags' defaults.
-type chosen struct {
+// thresholds determine which findings are shown and which fail the run. Explicit flags override the
+// profile, which overrides the flag defaults.
+type thresholds struct {
 	failOn, show    lint.Severity
 	requireComplete bool
 }
 
-func (c *call) thresholds(profile *analyze.Profile) chosen {
-	t := chosen{severityOf(c.String("fail-on")), severityOf(c.String("show")), c.Bool("require-complete")}
+func (c *invocation) effectiveThresholds(profile *analyze.Profile) thresholds {
+	t := thresholds{parseThreshold(c.String("fail-on")), parseThreshold(c.String("show")), c.Bool("require-complete")}
 	if profile != nil && !c.IsSet("fail-on") {
-		t.failOn = severityOf(profile.FailOn)
+		t.failOn = parseThreshold(profile.FailOn)
 	}
 	if profile != nil && !c.IsSet("require-complete") {
 		t.requireComplete = profile.RequireComplete
@@ -93,17 +104,18 @@ func (c *call) thresholds(profile *analyze.Profile) chosen {
 	if c.Bool("all") && !c.IsSet("show") {
 		t.show = lint.Note
 	} else if profile != nil && !c.IsSet("show") {
-		t.show = severityOf(profile.Show)
+		t.show = parseThreshold(profile.Show)
 	}
 	return t
 }
 
-const never = lint.Error + 1
+// severityNever is a threshold that no finding reaches.
+const severityNever = lint.Error + 1
 
-func severityOf(word string) lint.Severity {
+func parseThreshold(word string) lint.Severity {
 	severity, err := lint.ParseSeverity(word)
 	if err != nil {
-		return never
+		return severityNever
 	}
 	return severity
 }

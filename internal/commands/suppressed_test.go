@@ -19,9 +19,9 @@ import (
 	"restate-lint/rules"
 )
 
-// Whatever is suppressed, the reports of machines have the same findings, those that match are marked in all of them, and
-// the exit code is what the others ask for.
-func TestWhatIsSuppressedStaysAndDoesNotCount(t *testing.T) {
+// Suppressions must not remove findings from JSON reports. Matching findings are marked in JSON and
+// SARIF, and only the other findings determine the exit code.
+func TestCheck_SuppressedFindingsAreReportedButDoNotFail(t *testing.T) {
 	captures, err := filepath.Abs("../../snapshots/testdata/captures")
 	if err != nil {
 		t.Fatal(err)
@@ -31,14 +31,15 @@ func TestWhatIsSuppressedStaysAndDoesNotCount(t *testing.T) {
 	check := func(flags ...string) (report *analyze.Report, suppressed []string, code int) {
 		t.Helper()
 		saved := filepath.Join(dir, "report")
-		arguments := slices.Concat([]string{"check", "--format", "json=" + saved + ".json", "--format", "sarif=" + saved + ".sarif", "--show-suppressed"}, flags, inputs)
-		var complaints bytes.Buffer
+		arguments := slices.Concat([]string{"check", "--format", "json=" + saved + ".json", "--format",
+			"sarif=" + saved + ".sarif", "--show-suppressed"}, flags, inputs)
+		var stderr bytes.Buffer
 		code = commands.Run(arguments, commands.Environment{
-			Stdin: strings.NewReader(""), Stdout: &bytes.Buffer{}, Stderr: &complaints, Getenv: func(string) string { return "" },
+			Stdin: strings.NewReader(""), Stdout: &bytes.Buffer{}, Stderr: &stderr, Getenv: func(string) string { return "" },
 		})
 		file, err := os.Open(saved + ".json")
 		if err != nil {
-			t.Fatal(err, complaints.String())
+			t.Fatal(err, stderr.String())
 		}
 		defer func() { _ = file.Close() }()
 		if report, err = analyze.ReadReport(file, rules.All()); err != nil {
@@ -55,7 +56,8 @@ func TestWhatIsSuppressedStaysAndDoesNotCount(t *testing.T) {
 		{"*-node", "log/[13]/segment/?/**", "**"},
 	} {
 		config := filepath.Join(dir, "config.yaml")
-		text := fmt.Sprintf("version: 1\nsuppressions:\n- {rule: %q, entity: %q, snapshot: %q, reason: known}\n", test.rule, test.entity, test.snapshot)
+		text := fmt.Sprintf("version: 1\nsuppressions:\n- {rule: %q, entity: %q, snapshot: %q, reason: known}\n",
+			test.rule, test.entity, test.snapshot)
 		if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -69,10 +71,12 @@ func TestWhatIsSuppressedStaysAndDoesNotCount(t *testing.T) {
 			var expected []string
 			for i, result := range report.Captures {
 				if len(result.Findings) != len(plain.Captures[i].Findings) {
-					t.Fatalf("%v: %s has %d findings, %d without suppressions", test, result.Name, len(result.Findings), len(plain.Captures[i].Findings))
+					t.Fatalf("%v: %s has %d findings, %d without suppressions", test, result.Name,
+						len(result.Findings), len(plain.Captures[i].Findings))
 				}
 				for k, f := range result.Findings {
-					matches := doublestar.MatchUnvalidated(test.snapshot, string(result.Name)) && doublestar.MatchUnvalidated(test.rule, f.Rule) &&
+					matches := doublestar.MatchUnvalidated(test.snapshot, string(result.Name)) &&
+						doublestar.MatchUnvalidated(test.rule, f.Rule) &&
 						doublestar.MatchUnvalidated(test.entity, f.Subject.Entity())
 					switch {
 					case (f.Suppressed != nil) != matches:
@@ -82,7 +86,8 @@ func TestWhatIsSuppressedStaysAndDoesNotCount(t *testing.T) {
 					case f.Severity >= least:
 						want = 1
 					}
-					if f.Suppressed = nil; f.Fingerprint != plain.Captures[i].Findings[k].Fingerprint || f.Message != plain.Captures[i].Findings[k].Message {
+					if f.Suppressed = nil; f.Fingerprint != plain.Captures[i].Findings[k].Fingerprint ||
+						f.Message != plain.Captures[i].Findings[k].Message {
 						t.Errorf("%v: %s is another finding", test, f.Fingerprint)
 					}
 				}
@@ -98,7 +103,8 @@ func TestWhatIsSuppressedStaysAndDoesNotCount(t *testing.T) {
 	}
 }
 
-// suppressedInSARIF are the captures and fingerprints of the results that a SARIF file marks as suppressed, sorted.
+// suppressedInSARIF returns "capture fingerprint" for each suppressed result in a SARIF file,
+// sorted.
 func suppressedInSARIF(t *testing.T, name string) []string {
 	t.Helper()
 	var sarif struct {

@@ -18,41 +18,41 @@ import (
 	"github.com/creack/pty"
 )
 
-// A terminal runs the program, with its input and all of its output on a pseudo terminal.
-type terminal struct {
-	t       *testing.T
-	control *os.File
-	program *exec.Cmd
-	dir     string
+// A terminalSession runs the program with all standard streams attached to a pseudo-terminal.
+type terminalSession struct {
+	t         *testing.T
+	ptyMaster *os.File
+	process   *exec.Cmd
+	dir       string
 
-	mutex   sync.Mutex
-	arrived sync.Cond
-	shown   bytes.Buffer
-	ended   bool
-	read    int // how much of what was shown has been waited for
+	mutex         sync.Mutex
+	outputArrived sync.Cond
+	output        bytes.Buffer
+	outputClosed  bool
+	consumedBytes int // prefix of output that waitFor has already matched
 }
 
-func runOnTerminal(t *testing.T, dir string, environment []string, arguments ...string) *terminal {
+func runOnTerminal(t *testing.T, dir string, environment []string, arguments ...string) *terminalSession {
 	t.Helper()
 	program, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	term := &terminal{t: t, dir: dir, program: exec.Command(program, arguments...)}
-	term.arrived.L = &term.mutex
-	term.program.Dir = dir
-	term.program.Env = append([]string{asProgram + "=1", "TERM=xterm", "PATH=" + os.Getenv("PATH")}, environment...)
-	if term.control, err = pty.StartWithSize(term.program, &pty.Winsize{Rows: 24, Cols: 80}); err != nil {
+	term := &terminalSession{t: t, dir: dir, process: exec.Command(program, arguments...)}
+	term.outputArrived.L = &term.mutex
+	term.process.Dir = dir
+	term.process.Env = append([]string{runAsProgramEnv + "=1", "TERM=xterm", "PATH=" + os.Getenv("PATH")}, environment...)
+	if term.ptyMaster, err = pty.StartWithSize(term.process, &pty.Winsize{Rows: 24, Cols: 80}); err != nil {
 		t.Skipf("no pseudo terminal here: %v", err)
 	}
 	go func() {
 		block := make([]byte, 4096)
 		for {
-			n, err := term.control.Read(block)
+			n, err := term.ptyMaster.Read(block)
 			term.mutex.Lock()
-			term.shown.Write(block[:n])
-			term.ended = err != nil
-			term.arrived.Broadcast()
+			term.output.Write(block[:n])
+			term.outputClosed = err != nil
+			term.outputArrived.Broadcast()
 			term.mutex.Unlock()
 			if err != nil {
 				return
@@ -60,64 +60,65 @@ func runOnTerminal(t *testing.T, dir string, environment []string, arguments ...
 		}
 	}()
 	t.Cleanup(func() {
-		_ = term.program.Process.Kill()
-		_ = term.control.Close()
+		_ = term.process.Process.Kill()
+		_ = term.ptyMaster.Close()
 	})
-	// No test depends on how long anything takes: this only ends one that hangs.
-	watchdog := time.AfterFunc(time.Minute, func() { _ = term.program.Process.Kill() })
+	// The watchdog only kills a hung program; no test depends on timing.
+	watchdog := time.AfterFunc(time.Minute, func() { _ = term.process.Process.Kill() })
 	t.Cleanup(func() { watchdog.Stop() })
 	return term
 }
 
-// waitFor waits until the program shows a text behind what was waited for before.
-func (term *terminal) waitFor(text string) {
+// waitFor blocks until text appears in the output after the previous match.
+func (term *terminalSession) waitFor(text string) {
 	term.t.Helper()
 	term.mutex.Lock()
 	defer term.mutex.Unlock()
 	for {
-		if i := strings.Index(term.shown.String()[term.read:], text); i >= 0 {
-			term.read += i + len(text)
+		if i := strings.Index(term.output.String()[term.consumedBytes:], text); i >= 0 {
+			term.consumedBytes += i + len(text)
 			return
 		}
-		if term.ended {
-			term.t.Fatalf("%q is not shown after this:\n%s\nbut:\n%s", text, term.shown.String()[:term.read], term.shown.String()[term.read:])
+		if term.outputClosed {
+			term.t.Fatalf("%q is not shown after this:\n%s\nbut:\n%s", text, term.output.String()[:term.consumedBytes],
+				term.output.String()[term.consumedBytes:])
 		}
-		term.arrived.Wait()
+		term.outputArrived.Wait()
 	}
 }
 
-func (term *terminal) enter(keys string) {
+func (term *terminalSession) sendKeys(keys string) {
 	term.t.Helper()
-	if _, err := term.control.WriteString(keys); err != nil {
+	if _, err := term.ptyMaster.WriteString(keys); err != nil {
 		term.t.Fatal(err)
 	}
 }
 
-// end waits for the end of the program, and returns its exit code, or the signal that ended it.
-func (term *terminal) end() (code int, signal syscall.Signal) {
+// waitForExit waits for the program and returns its exit code, or -1 and the signal that killed it.
+func (term *terminalSession) waitForExit() (code int, signal syscall.Signal) {
 	term.t.Helper()
-	err := term.program.Wait()
+	err := term.process.Wait()
 	if failed := (*exec.ExitError)(nil); err != nil && !errors.As(err, &failed) {
 		term.t.Fatal(err)
 	}
-	status := term.program.ProcessState.Sys().(syscall.WaitStatus)
+	status := term.process.ProcessState.Sys().(syscall.WaitStatus)
 	if status.Signaled() {
 		return -1, status.Signal()
 	}
 	return status.ExitStatus(), 0
 }
 
-// all is everything that was shown.
-func (term *terminal) all() string {
+// fullOutput waits until the terminal is closed and returns all output.
+func (term *terminalSession) fullOutput() string {
 	term.mutex.Lock()
 	defer term.mutex.Unlock()
-	for !term.ended {
-		term.arrived.Wait()
+	for !term.outputClosed {
+		term.outputArrived.Wait()
 	}
-	return term.shown.String()
+	return term.output.String()
 }
 
-func (term *terminal) golden(name string) string {
+func (term *terminalSession) readGolden(name string) string {
 	term.t.Helper()
 	text, err := os.ReadFile(filepath.Join(term.dir, "goldens", name+".golden.json"))
 	if err != nil {
@@ -126,25 +127,26 @@ func (term *terminal) golden(name string) string {
 	return string(text)
 }
 
-const beforeRemoval = `{"version": 5, "cluster_name": "c", "name_lookup": {"n1": 1, "n2": 2}, "nodes": [
+const nodesBeforeRemoval = `{"version": 5, "cluster_name": "c", "name_lookup": {"n1": 1, "n2": 2}, "nodes": [
   [1, {"Node": {"name": "n1", "address": "http://n1:5122/", "current_generation": [1, 1], "roles": ["worker", "log-server"], "log_server_config": {"storage_state": "read-write"}}}],
   [2, {"Node": {"name": "n2", "address": "http://n2:5122/", "current_generation": [2, 1], "roles": ["worker", "log-server"], "log_server_config": {"storage_state": "read-write"}}}]
 ]}`
 
-const afterRemoval = `{"version": 6, "cluster_name": "c", "name_lookup": {"n1": 1}, "nodes": [
+const nodesAfterRemoval = `{"version": 6, "cluster_name": "c", "name_lookup": {"n1": 1}, "nodes": [
   [1, {"Node": {"name": "n1", "address": "http://n1:5122/", "current_generation": [1, 1], "roles": ["worker", "log-server"], "log_server_config": {"storage_state": "read-write"}}}],
   [2, "Tombstone"]
 ]}`
 
-const twoSegments = `{"version": 7, "config": {"default_provider": {"replicated": {"replication_property": "{node: 1}", "target_nodeset_size": 0}}}, "logs": [
+const logWithTwoSegments = `{"version": 7, "config": {"default_provider": {"replicated": {"replication_property": "{node: 1}", "target_nodeset_size": 0}}}, "logs": [
   [0, {"chain": [
     [1, {"index": 0, "kind": "replicated", "params": "{\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[1,2]}"}],
     [50, {"index": 1, "kind": "replicated", "params": "{\"loglet_id\":1,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[1]}"}]
   ]}]
 ]}`
 
-// differing is a directory with two captures, a and b, that have five differences each from their goldens.
-func differing(t *testing.T) string {
+// setUpDifferingGoldens returns a directory with two captures, a and b, that each have five changes
+// from their goldens.
+func setUpDifferingGoldens(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	write := func(name, text string) {
@@ -156,22 +158,22 @@ func differing(t *testing.T) string {
 		}
 	}
 	for _, name := range []string{"a", "b"} {
-		write("dumps/"+name+"/nodes_config.json", beforeRemoval)
-		write("dumps/"+name+"/bifrost_config.json", twoSegments)
+		write("dumps/"+name+"/nodes_config.json", nodesBeforeRemoval)
+		write("dumps/"+name+"/bifrost_config.json", logWithTwoSegments)
 	}
 	accept := runOnTerminal(t, dir, nil, "golden", "accept", "dumps/...")
-	if code, _ := accept.end(); code != 0 {
-		t.Fatal(accept.all())
+	if code, _ := accept.waitForExit(); code != 0 {
+		t.Fatal(accept.fullOutput())
 	}
 	for _, name := range []string{"a", "b"} {
-		write("dumps/"+name+"/nodes_config.json", afterRemoval)
+		write("dumps/"+name+"/nodes_config.json", nodesAfterRemoval)
 	}
 	return dir
 }
 
-const question = "[q]uit  [?]: "
+const promptSuffix = "[q]uit  [?]: "
 
-func TestAReportFitsTheTerminal(t *testing.T) {
+func TestTerminal_ReportFitsWidth(t *testing.T) {
 	captures, err := filepath.Abs("../../snapshots/testdata/captures")
 	if err != nil {
 		t.Fatal(err)
@@ -182,10 +184,10 @@ func TestAReportFitsTheTerminal(t *testing.T) {
 		"describe zone-aware-1.7.12/0-healthy", "removable zone-aware-1.7.12/0-healthy", "whatif --survey zone-aware-1.7.12/0-healthy",
 	} {
 		program := runOnTerminal(t, captures, []string{"NO_COLOR=1"}, strings.Fields(command)...)
-		if code, _ := program.end(); code != 0 {
+		if code, _ := program.waitForExit(); code != 0 {
 			t.Errorf("%s: exit code %d", command, code)
 		}
-		for line := range strings.Lines(program.all()) {
+		for line := range strings.Lines(program.fullOutput()) {
 			if line = strings.TrimRight(line, "\r\n"); utf8.RuneCountInString(line) > 80 {
 				t.Errorf("%s: %q", command, line)
 			}
@@ -193,121 +195,125 @@ func TestAReportFitsTheTerminal(t *testing.T) {
 	}
 }
 
-func TestFilesHaveNoColoursOfTheTerminal(t *testing.T) {
+func TestTerminal_OutputFilesHaveNoColor(t *testing.T) {
 	capture, err := filepath.Abs("../../snapshots/testdata/outage.tar.gz")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, command := range []string{"check", "whatif"} {
 		run := runOnTerminal(t, t.TempDir(), nil, command, capture, "--format=text", "--format=text=copy.txt")
-		run.end()
+		run.waitForExit()
 		copied, err := os.ReadFile(filepath.Join(run.dir, "copy.txt"))
-		if !strings.Contains(run.all(), "\x1b[") || !strings.Contains(string(copied), "OUTAGE") || strings.Contains(string(copied), "\x1b") {
-			t.Errorf("%s: the terminal has %q, the file %q, %v", command, run.all(), copied, err)
+		if !strings.Contains(run.fullOutput(), "\x1b[") || !strings.Contains(string(copied), "OUTAGE") ||
+			strings.Contains(string(copied), "\x1b") {
+			t.Errorf("%s: the terminal has %q, the file %q, %v", command, run.fullOutput(), copied, err)
 		}
 	}
 }
 
-func TestDifferencesInAFileHaveNoColoursOfTheTerminal(t *testing.T) {
-	run := runOnTerminal(t, differing(t), nil, "golden", "check", "dumps/...", "--format=text", "--format=text=copy.txt")
-	run.end()
+func TestGoldenCheck_OutputFilesHaveNoColor(t *testing.T) {
+	run := runOnTerminal(t, setUpDifferingGoldens(t), nil, "golden", "check", "dumps/...", "--format=text", "--format=text=copy.txt")
+	run.waitForExit()
 	copied, err := os.ReadFile(filepath.Join(run.dir, "copy.txt"))
-	if !strings.Contains(run.all(), "\x1b[") || !strings.Contains(string(copied), "New problems") || strings.Contains(string(copied), "\x1b") {
-		t.Errorf("the terminal has %q, the file %q, %v", run.all(), copied, err)
+	if !strings.Contains(run.fullOutput(), "\x1b[") || !strings.Contains(string(copied), "New problems") ||
+		strings.Contains(string(copied), "\x1b") {
+		t.Errorf("the terminal has %q, the file %q, %v", run.fullOutput(), copied, err)
 	}
 }
 
-func TestAReviewOnATerminal(t *testing.T) {
-	term := runOnTerminal(t, differing(t), []string{"TERM=dumb"}, "golden", "review", "dumps/...")
+func TestGoldenReview_OnTerminal(t *testing.T) {
+	term := runOnTerminal(t, setUpDifferingGoldens(t), []string{"TERM=dumb"}, "golden", "review", "dumps/...")
 	term.waitFor("== a ==")
 	term.waitFor("1 of 5: the cluster")
-	term.waitFor(question)
-	term.enter("a\n")
+	term.waitFor(promptSuffix)
+	term.sendKeys("a\n")
 	term.waitFor("2 of 5: new")
-	term.waitFor(question)
-	term.enter("e\n")
+	term.waitFor(promptSuffix)
+	term.sendKeys("e\n")
 	term.waitFor("What it checks")
-	term.waitFor(question)
-	if err := pty.Setsize(term.control, &pty.Winsize{Rows: 2, Cols: 10}); err != nil { // which tells the program, too
+	term.waitFor(promptSuffix)
+	// resizing sends SIGWINCH to the program
+	if err := pty.Setsize(term.ptyMaster, &pty.Winsize{Rows: 2, Cols: 10}); err != nil {
 		t.Fatal(err)
 	}
-	term.enter("a\n")
+	term.sendKeys("a\n")
 	term.waitFor("3 of 5: new")
-	term.waitFor(question)
-	term.enter("ar\n")
+	term.waitFor(promptSuffix)
+	term.sendKeys("ar\n")
 	term.waitFor("4 of 5: gone")
-	term.waitFor(question)
-	term.enter("b\n")
+	term.waitFor(promptSuffix)
+	term.sendKeys("b\n")
 	term.waitFor("3 of 5: new")
-	term.waitFor(question)
-	term.enter("s\ns\ns\n") // before it is asked
+	term.waitFor(promptSuffix)
+	term.sendKeys("s\ns\ns\n") // type ahead of the prompts
 	term.waitFor("5 of 5: gone")
 	term.waitFor("a: 2 accepted, 3 left")
 	term.waitFor("== b ==")
-	term.waitFor(question)
-	term.enter("A\n")
-	term.waitFor("2 of 5: new") // an error
-	term.waitFor(question)
-	term.enter("a\n")
+	term.waitFor(promptSuffix)
+	term.sendKeys("A\n")
+	term.waitFor("2 of 5: new") // "A" does not accept a new error
+	term.waitFor(promptSuffix)
+	term.sendKeys("a\n")
 	term.waitFor("b: 5 accepted, 0 left")
-	if code, signal := term.end(); code != 1 {
+	if code, signal := term.waitForExit(); code != 1 {
 		t.Errorf("exit code %d, signal %v", code, signal)
 	}
-	if golden := term.golden("a"); !strings.Contains(golden, "removed-too-early@") || strings.Contains(golden, "nodeset-removed-node@") {
+	if golden := term.readGolden("a"); !strings.Contains(golden, "removed-too-early@") ||
+		strings.Contains(golden, "nodeset-removed-node@") {
 		t.Errorf("accepted is\n%s", golden)
 	}
-	if strings.Contains(term.all(), "\x1b") {
-		t.Errorf("a dumb terminal got escapes: %q", term.all())
+	if strings.Contains(term.fullOutput(), "\x1b") {
+		t.Errorf("a dumb terminal got escapes: %q", term.fullOutput())
 	}
-	if strings.Contains(term.all(), question+"a\r\na\r\n") {
+	if strings.Contains(term.fullOutput(), promptSuffix+"a\r\na\r\n") {
 		t.Error("the answer is shown twice")
 	}
 }
 
-// The end of the input, Ctrl-D at the beginning of a line, is to quit: what was decided is written.
-func TestTheEndOfTheInputEndsAReview(t *testing.T) {
-	term := runOnTerminal(t, differing(t), nil, "golden", "review", "dumps/...")
-	term.waitFor(question)
-	term.enter("a\n")
+// End of input (Ctrl-D) quits the review and saves the changes accepted so far.
+func TestGoldenReview_QuitsOnEOF(t *testing.T) {
+	term := runOnTerminal(t, setUpDifferingGoldens(t), nil, "golden", "review", "dumps/...")
+	term.waitFor(promptSuffix)
+	term.sendKeys("a\n")
 	term.waitFor("2 of 5")
-	term.waitFor(question)
-	term.enter("a\n")
+	term.waitFor(promptSuffix)
+	term.sendKeys("a\n")
 	term.waitFor("3 of 5")
-	term.waitFor(question)
-	term.enter("\x04")
+	term.waitFor(promptSuffix)
+	term.sendKeys("\x04")
 	term.waitFor("a: 2 accepted, 3 left")
 	term.waitFor("b: 0 accepted, 5 left")
-	if code, signal := term.end(); code != 1 {
+	if code, signal := term.waitForExit(); code != 1 {
 		t.Errorf("exit code %d, signal %v", code, signal)
 	}
-	if !strings.Contains(term.golden("a"), "removed-too-early@") || strings.Contains(term.golden("b"), "removed-too-early@") {
-		t.Errorf("accepted is\n%s\n%s", term.golden("a"), term.golden("b"))
+	if !strings.Contains(term.readGolden("a"), "removed-too-early@") || strings.Contains(term.readGolden("b"), "removed-too-early@") {
+		t.Errorf("accepted is\n%s\n%s", term.readGolden("a"), term.readGolden("b"))
 	}
-	if !strings.Contains(term.all(), "\x1b[") {
+	if !strings.Contains(term.fullOutput(), "\x1b[") {
 		t.Error("there are no colours on a terminal")
 	}
 }
 
-// Interrupted, the capture at hand stays as it is, and those before are written.
-func TestAnInterruptLeavesTheCaptureAtHand(t *testing.T) {
-	dir := differing(t)
+// Ctrl-C leaves the golden under review unchanged; goldens that were already reviewed stay written.
+func TestGoldenReview_InterruptKeepsCurrentGolden(t *testing.T) {
+	dir := setUpDifferingGoldens(t)
 	term := runOnTerminal(t, dir, nil, "golden", "review", "dumps/...")
 	for range 5 {
-		term.waitFor(question)
-		term.enter("a\n")
+		term.waitFor(promptSuffix)
+		term.sendKeys("a\n")
 	}
 	term.waitFor("== b ==")
-	before := term.golden("b")
-	term.waitFor(question)
-	term.enter("a\n")
+	before := term.readGolden("b")
+	term.waitFor(promptSuffix)
+	term.sendKeys("a\n")
 	term.waitFor("2 of 5")
-	term.waitFor(question)
-	term.enter("\x03")
-	if code, signal := term.end(); signal != syscall.SIGINT {
+	term.waitFor(promptSuffix)
+	term.sendKeys("\x03")
+	if code, signal := term.waitForExit(); signal != syscall.SIGINT {
 		t.Errorf("exit code %d, signal %v", code, signal)
 	}
-	if term.golden("b") != before || !strings.Contains(term.golden("a"), "removed-too-early@") {
-		t.Errorf("accepted is\n%s\n%s", term.golden("a"), term.golden("b"))
+	if term.readGolden("b") != before || !strings.Contains(term.readGolden("a"), "removed-too-early@") {
+		t.Errorf("accepted is\n%s\n%s", term.readGolden("a"), term.readGolden("b"))
 	}
 	left, err := os.ReadDir(filepath.Join(dir, "goldens"))
 	if err != nil || len(left) != 2 {

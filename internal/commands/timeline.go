@@ -16,97 +16,102 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-func timelineCommand() command {
-	return command{name: "timeline", arguments: "PATH...", run: tell, flags: answerFlags(
+func timelineCommand() commandSpec {
+	return commandSpec{name: "timeline", argsUsage: "PATH...", run: runTimeline, flags: answerFlags(
 		&cli.StringFlag{Name: "since", Usage: "leave out what ended before `TIME`"},
 		&cli.StringFlag{Name: "until", Usage: "leave out what began after `TIME`"},
 		&cli.StringSliceFlag{Name: "partition", Usage: "show only partition `N`"},
 		&cli.StringSliceFlag{Name: "node", Usage: "show only the events of `NODE`: N3 or a name"},
-		toggle("all", "print every event"),
+		boolFlag("all", "print every event"),
 	)}
 }
 
-func tell(c *call) error {
+func runTimeline(c *invocation) error {
 	paths := c.Args().Slice()
 	if len(paths) == 0 {
-		return usagef("timeline needs a PATH: logs, or directories and archives with logs")
-	} else if timesStdin(paths) > 1 {
+		return usageErrorf("timeline needs a PATH: logs, or directories and archives with logs")
+	} else if countStdinArguments(paths) > 1 {
 		return errStdinTwice
 	}
 	logs, captures, err := load.ReadAll(c.Stdin, paths...)
-	for _, problem := range problemsIn(err) {
+	for _, problem := range splitErrors(err) {
 		c.printError("%v", problem)
-		c.noteIf(!errors.Is(problem, load.ErrSkipped), unreadable)
+		c.raiseExitCodeIf(!errors.Is(problem, load.ErrSkipped), exitUnreadable)
 	}
 	timelines := timeline.Each(logs, captures...)
 	if len(timelines) == 0 {
-		if c.code == clean {
+		if c.exitCode == exitOK {
 			return errors.New("found no log of a Restate server, and no metadata that shows changes")
 		}
 		return nil
 	}
-	selection, err := selectionOf(c.Context, timelines)
+	selection, err := parseTimelineSelection(c.Context, timelines)
 	if err != nil {
 		return err
 	}
 	for _, t := range timelines {
 		t.Select(selection)
 	}
-	c.inputs = inputsAt(paths)
-	return c.answer(format.Timelines(Version, timelines))
+	c.inputs = timelineInputs(paths)
+	return c.writeAnswer(format.Timelines(Version, timelines))
 }
 
-// inputsAt are the files and directories that paths name or lead into. Nothing is written there.
-func inputsAt(paths []string) (inputs []load.Capture) {
+// timelineInputs returns the files, archives and directories that paths refer to as captures, so
+// that openOutputs refuses to write into them.
+func timelineInputs(paths []string) (inputs []load.Capture) {
 	for _, path := range paths {
-		at := path
-		for !exists(at) && at != filepath.Dir(at) {
-			at = filepath.Dir(at)
+		existing := path
+		for !pathExists(existing) && existing != filepath.Dir(existing) {
+			existing = filepath.Dir(existing)
 		}
-		if info, err := os.Stat(at); at != path && (err != nil || info.IsDir()) { // no archive: it is standard input, or nothing
-			at = ""
+		// not a path inside an archive: standard input, or a missing file
+		if info, err := os.Stat(existing); existing != path && (err != nil || info.IsDir()) {
+			existing = ""
 		}
-		inputs = append(inputs, load.Capture{Name: path, Path: at})
+		inputs = append(inputs, load.Capture{Name: path, Path: existing})
 	}
 	return inputs
 }
 
-// selectionOf is what the flags leave of timelines.
-func selectionOf(c *cli.Context, timelines []*timeline.Timeline) (s timeline.Selection, err error) {
+// parseTimelineSelection converts --since, --until, --partition and --node to a selection. Relative
+// times count back from the end of the latest timeline.
+func parseTimelineSelection(c *cli.Context, timelines []*timeline.Timeline) (s timeline.Selection, err error) {
 	end := timeline.Time(0)
 	for _, t := range timelines {
 		end = max(end, t.To)
 	}
 	for name, at := range map[string]*timeline.Time{"since": &s.Since, "until": &s.Until} {
 		if c.IsSet(name) {
-			*at = timeIn(c.String(name), end)
+			*at = parseTimeFlag(c.String(name), end)
 			if *at == 0 {
-				return s, usagef("--%s: %q is not a time: use 07:22, 2026-12-22T07:22:21Z or 2h", name, c.String(name))
+				return s, usageErrorf("--%s: %q is not a time: use 07:22, 2026-12-22T07:22:21Z or 2h", name, c.String(name))
 			}
 		}
 	}
 	for _, given := range c.StringSlice("partition") {
 		id, err := strconv.ParseUint(given, 10, 32)
 		if err != nil {
-			return s, usagef("--partition: %q is not the number of a partition", given)
+			return s, usageErrorf("--partition: %q is not the number of a partition", given)
 		}
 		s.Partitions = append(s.Partitions, cluster.PartitionID(id))
 	}
 	s.Nodes = c.StringSlice("node")
 	for _, given := range s.Nodes {
 		if !slices.ContainsFunc(timelines, func(t *timeline.Timeline) bool { return len(t.Called(given)) > 0 }) {
-			return s, usagef("--node: the logs do not mention %q", given)
+			return s, usageErrorf("--node: the logs do not mention %q", given)
 		}
 	}
 	return s, nil
 }
 
-// timeIn reads a time: of the day, with a date, or as a duration before the end. It is 0 if the text is none of them.
-func timeIn(text string, end timeline.Time) timeline.Time {
+// parseTimeFlag parses a date with optional time, a time of day in UTC (its last occurrence up to
+// end), or a duration before end. It returns 0 if text is none of these.
+func parseTimeFlag(text string, end timeline.Time) timeline.Time {
 	if before, err := time.ParseDuration(text); err == nil {
 		return end - timeline.Time(before.Abs())
 	}
-	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04Z07:00", "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateTime, "2006-01-02 15:04", time.DateOnly} {
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04Z07:00", "2006-01-02T15:04:05", "2006-01-02T15:04",
+		time.DateTime, "2006-01-02 15:04", time.DateOnly} {
 		if at, err := time.Parse(layout, text); err == nil {
 			return timeline.Time(at.UnixNano())
 		}
@@ -114,8 +119,9 @@ func timeIn(text string, end timeline.Time) timeline.Time {
 	for _, layout := range []string{time.TimeOnly, "15:04"} {
 		if at, err := time.Parse(layout, text); err == nil {
 			day := end.UTC().Truncate(24 * time.Hour)
-			at := timeline.Time(day.Add(time.Duration(at.Hour())*time.Hour + time.Duration(at.Minute())*time.Minute + time.Duration(at.Second())*time.Second).UnixNano())
-			if at > end { // the day before
+			at := timeline.Time(day.Add(time.Duration(at.Hour())*time.Hour + time.Duration(at.Minute())*time.Minute +
+				time.Duration(at.Second())*time.Second).UnixNano())
+			if at > end { // use the previous day
 				at -= timeline.Time(24 * time.Hour)
 			}
 			return at

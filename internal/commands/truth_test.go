@@ -11,13 +11,14 @@ import (
 	"golang.org/x/tools/txtar"
 )
 
-// Captures of half-broken clusters begin with what was true. These lines of them are about the whole report; package condition holds the others.
-func TestReportsOfBrokenClustersSayWhatWasTrue(t *testing.T) {
+// Each gray failure capture starts with assertions about the cluster's true state. This test checks
+// the assertions about the report and the exit code; package health checks the rest.
+func TestCheck_MatchesGrayFailureGroundTruth(t *testing.T) {
 	samples, err := filepath.Glob("../../analyze/health/testdata/gray/*.txtar")
 	if err != nil {
 		t.Fatal(err)
 	}
-	statement, held := regexp.MustCompile(`(?m)^(report says|report never|rule|no rule|exit): (.*)$`), 0
+	statement, checked := regexp.MustCompile(`(?m)^(report says|report never|rule|no rule|exit): (.*)$`), 0
 	for _, sample := range samples {
 		archive, err := txtar.ParseFile(sample)
 		if err != nil {
@@ -35,20 +36,26 @@ func TestReportsOfBrokenClustersSayWhatWasTrue(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		code, report, _ := run(t, nil, "check", capture)
-		_, all, _ := run(t, nil, "check", "--all", capture)
+		code, report, _ := runCLI(t, nil, "check", capture)
+		_, all, _ := runCLI(t, nil, "check", "--all", capture)
 		for _, found := range statements {
 			want := found[2]
-			says := regexp.MustCompile("(?i)" + want).MatchString(strings.Join(strings.Fields(report), " "))
+			inReport := regexp.MustCompile("(?i)" + want).MatchString(strings.Join(strings.Fields(report), " "))
 			finds := strings.Contains(all, "["+want+"]")
-			holds := map[string]bool{"report says": says, "report never": !says, "rule": finds, "no rule": !finds, "exit": fmt.Sprint(code) == want}
+			holds := map[string]bool{
+				"report says":  inReport,
+				"report never": !inReport,
+				"rule":         finds,
+				"no rule":      !finds,
+				"exit":         fmt.Sprint(code) == want,
+			}
 			if !holds[found[1]] {
 				t.Errorf("%s: %s\n%s", filepath.Base(sample), found[0], report)
 			}
-			held++
+			checked++
 		}
 	}
-	if held < 15 {
-		t.Errorf("there are only %d statements", held)
+	if checked < 15 {
+		t.Errorf("there are only %d statements", checked)
 	}
 }

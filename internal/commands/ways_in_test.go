@@ -18,8 +18,9 @@ import (
 	"restate-lint/internal/commands"
 )
 
-// readStrictly reads one of the project's YAML files. A key that is unknown, or stands twice, is an error.
-func readStrictly(t *testing.T, name string, into any) {
+// readStrictYAML decodes a YAML file, named relative to the repository root. Unknown and duplicate
+// keys fail the test.
+func readStrictYAML(t *testing.T, name string, into any) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("../..", name))
 	if err != nil {
@@ -30,14 +31,14 @@ func readStrictly(t *testing.T, name string, into any) {
 	}
 }
 
-// Every hook does its work at the root of a repository, with the arguments that it has by itself.
-func TestHooksOfPreCommit(t *testing.T) {
+// Each pre-commit hook must work in the root of a repository with its default arguments.
+func TestPreCommitHooks_RunAtRepositoryRoot(t *testing.T) {
 	var hooks []struct {
 		ID, Name, Description, Language, Entry, Files string
 		Args                                          []string
 		PassFilenames                                 *bool `yaml:"pass_filenames"`
 	}
-	readStrictly(t, ".pre-commit-hooks.yaml", &hooks)
+	readStrictYAML(t, ".pre-commit-hooks.yaml", &hooks)
 	captures, err := filepath.Abs("../../snapshots/testdata/captures")
 	if err != nil {
 		t.Fatal(err)
@@ -60,15 +61,17 @@ func TestHooksOfPreCommit(t *testing.T) {
 	}
 	for _, hook := range hooks {
 		if hook.ID == "restate-lint-config" {
-			continue // see TestHookForConfigurations
+			continue // see TestPreCommitHooks_CheckServerConfigs
 		}
 		words := strings.Fields(hook.Entry)
-		if hook.ID == "" || hook.Name == "" || hook.Description == "" || hook.Language != "golang" || words[0] != commands.Name || hook.PassFilenames == nil || *hook.PassFilenames {
+		if hook.ID == "" || hook.Name == "" || hook.Description == "" || hook.Language != "golang" ||
+			words[0] != commands.Name || hook.PassFilenames == nil || *hook.PassFilenames {
 			t.Errorf("the hook %+v is incomplete, or is given the files one by one", hook)
 		}
 		files := regexp.MustCompile(hook.Files)
 		for name, want := range map[string]bool{
-			"captures/a/metadata/nodes_config.json": true, "captures/a.tar.zst": true, ".restate-lint.yaml": true, "x/.restate-lint.yaml": true,
+			"captures/a/metadata/nodes_config.json": true, "captures/a.tar.zst": true, ".restate-lint.yaml": true,
+			"x/.restate-lint.yaml":  true,
 			"goldens/a.golden.json": true, "goldens/redactions.yaml": true, "main.go": false, "values.yaml": false, "ajson": false,
 		} {
 			if files.MatchString(name) != want {
@@ -95,8 +98,9 @@ func TestHooksOfPreCommit(t *testing.T) {
 	}
 }
 
-// One hook is given the files that changed. It must not refuse a compose file that has nothing to do with Restate.
-func TestHookForConfigurations(t *testing.T) {
+// The restate-lint-config hook receives the changed files as arguments. It must accept compose
+// files that are unrelated to Restate.
+func TestPreCommitHooks_CheckServerConfigs(t *testing.T) {
 	var hooks []struct{ ID, Name, Description, Language, Entry, Files string }
 	text, err := os.ReadFile("../../.pre-commit-hooks.yaml")
 	if err == nil {
@@ -111,10 +115,11 @@ func TestHookForConfigurations(t *testing.T) {
 		text string
 		code int
 	}{
-		"restate.toml":           {"cluster-name = \"orders\"\n", 0},
-		"restate-eu.toml":        {"advertised-address = \"http://<IP>:5122\"\n", 1},
-		"docker-compose.yml":     {"services:\n  restate:\n    image: restatedev/restate\n    environment: {RESTATE_AUTO_PROVISION: 'no'}\n", 1},
-		"compose.yaml":           {"services:\n  restate:\n    image: restatedev/restate:1.8.1\n    environment: {RESTATE_BIFROST_PROVIDER: local}\n", 1}, // a warning
+		"restate.toml":       {"cluster-name = \"orders\"\n", 0},
+		"restate-eu.toml":    {"advertised-address = \"http://<IP>:5122\"\n", 1},
+		"docker-compose.yml": {"services:\n  restate:\n    image: restatedev/restate\n    environment: {RESTATE_AUTO_PROVISION: 'no'}\n", 1},
+		// fails on a warning
+		"compose.yaml":           {"services:\n  restate:\n    image: restatedev/restate:1.8.1\n    environment: {RESTATE_BIFROST_PROVIDER: local}\n", 1},
 		"compose.override.yaml":  {"services:\n  app:\n    image: example/orders\n", 0},
 		"docker-compose.dev.yml": {"version: '3'\nvolumes: {}\n", 0},
 	} {
@@ -129,14 +134,15 @@ func TestHookForConfigurations(t *testing.T) {
 			t.Errorf("%s of %s exits with %d: %s", hook.ID, name, code, out.String())
 		}
 	}
-	if regexp.MustCompile(hook.Files).MatchString("pyproject.toml") || hook.Name == "" || hook.Description == "" || hook.Language != "golang" {
+	if regexp.MustCompile(hook.Files).MatchString("pyproject.toml") || hook.Name == "" || hook.Description == "" ||
+		hook.Language != "golang" {
 		t.Errorf("%+v", hook)
 	}
 }
 
-// What somebody writes into an input must not be executed: no script has an expression in it, and all that a script reads of
-// its environment is given to it.
-func TestActionGivesInputsToItsScriptsByTheEnvironment(t *testing.T) {
+// To prevent script injection, the GitHub action must pass its inputs through environment
+// variables, never as expressions in a script. Every variable that a script reads must be set.
+func TestGitHubAction_PassesInputsThroughEnvironment(t *testing.T) {
 	var action struct {
 		Name, Description string
 		Inputs            map[string]struct {
@@ -153,7 +159,7 @@ func TestActionGivesInputsToItsScriptsByTheEnvironment(t *testing.T) {
 		}
 	}
 	const dir = ".github/actions/check"
-	readStrictly(t, dir+"/action.yml", &action)
+	readStrictYAML(t, dir+"/action.yml", &action)
 	given := regexp.MustCompile(`^\$\{\{ (inputs\.[a-z-]+|github\.[a-z_]+) \}\}$`)
 	script := regexp.MustCompile(`^bash "\$ACTION/([a-z]+\.sh)"$`)
 	variable := regexp.MustCompile(`\$\{?#?([A-Z][A-Z_]*)`)
@@ -188,13 +194,15 @@ func TestActionGivesInputsToItsScriptsByTheEnvironment(t *testing.T) {
 			t.Errorf("the input %s is not described, or nothing uses it", name)
 		}
 	}
-	if action.Runs.Using != "composite" || len(action.Runs.Steps) != 2 || len(action.Inputs) != 5 || len(action.Outputs) != 2 || action.Name == "" || action.Description == "" {
+	if action.Runs.Using != "composite" || len(action.Runs.Steps) != 2 || len(action.Inputs) != 5 ||
+		len(action.Outputs) != 2 || action.Name == "" || action.Description == "" {
 		t.Errorf("%+v", action)
 	}
 }
 
-// A release has a program for every system that the action asks for, under the name that it asks for.
-func TestReleaseHasWhatTheActionDownloads(t *testing.T) {
+// A release must contain an archive for every platform that the GitHub action supports, under the
+// file name that the action downloads.
+func TestRelease_ProvidesArchivesThatActionDownloads(t *testing.T) {
 	type info struct{ Mtime string }
 	var release struct {
 		Version     int
@@ -228,9 +236,10 @@ func TestReleaseHasWhatTheActionDownloads(t *testing.T) {
 			Dockerfile   string
 		} `yaml:"dockers_v2"`
 	}
-	readStrictly(t, ".goreleaser.yaml", &release)
+	readStrictYAML(t, ".goreleaser.yaml", &release)
 	build, archive := release.Builds[0], release.Archives[0]
-	if !slices.Contains(build.Env, "CGO_ENABLED=0") || !slices.Contains(build.Flags, "-trimpath") || build.ModTimestamp == "" || archive.BuildsInfo.Mtime == "" {
+	if !slices.Contains(build.Env, "CGO_ENABLED=0") || !slices.Contains(build.Flags, "-trimpath") ||
+		build.ModTimestamp == "" || archive.BuildsInfo.Mtime == "" {
 		t.Errorf("not the same bytes every time: %+v", build)
 	}
 	name := template.Must(template.New("").Option("missingkey=error").Parse(archive.NameTemplate))
@@ -244,14 +253,19 @@ func TestReleaseHasWhatTheActionDownloads(t *testing.T) {
 		}
 		for _, processor := range build.Goarch {
 			var text strings.Builder
-			err := name.Execute(&text, map[string]string{"ProjectName": release.ProjectName, "Version": commands.Version, "Os": system, "Arch": processor})
+			err := name.Execute(&text, map[string]string{
+				"ProjectName": release.ProjectName,
+				"Version":     commands.Version,
+				"Os":          system,
+				"Arch":        processor,
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
 			names = append(names, text.String()+"."+format)
 		}
 	}
-	// The script is asked what it would download.
+	// Derive the download names from the install script.
 	script, err := os.ReadFile("../../.github/actions/check/install.sh")
 	if err != nil {
 		t.Fatal(err)
@@ -261,7 +275,8 @@ func TestReleaseHasWhatTheActionDownloads(t *testing.T) {
 	var asked []string
 	for _, system := range systems {
 		for _, processor := range processors {
-			asked = append(asked, strings.NewReplacer("${version}", commands.Version, "${os}", system[1], "${arch}", processor[1], "$ending", system[2]).
+			asked = append(asked, strings.NewReplacer("${version}", commands.Version, "${os}", system[1], "${arch}",
+				processor[1], "$ending", system[2]).
 				Replace(regexp.MustCompile(`(?m)^archive=(.*)$`).FindStringSubmatch(string(script))[1]))
 		}
 	}
@@ -275,12 +290,14 @@ func TestReleaseHasWhatTheActionDownloads(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, loop := range []string{"for os in " + strings.Join(build.Goos, " ") + ";", "for architecture in " + strings.Join(build.Goarch, " ") + ";"} {
+	for _, loop := range []string{"for os in " + strings.Join(build.Goos, " ") + ";",
+		"for architecture in " + strings.Join(build.Goarch, " ") + ";"} {
 		if !strings.Contains(string(nightly), loop) {
 			t.Errorf(".ci/nightly does not build %q", loop)
 		}
 	}
-	// The linker says nothing if there is no such variable: .ci/nightly looks whether the program knows its commit.
+	// The linker silently ignores -X for an unknown variable, so .ci/nightly also checks that the
+	// built program reports its commit.
 	const commit = "-X restate-lint/internal/commands.commit="
 	for _, file := range []string{".goreleaser.yaml", ".ci/nightly", ".github/actions/check/install.sh"} {
 		if text, err := os.ReadFile(filepath.Join("../..", file)); err != nil || !bytes.Contains(text, []byte(commit)) {
@@ -289,9 +306,9 @@ func TestReleaseHasWhatTheActionDownloads(t *testing.T) {
 	}
 }
 
-// The steps of the example run as on GitHub: the action builds the program, and runs it. What it prints are annotations, and the summary has a page
-// if something is wrong.
-func TestExampleWorkflowRunsTheAction(t *testing.T) {
+// The example workflow's steps run as on GitHub: the action builds and runs the program, prints
+// annotations, and writes a job summary if there are findings.
+func TestGitHubAction_RunsExampleWorkflow(t *testing.T) {
 	if _, err := exec.LookPath("bash"); err != nil || runtime.GOOS == "windows" {
 		t.Skip("the action is written for bash")
 	}
@@ -316,7 +333,8 @@ func TestExampleWorkflowRunsTheAction(t *testing.T) {
 			continue
 		}
 		used++
-		if code, log, summary := runAction(t, step.With); code != "0" || strings.Contains(log, "::error") || strings.Contains(summary, "error") {
+		if code, log, summary := runAction(t, step.With); code != "0" || strings.Contains(log, "::error") ||
+			strings.Contains(summary, "error") {
 			t.Errorf("%v exits with %s: %s\n%s", step.With, code, log, summary)
 		}
 	}
@@ -324,7 +342,8 @@ func TestExampleWorkflowRunsTheAction(t *testing.T) {
 		t.Errorf("it uses the action %d times", used)
 	}
 	code, log, summary := runAction(t, map[string]string{"snapshots": "snapshots/testdata/captures/removed-node-1.7.12/4-tombstone"})
-	if code != "1" || !strings.Contains(log, "::error file=snapshots/testdata/captures/removed-node-1.7.12/4-tombstone/metadata/nodes_config.json,line=138,") {
+	if code != "1" || !strings.Contains(log,
+		"::error file=snapshots/testdata/captures/removed-node-1.7.12/4-tombstone/metadata/nodes_config.json,line=138,") {
 		t.Errorf("exit code %s: %s", code, log)
 	}
 	if !strings.HasPrefix(summary, "# restate-lint: 1 error, ") || !strings.Contains(summary, "N4 was removed too early") {
@@ -332,7 +351,8 @@ func TestExampleWorkflowRunsTheAction(t *testing.T) {
 	}
 }
 
-// runAction runs the steps of the action in a workspace, as a runner of GitHub does. It returns the output exit-code, the log, and the summary.
+// runAction runs the steps of the GitHub action in a temporary workspace, as a runner would. It
+// returns the exit-code output, the log, and the job summary.
 func runAction(t *testing.T, with map[string]string) (code, log, summary string) {
 	t.Helper()
 	var action struct {
@@ -355,7 +375,8 @@ func runAction(t *testing.T, with map[string]string) (code, log, summary string)
 	if err != nil {
 		t.Fatal(err)
 	}
-	known := []string{"${{ github.action_path }}", filepath.Join(repository, ".github/actions/check"), "${{ github.action_repository }}", "", "${{ github.action_ref }}", ""}
+	known := []string{"${{ github.action_path }}", filepath.Join(repository, ".github/actions/check"),
+		"${{ github.action_repository }}", "", "${{ github.action_ref }}", ""}
 	for name, input := range action.Inputs {
 		known = append(known, "${{ inputs."+name+" }}", cmp.Or(with[name], input.Default))
 	}
@@ -367,25 +388,26 @@ func runAction(t *testing.T, with map[string]string) (code, log, summary string)
 	}
 	output, page := filepath.Join(runner, "output"), filepath.Join(runner, "summary")
 	for _, step := range action.Runs.Steps {
-		command := exec.Command("bash", "-c", step.Run) //nolint:gosec // the project's own
+		command := exec.Command("bash", "-c", step.Run) //nolint:gosec // the command comes from this repository
 		command.Dir = workspace
-		command.Env = append(os.Environ(), "RUNNER_TEMP="+runner, "GITHUB_WORKSPACE="+workspace, "GITHUB_OUTPUT="+output, "GITHUB_STEP_SUMMARY="+page)
+		command.Env = append(os.Environ(), "RUNNER_TEMP="+runner, "GITHUB_WORKSPACE="+workspace,
+			"GITHUB_OUTPUT="+output, "GITHUB_STEP_SUMMARY="+page)
 		for name, value := range step.Env {
 			command.Env = append(command.Env, name+"="+strings.NewReplacer(known...).Replace(value))
 		}
-		said, err := command.CombinedOutput()
-		if log += string(said); err != nil {
+		stepOutput, err := command.CombinedOutput()
+		if log += string(stepOutput); err != nil {
 			break
 		}
 	}
-	outputs, _ := os.ReadFile(output) // a step that fails may write neither
+	outputs, _ := os.ReadFile(output) // a failed step may write neither file
 	written, _ := os.ReadFile(page)
 	code, _, _ = strings.Cut(strings.TrimPrefix(string(outputs), "exit-code="), "\n")
 	return code, log, string(written)
 }
 
-// The READMEs name inputs and hooks that there are.
-func TestReadmeUsesTheActionAndTheHooks(t *testing.T) {
+// The READMEs must refer only to action inputs, action outputs and pre-commit hooks that exist.
+func TestReadme_NamesExistingActionInputsAndHooks(t *testing.T) {
 	var action struct{ Inputs, Outputs map[string]any }
 	metadata, err := os.ReadFile("../../.github/actions/check/action.yml")
 	if err != nil {
@@ -399,7 +421,7 @@ func TestReadmeUsesTheActionAndTheHooks(t *testing.T) {
 		t.Fatal(err)
 	}
 	actions, named := 0, 0
-	for _, block := range readmeBlocks(t) {
+	for _, block := range readmeCodeBlocks(t) {
 		if block.language != "yaml" || !strings.HasPrefix(block.lines[0], "- ") {
 			continue
 		}
@@ -409,7 +431,7 @@ func TestReadmeUsesTheActionAndTheHooks(t *testing.T) {
 			Hooks    []struct{ ID string }
 		}
 		if err := yaml.Unmarshal([]byte(strings.Join(block.lines, "\n")), &items); err != nil {
-			t.Fatalf("%s: %v", block.at, err)
+			t.Fatalf("%s: %v", block.pos, err)
 		}
 		for _, item := range items {
 			if strings.HasPrefix(item.Uses, "OWNER/restate-lint/.github/actions/check@v"+commands.Version) {

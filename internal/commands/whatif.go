@@ -10,54 +10,63 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-func whatIfCommand() command {
+func whatIfCommand() commandSpec {
 	var replication cluster.Replication
 	flags := answerFlags(
-		&cli.StringSliceFlag{Name: "without", Usage: "these `NODES` fail: N3, a name, zone:eu.a, region:eu, @FILE with one on a line, or a list with commas"},
-		toggle("survey", "try every node, zone and region, and every set of two or three nodes"),
-		parsed("replication", "try `PROPERTY` as the default replication: 3 or '{node: 3, zone: 2}'", &replication, cluster.ParseReplication),
-		toggle("require-complete", "exit with 3 if a part of the answer is undecided"),
+		&cli.StringSliceFlag{
+			Name:  "without",
+			Usage: "these `NODES` fail: N3, a name, zone:eu.a, region:eu, @FILE with one on a line, or a list with commas",
+		},
+		boolFlag("survey", "try every node, zone and region, and every set of two or three nodes"),
+		parsedFlag("replication", "try `PROPERTY` as the default replication: 3 or '{node: 3, zone: 2}'", &replication,
+			cluster.ParseReplication),
+		boolFlag("require-complete", "exit with 3 if a part of the answer is undecided"),
 		allFlag(),
 	)
-	return command{name: "whatif", arguments: "CAPTURE", flags: flags, run: func(c *call) error { return whatIf(c, replication) }}
+	return commandSpec{
+		name:      "whatif",
+		argsUsage: "CAPTURE",
+		flags:     flags,
+		run:       func(c *invocation) error { return runWhatIf(c, replication) },
+	}
 }
 
-func whatIf(c *call, replication cluster.Replication) error {
-	words, err := nodeWords("--without", c.StringSlice("without"))
+func runWhatIf(c *invocation, replication cluster.Replication) error {
+	selectors, err := parseNodeSelectors("--without", c.StringSlice("without"))
 	switch {
 	case err != nil:
 		return err
 	case c.Bool("survey") && c.IsSet("replication"):
-		return usagef("--survey and --replication are two questions: ask one at a time")
-	case c.NArg() == 2 && !exists(c.Args().First()):
-		return usagef("whatif takes 1 capture; did you mean --without %s?", shown(c.Args().First()))
+		return usageErrorf("--survey and --replication are two questions: ask one at a time")
+	case c.NArg() == 2 && !pathExists(c.Args().First()):
+		return usageErrorf("whatif takes 1 capture; did you mean --without %s?", displayName(c.Args().First()))
 	}
-	s, err := c.readOnly()
+	s, err := c.loadSoleCapture()
 	if err != nil {
 		return err
 	}
 	answer := func(a format.Answer, stops, undecided bool) error {
-		c.noteIf(stops, found)
-		c.noteIf(s.Damaged() || undecided && c.Bool("require-complete"), unreadable)
-		return c.answer(a)
+		c.raiseExitCodeIf(stops, exitFindings)
+		c.raiseExitCodeIf(s.Damaged() || undecided && c.Bool("require-complete"), exitUnreadable)
+		return c.writeAnswer(a)
 	}
 	switch {
 	case c.IsSet("replication"):
-		a, err := whatif.NewReplicationAnswer(Version, s, replication, words)
+		a, err := whatif.NewReplicationAnswer(Version, s, replication, selectors)
 		if err != nil {
-			return noAnswer(s, "--without", err)
+			return analysisError(s, "--without", err)
 		}
 		return answer(format.Replication(a), !a.Possible(), len(a.Undecided) > 0)
-	case c.Bool("survey") || len(words) == 0:
-		a, err := whatif.NewSurvey(Version, s, rules.All(), words)
+	case c.Bool("survey") || len(selectors) == 0:
+		a, err := whatif.NewSurvey(Version, s, rules.All(), selectors)
 		if err != nil {
-			return noAnswer(s, "--without", err)
+			return analysisError(s, "--without", err)
 		}
 		return answer(format.Survey(a), a.Before.Service == health.Outage, whatif.LeavesOpen(a.Before))
 	}
-	a, err := whatif.NewWhatIf(Version, s, rules.All(), words)
+	a, err := whatif.NewWhatIf(Version, s, rules.All(), selectors)
 	if err != nil {
-		return noAnswer(s, "--without", err)
+		return analysisError(s, "--without", err)
 	}
 	return answer(format.WhatIf(a), a.Stops(), whatif.LeavesOpen(a.After))
 }

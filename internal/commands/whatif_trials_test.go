@@ -15,8 +15,9 @@ import (
 	"restate-lint/internal/commands"
 )
 
-// In each trial some nodes of a running cluster were killed, and all partitions were asked afterwards.
-func TestWhatIfAgreesWithRunningClusters(t *testing.T) {
+// Each trial records a real cluster in which some nodes were killed and every partition was then
+// probed. The prediction of whatif must match the observed result.
+func TestWhatIf_MatchesLiveClusterTrials(t *testing.T) {
 	trials, err := filepath.Glob("../../analyze/health/testdata/trials/*.txtar")
 	if err != nil || len(trials) == 0 {
 		t.Fatal("no trials", err)
@@ -49,7 +50,8 @@ func TestWhatIfAgreesWithRunningClusters(t *testing.T) {
 			}
 			after := answer.After
 			stopped, _ := json.Marshal(after.Partitions.Stopped)
-			if want := "[" + strings.Join(fact("stopped"), ",") + "]"; string(stopped) != want || len(after.Partitions.Undecided) != len(fact("either")) {
+			if want := "[" + strings.Join(fact("stopped"), ",") + "]"; string(stopped) != want ||
+				len(after.Partitions.Undecided) != len(fact("either")) {
 				t.Errorf("partitions %s stop, want %s; undecided %v", stopped, want, after.Partitions.Undecided)
 			}
 			if majority := after.Metadata.State != health.Stopped; majority != (fact("metadata")[0] == "true") {

@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// The names that redact takes out are secret, also in a file that was there before.
-func TestOnlyTheUserReadsTheNames(t *testing.T) {
+// The --names file of redact holds the original names, so only its owner may read it, even if the
+// file already existed.
+func TestRedact_NamesFileIsPrivate(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("files have no such permissions here")
 	}
@@ -19,28 +20,30 @@ func TestOnlyTheUserReadsTheNames(t *testing.T) {
 	if err := errors.Join(os.WriteFile(names, nil, 0o600), os.Chmod(names, 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	_, _, complaints := run(t, nil, "redact", "--names", names, "../../snapshots/testdata/captures/healthy-3node-1.7.12")
+	_, _, stderr := runCLI(t, nil, "redact", "--names", names, "../../snapshots/testdata/captures/healthy-3node-1.7.12")
 	if info, err := os.Stat(names); err != nil || info.Size() == 0 || info.Mode().Perm() != 0o600 {
-		t.Errorf("%v, %v: %s", info, err, complaints)
+		t.Errorf("%v, %v: %s", info, err, stderr)
 	}
 }
 
-// Every flag that names a file to write to takes a link, too, and what it leads to: a file, or a device such as /dev/null. None of them is replaced.
-// Where the program chooses the name, nothing is written to where a link leads.
-func TestOnlyRegularFilesAreReplaced(t *testing.T) {
+// An output path that the user names may be a symlink to a file or a device; the program writes
+// through it and never replaces it. If the program chooses the file name, it must not write through
+// a symlink.
+func TestRun_ReplacesOnlyRegularFiles(t *testing.T) {
 	capture, err := filepath.Abs("../../snapshots/testdata/captures/healthy-3node-1.7.12")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, line := range []string{
 		"redact --output=file.json", "redact --output=other --names=file.json", "minimize --output=file.json",
-		"check --format=json=file.json", "check --output=file.json", "golden check --output=file.json", "golden check --format=json --output=file.json",
+		"check --format=json=file.json", "check --output=file.json", "golden check --output=file.json",
+		"golden check --format=json --output=file.json",
 		"golden accept --dir=.", "golden check --pending=.", "export --overwrite --to=.",
 	} {
 		t.Run(line, func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			files, named := []string{"file.json"}, strings.Contains(line, "file.json")
-			if !named { // the program chooses
+			if !named { // the program chooses the file name
 				files = []string{"healthy-3node-1.7.12.golden.json", "healthy-3node-1.7.12.golden.new", "nodes_config.json"}
 			}
 			for _, target := range []string{"target", "nothing yet", os.DevNull} {
@@ -53,15 +56,15 @@ func TestOnlyRegularFilesAreReplaced(t *testing.T) {
 				if err := os.WriteFile("target", nil, 0o600); err != nil {
 					t.Fatal(err)
 				}
-				code, _, complaints := run(t, nil, append(strings.Fields(line), capture)...)
+				code, _, stderr := runCLI(t, nil, append(strings.Fields(line), capture)...)
 				if code == 2 {
-					t.Fatal(complaints)
+					t.Fatal(stderr)
 				}
 				if info, err := os.Lstat(files[0]); err != nil || info.Mode().Type() != fs.ModeSymlink {
 					t.Errorf("the link to %s was replaced: %v", target, err)
 				}
 				if text, err := os.ReadFile("target"); err != nil || (len(text) > 0) != (named && target == "target") {
-					t.Errorf("with a link to %s, the target has %d bytes: %v, %s", target, len(text), err, complaints)
+					t.Errorf("with a link to %s, the target has %d bytes: %v, %s", target, len(text), err, stderr)
 				}
 			}
 		})
