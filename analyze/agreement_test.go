@@ -10,6 +10,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/testcapture"
@@ -27,7 +28,7 @@ func TestCommandsAgreeWithTheCondition(t *testing.T) {
 	for _, path := range paths {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".txtar"), func(t *testing.T) {
 			s := testcapture.ReadFile(t, path)
-			now := health.Assess(s)
+			now := remediation.Diagnose(s)
 			nodesAgree(t, s, now)
 			logsAgree(t, s, now)
 			mapAgrees(t, s, now)
@@ -37,14 +38,14 @@ func TestCommandsAgreeWithTheCondition(t *testing.T) {
 }
 
 // nodesAgree fails if a node may be removed, and something stops without it.
-func nodesAgree(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
+func nodesAgree(t *testing.T, s *snapshots.Snapshot, now *remediation.Diagnosis) {
 	t.Helper()
 	answer, err := whatif.NewRemovable("", s, nil)
 	if err != nil {
 		return // it needs the nodes as stored
 	}
 	for _, node := range answer.Nodes {
-		without := health.Assess(s, node.Node)
+		without := remediation.Diagnose(s, node.Node)
 		stops := len(without.Logs.Stopped) > len(now.Logs.Stopped) || len(without.Partitions.Stopped) > len(now.Partitions.Stopped) || without.Metadata.State == health.Stopped
 		if node.Verdict == whatif.Safe && stops {
 			t.Errorf("%s may be removed, and without it: %s", node.Node, without.Headline)
@@ -55,9 +56,9 @@ func nodesAgree(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
 var calledDead = regexp.MustCompile(`((?:N\d+(?:, | and )?)+) (?:is|are) dead`)
 
 // stepsAgree fails if a finding or a removal calls a node dead that may run, starts or ends one, or restarts nodes while the network may be cut.
-func stepsAgree(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
+func stepsAgree(t *testing.T, s *snapshots.Snapshot, now *remediation.Diagnosis) {
 	t.Helper()
-	var plans [][]health.Step
+	var plans [][]remediation.Step
 	for _, f := range analyze.Check(s, rules.All(), analyze.Options{}).Findings {
 		plans = append(plans, f.Steps)
 		if f.Rule == "metadata-quorum" && len(now.Unresponsive) == 0 && len(now.Impaired) > 0 && strings.Contains(f.Steps[0].Do.String(), "restart") {
@@ -69,13 +70,13 @@ func stepsAgree(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
 			}
 		}
 	}
-	looks := func(step health.Step) bool {
-		return step.Need == health.AskThem || step.Need == health.MendNetwork
+	looks := func(step remediation.Step) bool {
+		return step.Action == remediation.ProbeNodes || step.Action == remediation.RestoreNetwork
 	}
 	if answer, err := whatif.NewRemovable("", s, nil); err == nil {
 		for _, node := range answer.Nodes {
 			plans = append(plans, node.Steps)
-			if node.Verdict != whatif.Safe && slices.ContainsFunc(node.Steps, func(step health.Step) bool { return step.Need == health.Remove }) {
+			if node.Verdict != whatif.Safe && slices.ContainsFunc(node.Steps, func(step remediation.Step) bool { return step.Action == remediation.RemoveNodes }) {
 				t.Errorf("%v is %s, and is to be removed", node.Node, node.Verdict)
 			}
 			if node.Class == cluster.Active && slices.ContainsFunc(now.Steps, looks) && !looks(node.Steps[0]) {
@@ -84,8 +85,8 @@ func stepsAgree(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
 		}
 	}
 	for _, step := range slices.Concat(append(plans, now.Steps)...) {
-		for _, id := range step.About.Nodes {
-			touches := step.Need == health.Start || step.Need == health.StartOne || step.Need == health.EndHanging
+		for _, id := range step.Args.Nodes {
+			touches := step.Action == remediation.StartNodes || step.Action == remediation.StartAnyNode || step.Action == remediation.KillHungProcess
 			if touches && now.Evidence().Node(id).Runs != sim.No {
 				t.Errorf("%v may run, and somebody is told: %s", id, step.Do)
 			}
@@ -94,7 +95,7 @@ func stepsAgree(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
 }
 
 // logsAgree fails if the open segment of a log takes records and the log does not, or the other way round.
-func logsAgree(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
+func logsAgree(t *testing.T, s *snapshots.Snapshot, now *remediation.Diagnosis) {
 	t.Helper()
 	for log := range s.Logs.All() {
 		tail := log.Tail()
@@ -120,7 +121,7 @@ func logsAgree(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
 }
 
 // mapAgrees fails if the map of the cluster has other states, or if something stops without a node that the condition can spare.
-func mapAgrees(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
+func mapAgrees(t *testing.T, s *snapshots.Snapshot, now *remediation.Diagnosis) {
 	t.Helper()
 	result := &analyze.Result{Snapshot: s, Condition: now}
 	result.FillLayout()
@@ -151,7 +152,7 @@ func TestWhatIfPromisesNoMoreThanCheck(t *testing.T) {
 func TestOneCutLinkIsToldAsOne(t *testing.T) {
 	r := analyze.Check(testcapture.ReadFile(t, "health/testdata/network/one-link-cut-only-admin.txtar"), rules.All(), analyze.Options{})
 	cause := r.Problems()[0].Causes[0]
-	said := strings.Join(append(health.Lines(slices.Concat(r.Condition.Steps, cause.Steps), ""), cause.Title), "\n")
+	said := strings.Join(append(remediation.FormatSteps(slices.Concat(r.Condition.Steps, cause.Steps), ""), cause.Title), "\n")
 	if strings.Contains(said, "other nodes") || strings.Count(said, "between N1 and N2") != 2 || !strings.Contains(said, "send requests to N3") {
 		t.Error(said)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
@@ -45,7 +46,7 @@ func TestForecastsAreWhatTheConditionSays(t *testing.T) {
 					}
 					slices.Sort(stops)
 					stops = slices.Compact(stops)
-					after := health.Assess(snapshot, a.Nodes[0], b.Nodes[0])
+					after := remediation.Diagnose(snapshot, a.Nodes[0], b.Nodes[0])
 					want := after.Partitions.Stopped
 					if majority != (after.Metadata.State != health.Stopped) {
 						t.Errorf("without %v and %v: majority %v, and the condition says %+v", a.Nodes, b.Nodes, majority, after.Metadata)

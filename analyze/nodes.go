@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/wording"
@@ -140,8 +140,8 @@ func domainsOf(nodes *snapshots.NodesConfiguration, scope cluster.Scope) map[str
 }
 
 // LivingNodes are the registered nodes that are not silent.
-func LivingNodes(s *snapshots.Snapshot, now *health.Status) NodeList {
-	return IdsOf(s.EffectiveMetadata().Nodes.Registered(func(node *snapshots.Node) bool { return !now.IsSilent(node.ID) }))
+func LivingNodes(s *snapshots.Snapshot, now *remediation.Diagnosis) NodeList {
+	return IdsOf(s.EffectiveMetadata().Nodes.Registered(func(node *snapshots.Node) bool { return !now.IsUnresponsive(node.ID) }))
 }
 
 // Domains yields the listed nodes of each zone, then of each region: "zone:eu.a".

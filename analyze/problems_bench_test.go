@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 )
 
 // A saved report may have any number of problems. Twenty times as many take about twenty times as long, and not 400 times.
@@ -17,7 +17,7 @@ func BenchmarkManyProblems(b *testing.B) {
 		for i := range problems {
 			cause := fmt.Sprint("setting-ignored@", i)
 			result.Findings = append(result.Findings,
-				lint.Finding{Rule: "setting-ignored", Fingerprint: cause, Subject: lint.Subject{Document: "restate.toml"}, Steps: []lint.Step{{Do: health.Say("Take {} out.", i)}}},
+				lint.Finding{Rule: "setting-ignored", Fingerprint: cause, Subject: lint.Subject{Document: "restate.toml"}, Steps: []lint.Step{{Do: message.New("Take {} out.", i)}}},
 				lint.Finding{Rule: "node-dead", Fingerprint: fmt.Sprint("node-dead@", i), CausedBy: []string{cause}})
 		}
 		fastest := time.Hour

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -79,8 +79,8 @@ type Result struct {
 	Archive     string         `json:"archive,omitempty"`
 	ClusterName text.Untrusted `json:"cluster_name"`
 	// CapturedAt is when the capture began, in UTC and in whole seconds. It is zero when nothing says it.
-	CapturedAt time.Time      `json:"captured_at,omitzero"`
-	Condition  *health.Status `json:"condition"`
+	CapturedAt time.Time              `json:"captured_at,omitzero"`
+	Condition  *remediation.Diagnosis `json:"condition"`
 	// Layout says where everything runs. Only Arrange fills it in.
 	Layout *Layout `json:"layout,omitempty"`
 	// Timeline says what happened. Only Arrange fills it in, if there are server logs.

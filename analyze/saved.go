@@ -195,7 +195,7 @@ func (r *Result) restore() error {
 			return fmt.Errorf("a document of %d bytes", d.Bytes)
 		}
 	}
-	if r.Condition == nil || !r.Condition.Valid() {
+	if r.Condition == nil || !r.Condition.IsValid() {
 		return errors.New("a condition that no cluster can have")
 	}
 	seen := make(map[string]bool)

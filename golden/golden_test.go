@@ -9,8 +9,8 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/golden"
 	"restate-lint/rules"
 	"restate-lint/snapshots/load"
@@ -176,9 +176,9 @@ func TestStore_RoundTripsHostileText(t *testing.T) {
 		Findings: []lint.Finding{{
 			Rule: "r", Severity: lint.Note, Fingerprint: "r@node/" + hostile, Title: hostile,
 			Observed: hostile, Steps: []lint.Step{{
-				Do:      health.Verbatim(hostile),
-				Command: health.Verbatim(hostile),
-				Warning: health.Verbatim(hostile),
+				Do:      message.Verbatim(hostile),
+				Command: message.Verbatim(hostile),
+				Warning: message.Verbatim(hostile),
 			}},
 		}},
 	}

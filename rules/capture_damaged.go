@@ -6,8 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/stores"
@@ -148,7 +149,7 @@ func reportTwoClusters(pass *lint.Pass) {
 			Why:      "What is concluded from both may be wrong.",
 			At:       mixed.Stored,
 			Related:  lint.See(mixed.Said, "what a node said"),
-			Steps:    stepsFor(pass, health.OneCluster, health.Args{}),
+			Steps:    stepsFor(pass, remediation.CaptureSeparately, message.Args{}),
 		})
 	}
 }

@@ -3,9 +3,10 @@ package rules
 import (
 	"fmt"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -50,13 +51,13 @@ func stillNeeded(pass *lint.Pass, node *snapshots.Node, index *noderefs.Index, u
 		At:       node.StorageAt,
 		Related:  places,
 	}
-	needs := health.ToLeave(pass.Condition, index, uses, pass.Condition.IsSilent(node.ID))
-	needs[health.AskAgain] = health.Nodes(node.ID)
+	needs := remediation.RemovalActions(pass.Condition, index, uses, pass.Condition.IsUnresponsive(node.ID))
+	needs[remediation.RecheckRemovable] = message.Nodes(node.ID)
 	if len(uses.Current)+len(uses.Next) > 0 {
 		f.At = node.WorkerAt
 		if table := pass.Snapshot.Partitions; table != nil && replicasUnsatisfiable(pass, table) {
 			f.Why += fmt.Sprintf(" They cannot move: the other workers cannot hold the partition replication %v.", table.Replication)
-			needs = health.ActionSet{health.KeepWorker: health.Nodes(node.ID)}
+			needs = remediation.ActionSet{remediation.ReactivateWorker: message.Nodes(node.ID)}
 		}
 	} else if len(uses.Nodesets.Only(noderefs.Open)) == 0 {
 		f.Severity = lint.Note

@@ -3,8 +3,9 @@ package rules
 import (
 	"fmt"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
@@ -35,15 +36,15 @@ var _ = register(lint.Rule{
 				At:       same[0].AddressAt,
 				Steps:    []lint.Step{{Do: say("See which of them runs."), Command: say("restatectl status")}, restart(pass, say("Set advertised-address of {} to its own address and restart it.", same[1]), same[1])},
 			}
-			down := those(same, func(n *snapshots.Node) bool { return pass.Condition.IsSilent(n.ID) })
-			if now := same[len(same)-1]; len(down) == len(same)-1 && !pass.Condition.IsSilent(now.ID) && down[0].Name != now.Name {
+			down := those(same, func(n *snapshots.Node) bool { return pass.Condition.IsUnresponsive(n.ID) })
+			if now := same[len(same)-1]; len(down) == len(same)-1 && !pass.Condition.IsUnresponsive(now.ID) && down[0].Name != now.Name {
 				f.Title = fmt.Sprintf("The server of %s started as a new node, %s", down[0].String(), now.String())
 				f.Why = "Its node-name has changed. The data of " + down[0].ID.String() + " lies beside the new data directory."
-				f.Steps = stepsFor(pass, health.Rename, health.OldName(down[0], now))
-			} else if runs := same[0]; len(down) == len(same)-1 && !pass.Condition.IsSilent(runs.ID) && down[0].Name != runs.Name {
+				f.Steps = stepsFor(pass, remediation.RestoreNodeName, remediation.RestoreNodeNameArgs(down[0], now))
+			} else if runs := same[0]; len(down) == len(same)-1 && !pass.Condition.IsUnresponsive(runs.ID) && down[0].Name != runs.Name {
 				f.Title = fmt.Sprintf("%s was the server of %s under another name", down[0].String(), runs.String())
 				f.Why = "Nobody starts it again."
-				f.Steps = stepsFor(pass, health.Leftover, health.Nodes(down[0].ID))
+				f.Steps = stepsFor(pass, remediation.RemoveLeftoverNode, message.Nodes(down[0].ID))
 			}
 			for _, other := range shown(same)[1:] {
 				f.AddRelated(other.AddressAt, "%s has it, too", other.String())

@@ -7,8 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -36,7 +37,7 @@ var _ = register(lint.Rule{
 					Expected:     "a node that is in use, or none",
 					Why:          "Restate still picks it for logs and partitions. If it does not run, nobody answers there.",
 					At:           node.At,
-					Steps:        []lint.Step{{Do: say("See whether it runs."), Command: say("restatectl status")}, {Do: say("If it does not, remove it."), Command: health.Remove.Command(health.Nodes(node.ID))}},
+					Steps:        []lint.Step{{Do: say("See whether it runs."), Command: say("restatectl status")}, {Do: say("If it does not, remove it."), Command: remediation.RemoveNodes.Command(message.Nodes(node.ID))}},
 				})
 			case containerName(node.Name):
 				pass.Report(lint.Finding{
@@ -63,7 +64,7 @@ func leftOver(pass *lint.Pass, nodes []*snapshots.Node) map[cluster.NodeID]strin
 	}
 	left := leftBehind(nodes)
 	for _, node := range nodes {
-		if pass.Condition.IsSilent(node.ID) {
+		if pass.Condition.IsUnresponsive(node.ID) {
 			left[node.ID] = "does not run"
 		}
 	}

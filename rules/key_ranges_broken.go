@@ -6,8 +6,8 @@ import (
 	"math"
 	"slices"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 )
@@ -95,7 +95,7 @@ func reportSome(pass *lint.Pass, noun string, flaws []lint.Finding) {
 
 func reportTable(pass *lint.Pass, flaws ...lint.Finding) {
 	for _, f := range flaws {
-		f.Steps = health.Repair(pass.Snapshot, documents.PartitionTable)
+		f.Steps = remediation.RepairDocumentSteps(pass.Snapshot, documents.PartitionTable)
 		pass.Report(f)
 	}
 }

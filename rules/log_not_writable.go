@@ -53,7 +53,7 @@ func notWritable(pass *lint.Pass, log *snapshots.Log, stopped bool) lint.Finding
 	switch {
 	case tail.Kind != snapshots.SealMarker:
 		release := pass.Snapshot.Release()
-		cannot := func(m cluster.Member) bool { return !m.AcceptsWrites(release) || now.IsSilent(m.Node) }
+		cannot := func(m cluster.Member) bool { return !m.AcceptsWrites(release) || now.IsUnresponsive(m.Node) }
 		members := pass.Snapshot.Nodes.Members(tail.Placement.Nodeset)
 		left := slices.DeleteFunc(slices.Clone(members), cannot)
 		ids := cluster.IDs(left)
@@ -67,8 +67,8 @@ func notWritable(pass *lint.Pass, log *snapshots.Log, stopped bool) lint.Finding
 			f.Why = fmt.Sprintf("Each record needs %s. Only %s left.", needed, wording.Say(ids, "is", "are"))
 		}
 		f.Related = relatedMembers(pass, members, cannot)
-		back := those(members, func(m cluster.Member) bool { return m.AcceptsWrites(release) && now.IsSilent(m.Node) })
-		if first := append(now.First(), startAgain(pass, cluster.IDs(back))...); len(first) > 0 {
+		back := those(members, func(m cluster.Member) bool { return m.AcceptsWrites(release) && now.IsUnresponsive(m.Node) })
+		if first := append(now.ConnectivitySteps(), startAgain(pass, cluster.IDs(back))...); len(first) > 0 {
 			f.Steps[0].Do = say("If the log still takes no writes then, give it a new segment.")
 			f.Steps = slices.Concat(first, f.Steps)
 		}
@@ -82,7 +82,7 @@ func notWritable(pass *lint.Pass, log *snapshots.Log, stopped bool) lint.Finding
 		f.Steps = slices.Insert(f.Steps, 0, lint.Step{Do: say("Wait a minute. Go on if it stays closed.")})
 	case now.Metadata.State == health.Stopped:
 		f.Why = "It is closed. It gets no new segment while the metadata store has no majority."
-		f.Steps = append(now.First(), f.Steps...)
+		f.Steps = append(now.ConnectivitySteps(), f.Steps...)
 	default:
 		f.Why = "It is closed. It gets no new segment, because the log servers cannot hold the default replication."
 	}

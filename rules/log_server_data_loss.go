@@ -3,8 +3,9 @@ package rules
 import (
 	"fmt"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -35,24 +36,24 @@ var _ = register(lint.Rule{
 				Why:          "Every log segment that lists it has one copy fewer. Its log server refuses to start.",
 				At:           node.StorageAt,
 			}
-			needs := toReplace(pass.Snapshot, health.NewCopies, named)
+			needs := toReplace(pass.Snapshot, remediation.TrimUnderReplicatedLogs, named)
 			switch node.Storage {
 			case cluster.StorageGone:
 				f.Severity = lint.Warning
 				f.Why = "Every log segment that lists it has one copy fewer."
-				needs[health.AskAgain] = health.Nodes(node.ID)
+				needs[remediation.RecheckRemovable] = message.Nodes(node.ID)
 			case cluster.StorageDataLoss:
 				needs.AddEmptyDisk(pass.Condition, node)
 				if len(named) > 0 {
-					needs[health.OldDisk] = health.Nodes(node.ID)
+					needs[remediation.RestoreOldDisk] = message.Nodes(node.ID)
 				}
 			default:
 				segments := emptied[node.ID]
 				f.Phrase, f.PluralPhrase = "runs, but its older log data is gone", "run, but their older log data is gone"
 				f.Observed = fmt.Sprintf("no record of %s: %s", wording.Count(len(segments), "sealed segment"), wording.And(segments))
 				f.Why = fmt.Sprintf("%s still count on it, and Restate does not notice. If another node stops now, records can be lost.", wording.Count(len(segments), "log segment"))
-				needs = health.ActionSet{}
-				needs.AddTrim(health.NewCopies, pass.Snapshot, ascending(mapped(segments, cluster.LogletID.Log))...)
+				needs = remediation.ActionSet{}
+				needs.AddTrim(remediation.TrimUnderReplicatedLogs, pass.Snapshot, ascending(mapped(segments, cluster.LogletID.Log))...)
 			}
 			f.Steps = needs.Steps(pass.Snapshot)
 			pass.Report(f)

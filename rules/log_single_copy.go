@@ -3,9 +3,10 @@ package rules
 import (
 	"slices"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 )
@@ -48,7 +49,7 @@ var _ = register(lint.Rule{
 				f.At = first.Log.SegmentAt(first.Place)
 			}
 			if logs := open.Logs(); len(logs) > 0 {
-				f.Steps = append(f.Steps, stepsFor(pass, health.WriteElsewhere, health.Logs(logs...))...)
+				f.Steps = append(f.Steps, stepsFor(pass, remediation.MoveLogWrites, message.Logs(logs...))...)
 			}
 			pass.Report(f)
 		}

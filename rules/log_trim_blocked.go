@@ -3,8 +3,9 @@ package rules
 import (
 	"fmt"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
@@ -16,8 +17,8 @@ var _ = register(lint.Rule{
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	Run: func(pass *lint.Pass) {
-		logs := pass.Condition.Untrimmable()
-		down := health.TrimsWaitFor(pass.Snapshot, pass.Condition, logs)
+		logs := pass.Condition.UntrimmableLogs()
+		down := remediation.NodesBlockingTrim(pass.Snapshot, pass.Condition, logs)
 		if len(down) == 0 {
 			return
 		}
@@ -29,7 +30,7 @@ var _ = register(lint.Rule{
 			Expected: "enough log servers to confirm a trim",
 			Why:      "The logs grow. A trim fails without an error.",
 			At:       first.At(),
-			Steps:    append(startAgain(pass, []cluster.NodeID{down[0].ID}), stepsFor(pass, health.ComeBackEmpty, health.Nodes(down[0].ID))...),
+			Steps:    append(startAgain(pass, []cluster.NodeID{down[0].ID}), stepsFor(pass, remediation.RecreateLostNode, message.Nodes(down[0].ID))...),
 		})
 	},
 })

@@ -48,7 +48,7 @@ var _ = register(lint.Rule{
 				At:           setting.At(),
 				Steps:        []lint.Step{restart(pass, say("Add the addresses of {} to metadata-client.addresses of {}, and restart it.", wording.And(others), node), node)},
 			}
-			if pass.Condition.IsSilent(node.ID) && pass.Condition.IsSilent(only.ID) {
+			if pass.Condition.IsUnresponsive(node.ID) && pass.Condition.IsUnresponsive(only.ID) {
 				f.Why = only.ID.String() + " is down. If " + node.ID.String() + " runs, it waits for that."
 			}
 			pass.Report(f)

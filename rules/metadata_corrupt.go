@@ -6,8 +6,8 @@ import (
 	"math"
 	"strings"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -44,7 +44,7 @@ func reportValues(pass *lint.Pass) {
 		case text.InvalidValue:
 			f.Title = what + " is " + oddity.Value + ", not " + oddity.Want
 			f.Why = "No server can read this document. All use the older version in their memory."
-			f.Steps = []lint.Step{{Command: captureAgain(oddity.Document)}, untilRepaired(health.OfRestart, "Do not restart any node")}
+			f.Steps = []lint.Step{{Command: captureAgain(oddity.Document)}, untilRepaired(remediation.RiskRestart, "Do not restart any node")}
 		case text.UnknownValue:
 			f.Severity = lint.Warning
 			f.Title = what + " is " + oddity.Value + ", which is not known"
@@ -71,7 +71,7 @@ func reportNoNode(pass *lint.Pass) {
 		Expected: "node ids from 1 on",
 		Why:      "0 stands for no node: other nodes refuse to talk to it.",
 		At:       nodes.Get(0).At,
-		Steps:    []lint.Step{recapture, untilRepaired(health.OfRestart, "Do not restart any node")},
+		Steps:    []lint.Step{recapture, untilRepaired(remediation.RiskRestart, "Do not restart any node")},
 	}
 	if nodes.Release().IsZero() && (logs == nil || logs.DefaultProvider == nil) {
 		f.Severity = lint.Note
@@ -125,7 +125,7 @@ func repairChain(s *snapshots.Snapshot) []lint.Step {
 	if view := s.Live.View(documents.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
 		return do("Have the log metadata repaired together with Restate's developers. The servers use the damaged version, too.")
 	}
-	return health.Repair(s, documents.BifrostConfig)
+	return remediation.RepairDocumentSteps(s, documents.BifrostConfig)
 }
 
 // consequence is what Restate makes of an unsound segment, as far as that is known.

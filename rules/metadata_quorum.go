@@ -6,6 +6,8 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -42,19 +44,19 @@ var _ = register(lint.Rule{
 		if len(members) > 0 {
 			f.At = members[0].MetadataAt
 		}
-		back := those(members, func(n *snapshots.Node) bool { return pass.Condition.IsSilent(n.ID) })
+		back := those(members, func(n *snapshots.Node) bool { return pass.Condition.IsUnresponsive(n.ID) })
 		switch {
 		case now.Members == 0 && pass.Snapshot.Manifest.MetadataStoreUnresponsive():
 			f.Steps = do("Start the metadata store, or repair the way to it.")
 		case now.Members > 0 && now.Alive == 0:
 			f.Title = "No metadata server is alive"
 		case now.Members > 0:
-			f.Title = fmt.Sprintf("Only %d of %s %s alive, and %d are needed", now.Alive, wording.Count(now.Members, "metadata server"), wording.Agree(now.Alive, "is", "are"), now.Needed)
+			f.Title = fmt.Sprintf("Only %d of %s %s alive, and %d are needed", now.Alive, wording.Count(now.Members, "metadata server"), wording.Agree(now.Alive, "is", "are"), now.Quorum)
 		case len(members) == 0 && len(nodes) > 0 && !pass.Snapshot.Manifest.MetadataStoreUnresponsive():
 			f.Title = "No metadata server is a member of the metadata store"
 			f.At = nodes[0].MetadataAt
 			if server := find(nodes, func(n *snapshots.Node) bool { return n.Has(cluster.RoleMetadataServer) }); server != nil {
-				f.Steps = stepsFor(pass, health.ReplaceMember, health.Nodes(server.ID))
+				f.Steps = stepsFor(pass, remediation.AddMetadataMember, message.Nodes(server.ID))
 			}
 		}
 		if len(back) > 0 {

@@ -5,6 +5,8 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -34,7 +36,7 @@ var _ = register(lint.Rule{
 			switch said := live.Node(node.ID); {
 			case said == nil || said.Generation != 0 && said.Generation < node.Generation.Generation:
 				pass.MarkMissing(documents.LiveNodes)
-			case said.State == snapshots.Dead && pass.Condition.IsSilent(node.ID) && !leaving(node) && !pass.Condition.IsWeak(node.ID):
+			case said.State == snapshots.Dead && pass.Condition.IsUnresponsive(node.ID) && !leaving(node) && !pass.Condition.IsImpaired(node.ID):
 				dead = append(dead, node)
 			case said.State != snapshots.Dead && said.State != snapshots.Alive && said.State != snapshots.FailingOver:
 				pass.MarkMissing(documents.LiveNodes)
@@ -45,7 +47,7 @@ var _ = register(lint.Rule{
 			severity = lint.Error
 		}
 		for _, node := range dead {
-			says, together := pass.Condition.Down(node.ID)
+			says, together := pass.Condition.DownPhrases(node.ID)
 			f := lint.Finding{
 				Subject:      subjectNode(node),
 				Severity:     severity,
@@ -65,12 +67,12 @@ var _ = register(lint.Rule{
 				f.Why = "Its log server lost its data and refuses to start."
 				f.Steps = []lint.Step{{Command: say("restate-lint explain log-server-data-loss")}}
 			case node.Storage == cluster.StorageDisabled:
-				f.Steps = stepsFor(pass, health.TakeOut, health.Nodes(node.ID))
+				f.Steps = stepsFor(pass, remediation.RemoveDisabledNode, message.Nodes(node.ID))
 			default:
-				needs := health.ActionSet{health.SeeBack: {}}
+				needs := remediation.ActionSet{remediation.VerifyNodesOnline: {}}
 				needs.AddStart(pass.Condition, node.ID)
 				if pass.Condition.Service != health.Outage { // during one nothing can be moved off the node
-					needs[health.Replace] = health.Nodes(node.ID)
+					needs[remediation.ReplaceLostNode] = message.Nodes(node.ID)
 				}
 				f.Steps = needs.Steps(pass.Snapshot)
 			}
@@ -85,7 +87,7 @@ func withoutDead(pass *lint.Pass) string {
 	switch critical := criticalNodes(pass); {
 	case pass.Condition.Service == health.Outage:
 		return "A part of the cluster does not work."
-	case slices.ContainsFunc(critical, func(n *snapshots.Node) bool { return !pass.Condition.ImpactOfLosing(n.ID).Sure() }):
+	case slices.ContainsFunc(critical, func(n *snapshots.Node) bool { return !pass.Condition.ImpactOfLosing(n.ID).IsCertain() }):
 		return "The cluster works without it. If " + wording.Or(critical) + " stops too, a part of the cluster may stop."
 	case len(critical) > 0:
 		return "The cluster works without it. If " + wording.Or(critical) + " stops too, a part of the cluster stops."

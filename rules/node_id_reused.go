@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"fmt"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -80,7 +81,7 @@ func wentBack(log *snapshots.Log, earlier, later int, node *snapshots.Node) lint
 			{Message: fmt.Sprintf("%v is registered as %v", node.ID, node.Generation), At: node.GenerationAt},
 		},
 		Steps: []lint.Step{
-			{Command: health.NoNewRecords.Command(health.Nodes(node.ID))},
+			{Command: remediation.DrainLogServer.Command(message.Nodes(node.ID))},
 			{Do: say("Join again under a new node name once nothing names {}.", node.ID)},
 		},
 	}

@@ -17,26 +17,26 @@ var _ = register(lint.Rule{
 		for i := range pass.Condition.Impaired {
 			weak := &pass.Condition.Impaired[i]
 			node := pass.Snapshot.Nodes.Get(weak.Node)
-			if weak.Fault == health.NoLogServer || node == nil {
+			if weak.Fault == health.FaultNoLogServerRole || node == nil {
 				continue
 			}
 			f := lint.Finding{
 				Subject:      subjectNode(node),
-				Phrase:       weak.Fault.Says(1),
-				PluralPhrase: weak.Fault.Says(2),
+				Phrase:       weak.Fault.Describe(1),
+				PluralPhrase: weak.Fault.Describe(2),
 				Observed:     "fault: " + string(weak.Fault),
 				Expected:     "a node that does its part",
 				Why:          withoutDead(pass),
 				At:           node.At,
-				Steps:        pass.Condition.Remediation(weak),
+				Steps:        pass.Condition.StepsFor(weak),
 			}
 			if live := pass.Snapshot.Live.Node(node.ID); live != nil {
 				f.At = live.At()
 			}
-			if weak.Fault == health.Unreached {
+			if weak.Fault == health.FaultUnreachable {
 				f.Observed = "address " + node.Address.String()
 				f.AddRelated(node.AddressAt, "its address")
-				if pass.Condition.OneLinkCut() {
+				if pass.Condition.HasSingleBrokenLink() {
 					f.Phrase, f.PluralPhrase = "runs, but not every node reaches it", "run, but not every node reaches them"
 				}
 			}

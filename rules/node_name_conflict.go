@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"net/url"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -33,7 +33,7 @@ var _ = register(lint.Rule{
 				Expected: "the names of all registered nodes",
 				Why:      "Every node registers as a new one when it starts again.",
 				At:       lint.WholeDocument(nodes.Document),
-				Steps:    []lint.Step{recapture, untilRepaired(health.OfRestart, "Do not restart any node")},
+				Steps:    []lint.Step{recapture, untilRepaired(remediation.RiskRestart, "Do not restart any node")},
 			})
 		}
 		leads := make(map[text.Untrusted]*snapshots.NameLookup, len(nodes.NameLookup))
@@ -90,7 +90,7 @@ func wrongLookup(pass *lint.Pass, node *snapshots.Node, entry *snapshots.NameLoo
 		Expected: fmt.Sprintf("%q leads to %v", node.Name, node.ID),
 		Why:      fmt.Sprintf("%v registers as a new node when it starts again, and this entry stays behind.", node.ID),
 		At:       node.NameAt,
-		Steps:    []lint.Step{recapture, untilRepaired(health.OfRestart, "Do not restart "+node.String())},
+		Steps:    []lint.Step{recapture, untilRepaired(remediation.RiskRestart, "Do not restart "+node.String())},
 	}
 	if entry != nil {
 		f.Title = fmt.Sprintf("The name %q leads to %v instead of %v", node.Name, entry.Node, node.ID)

@@ -7,6 +7,8 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -88,7 +90,7 @@ func whyStopped(pass *lint.Pass, partition *snapshots.Partition, said []snapshot
 		f.Why += " All its copies are still starting."
 		f.Steps = []lint.Step{readLog(said[0].Node.ID, say("It says why the partition does not start."))}
 	case epoch != nil && epoch.LeadershipFreeze != nil:
-		f.Steps = stepsFor(pass, health.UnfreezeLeadership, health.Partitions(partition.ID))
+		f.Steps = stepsFor(pass, remediation.UnfreezeLeadership, message.Partitions(partition.ID))
 	default:
 		f.Steps = hangs(pass, nodesOf(said)...)
 	}
@@ -97,5 +99,5 @@ func whyStopped(pass *lint.Pass, partition *snapshots.Partition, said []snapshot
 // hangs are the steps for a partition that nodes run and nobody leads.
 func hangs(pass *lint.Pass, ids ...cluster.NodeID) []lint.Step {
 	slices.Sort(ids)
-	return health.ActionSet{health.SeeLeaders: {}, health.RestartNodes: health.Nodes(ids...)}.Steps(pass.Snapshot)
+	return remediation.ActionSet{remediation.AwaitNewLeaders: {}, remediation.RestartNodes: message.Nodes(ids...)}.Steps(pass.Snapshot)
 }

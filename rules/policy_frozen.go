@@ -4,8 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -26,16 +27,16 @@ var _ = register(lint.Rule{
 		for _, epoch := range pass.Snapshot.Epochs {
 			id := epoch.Partition
 			if freeze := epoch.PlacementFreeze; freeze != nil {
-				f := frozen(pass, id, freeze, "placement-freeze", health.UnfreezePlacement)
+				f := frozen(pass, id, freeze, "placement-freeze", remediation.UnfreezePlacement)
 				f.Phrase, f.PluralPhrase = "is frozen on its nodes", "are frozen on their nodes"
 				f.Why = "Copies that are lost are not replaced."
 				if epoch.Current != nil && len(epoch.Current.ReplicaSet) == 0 {
 					f.Phrase, f.PluralPhrase = "was stopped on purpose", "were stopped on purpose"
 					f.Why = "It is frozen without any node to run on."
-				} else if epoch.Current != nil && every(epoch.Current.ReplicaSet, pass.Condition.IsSilent) {
+				} else if epoch.Current != nil && every(epoch.Current.ReplicaSet, pass.Condition.IsUnresponsive) {
 					on := epoch.Current.ReplicaSet
 					f.Severity = lint.Warning
-					one, several := pass.Condition.Down(on...)
+					one, several := pass.Condition.DownPhrases(on...)
 					f.Phrase, f.PluralPhrase = fmt.Sprintf("is down: it is frozen on %s, and %s", idList(on), wording.Agree(len(on), idList(on)+" "+one, "they "+several)), ""
 					f.Why = "No other node may take over."
 					f.Steps[0].Do = say("If that is not possible, let other nodes run the partition.")
@@ -44,7 +45,7 @@ var _ = register(lint.Rule{
 				pass.Report(f)
 			}
 			if freeze := epoch.LeadershipFreeze; freeze != nil {
-				f := frozen(pass, id, freeze, "leadership-freeze", health.UnfreezeLeadership)
+				f := frozen(pass, id, freeze, "leadership-freeze", remediation.UnfreezeLeadership)
 				f.Phrase, f.PluralPhrase = "has a frozen leader election", "have a frozen leader election"
 				f.Why = "If its leader stops, no other node may take over."
 				if why := leaderGone(pass, epoch); why != "" {
@@ -66,7 +67,7 @@ var _ = register(lint.Rule{
 					Expected: "a pin that a copy can meet",
 					Why:      "The pin has no effect. Any copy may lead.",
 					At:       pin.At,
-					Steps:    stepsFor(pass, health.Unpin, health.Partitions(id)),
+					Steps:    stepsFor(pass, remediation.UnpinLeader, message.Partitions(id)),
 				})
 			}
 		}
@@ -74,13 +75,13 @@ var _ = register(lint.Rule{
 })
 
 // frozen is what findings about both kinds of freeze have in common.
-func frozen(pass *lint.Pass, id cluster.PartitionID, freeze *snapshots.Freeze, part string, ends health.ActionID) lint.Finding {
+func frozen(pass *lint.Pass, id cluster.PartitionID, freeze *snapshots.Freeze, part string, ends remediation.ActionID) lint.Finding {
 	return lint.Finding{
 		Subject:  lint.Subject{Partition: &id, Part: part},
 		Observed: fmt.Sprintf("frozen for the reason %q", freeze.Reason),
 		Expected: "no freeze, once the maintenance is over",
 		At:       freeze.At,
-		Steps:    stepsFor(pass, ends, health.Partitions(id)),
+		Steps:    stepsFor(pass, ends, message.Partitions(id)),
 	}
 }
 
@@ -112,8 +113,8 @@ func leaderGone(pass *lint.Pass, epoch *snapshots.Epoch) string {
 		return leader.ID.String() + " has left"
 	case node.Generation.Generation > leader.Generation:
 		return leader.ID.String() + " was restarted"
-	case pass.Condition.IsSilent(leader.ID):
-		down, _ := pass.Condition.Down(leader.ID)
+	case pass.Condition.IsUnresponsive(leader.ID):
+		down, _ := pass.Condition.DownPhrases(leader.ID)
 		return leader.ID.String() + " " + down
 	case len(said) > 0 && !slices.ContainsFunc(said, func(p snapshots.ProcessorStatus) bool { return p.Effective == cluster.Leader }):
 		return "nobody leads it"

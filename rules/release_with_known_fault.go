@@ -5,8 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -111,7 +112,7 @@ var knownFaults = []fault{
 		issue: "5377", since: patch(7, 8), severity: lint.Note,
 		says:  "%s can say that it trimmed a log, and do nothing",
 		why:   "The node that trims does not know yet where the log ends. Old segments stay.",
-		until: []lint.Step{{Do: say("Trim the logs, again after some minutes, until the old segments are gone."), Command: health.Trim.Command(health.Args{})}},
+		until: []lint.Step{{Do: say("Trim the logs, again after some minutes, until the old segments are gone."), Command: remediation.TrimLogs.Command(message.Args{})}},
 		meets: func(pass *lint.Pass) string {
 			const many = 10 // segments, of which a log has fewer when trimming works
 			return logsWith(pass, "many segments: ", func(log *snapshots.Log) bool { return len(log.Segments) > many })

@@ -3,9 +3,10 @@ package rules
 import (
 	"slices"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -34,10 +35,10 @@ var _ = register(lint.Rule{
 func tooEarly(pass *lint.Pass, node *snapshots.Node, index *noderefs.Index) lint.Finding {
 	n := index.Of(node.ID)
 	listed, places := usesOf(n)
-	needs, left := health.ToLeave(pass.Condition, index, n, true), "removed"
+	needs, left := remediation.RemovalActions(pass.Condition, index, n, true), "removed"
 	if !node.Removed {
 		left = "disabled"
-		needs[health.ReadAgain] = health.Nodes(n.ID)
+		needs[remediation.EnableLogServerReads] = message.Nodes(n.ID)
 	}
 	finding := lint.Finding{
 		Subject:      subjectNode(node),

@@ -3,8 +3,9 @@ package rules
 import (
 	"fmt"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -127,7 +128,7 @@ func checkPartitionDrift(pass *lint.Pass) {
 			for _, epoch := range shown(epochs) {
 				f.AddRelated(epoch.PlacementFreeze.At, "partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason)
 			}
-			f.Steps = stepsFor(pass, health.UnfreezePlacement, health.Partitions(ids...))
+			f.Steps = stepsFor(pass, remediation.UnfreezePlacement, message.Partitions(ids...))
 		}
 		pass.Report(f)
 	}

@@ -5,8 +5,9 @@ import (
 	"slices"
 	"strconv"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -80,7 +81,7 @@ func checkLogReplication(pass *lint.Pass) {
 		f.Title += idList(selection.Unlocated) + " has no zone, and the default replication needs one"
 		f.Steps = alternatives(
 			way{"give each node a zone", do("Set the option `location` of {} and restart.", idList(selection.Unlocated))},
-			way{"go on without these nodes", []lint.Step{{Command: health.NoNewRecords.Command(health.Nodes(selection.Unlocated...))}}},
+			way{"go on without these nodes", []lint.Step{{Command: remediation.DrainLogServer.Command(message.Nodes(selection.Unlocated...))}}},
 		)
 	}
 	pass.Report(f)
@@ -118,7 +119,7 @@ func checkPartitionReplication(pass *lint.Pass) {
 	f.Observed += ifAny(selection.Unlocated, "; without the zone that the replication needs: "+idList(selection.Unlocated))
 	ways := lowerReplication(pass, cluster.RoleWorker, table.Replication, candidates)
 	if cluster.SelectReplicas(pass.Snapshot.Nodes.Members(idsOf(slices.Concat(candidates, left))), table.Replication).Possible() {
-		ways = append([]way{{"take the workers back", []lint.Step{{Command: health.KeepWorker.Command(health.Nodes(idsOf(left)...))}}}}, ways...)
+		ways = append([]way{{"take the workers back", []lint.Step{{Command: remediation.ReactivateWorker.Command(message.Nodes(idsOf(left)...))}}}}, ways...)
 	}
 	f.Steps = alternatives(ways...)
 	if cluster.SelectReplicas(soon, table.Replication).Possible() {
@@ -150,7 +151,7 @@ func lowerReplication(pass *lint.Pass, role cluster.Role, replication cluster.Re
 		}
 		command := say("restatectl config set --{}-replication {}", what, replicationArgument(lower))
 		if role == cluster.RoleLogServer && lower.Zone+lower.Region > 0 { // as the plan has it
-			command = health.LowerReplication.Command(health.Args{Text: lower.String()})
+			command = remediation.LowerLogReplication.Command(message.Args{Text: lower.String()})
 		}
 		ways = append(ways, way{when, []lint.Step{{Command: command}}})
 	}

@@ -1,8 +1,8 @@
 package rules
 
 import (
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -20,7 +20,7 @@ var _ = register(lint.Rule{
 		}
 		workers := workerStatesRecorded(pass)
 		for _, node := range nodes {
-			report := func(says, observed, why string, at text.Position, remedy health.Template) {
+			report := func(says, observed, why string, at text.Position, remedy message.Template) {
 				pass.Report(lint.Finding{
 					Subject:  subjectNode(node),
 					Phrase:   says,
@@ -32,7 +32,7 @@ var _ = register(lint.Rule{
 					Steps:    do(remedy, node),
 				})
 			}
-			logServer, read := node.Has(cluster.RoleLogServer), health.Template("Read the log of {}. It says why the role does not start.")
+			logServer, read := node.Has(cluster.RoleLogServer), message.Template("Read the log of {}. It says why the role does not start.")
 			switch {
 			case logServer && node.Storage == cluster.StorageProvisioning:
 				report("never started as a log server", "storage state provisioning", "It has the role, but no log writes to it.", node.StorageAt, read)

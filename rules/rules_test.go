@@ -19,8 +19,8 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/testrocksdb"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
@@ -237,7 +237,7 @@ func TestCasesGiveTheFindingsTheyName(t *testing.T) {
 
 // told is everything that a reader gets from a finding.
 func told(f lint.Finding) string {
-	lines := append([]string{f.Message, "expected: " + f.Expected, "at: " + f.At.Pointer}, health.Lines(f.Steps, "# ")...)
+	lines := append([]string{f.Message, "expected: " + f.Expected, "at: " + f.At.Pointer}, remediation.FormatSteps(f.Steps, "# ")...)
 	for _, related := range f.Related {
 		lines = append(lines, "see: "+related.Message)
 	}
@@ -256,7 +256,7 @@ func complete(t *testing.T, f lint.Finding) {
 		t.Errorf("%s: bad text: %q", f.Fingerprint, f.Message)
 	}
 	for i := range f.Steps {
-		switch step := f.Steps[i].Words(); {
+		switch step := f.Steps[i].Text(); {
 		case step.Command == "" && step.Do == "" || step.Do != "" && !strings.HasSuffix(step.Do, ".") || step.Do != "" && strings.ToUpper(step.Do[:1]) != step.Do[:1]:
 			t.Errorf("%s: a step is a command or a sentence: %+v", f.Fingerprint, step)
 		case step.Command != "" && !strings.HasPrefix(step.Command, "restate"):
@@ -461,7 +461,7 @@ func TestStepsOfFindings(t *testing.T) {
 	for _, c := range loadCases(t) {
 		result, _ := check(t, rules.Find(c.rule), c.files, c.target, c.options)
 		for _, f := range result.Findings {
-			steps := strings.Join(health.Lines(f.Steps, "- "), "\n  ")
+			steps := strings.Join(remediation.FormatSteps(f.Steps, "- "), "\n  ")
 			if alike := c.rule + numbers.ReplaceAllString(steps, ""); steps != "" && !said[alike] {
 				said[alike] = true
 				fmt.Fprintf(&text, "== %s: %s\n  %s\n", c.rule, f.Title, steps)

@@ -6,8 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverlog"
@@ -20,8 +21,8 @@ var repairs = map[serverlog.Reason]lint.Step{
 }
 
 // readLog is the step to read the log of a node.
-func readLog(node fmt.Stringer, says health.Message) lint.Step {
-	return lint.Step{Need: health.ReadNodeLog, Do: slices.Concat(say("Read the log of {}.", node), says)}
+func readLog(node fmt.Stringer, says message.Message) lint.Step {
+	return lint.Step{Action: remediation.DiagnoseCrashLoop, Do: slices.Concat(say("Read the log of {}.", node), says)}
 }
 
 // logged adds to a finding what a server log says about a node, or about a partition on any node: why it does not work, and since when. Nobody
@@ -39,12 +40,12 @@ func addLogEvidence(p *lint.Pass, f *lint.Finding, node cluster.NodeID, partitio
 	t := &p.Snapshot.UnresolvedErrors[i]
 	f.Why = strings.TrimSpace(fmt.Sprintf("The log of %v says why, since %s UTC: %v. %s", t.By.Node.ID, t.At.UTC().Format(time.DateTime), t.Reason, f.Why))
 	f.AddRelated(t.Source.At(t.Offset, ""), "the log says why")
-	f.Steps = slices.DeleteFunc(slices.Clone(f.Steps), func(s lint.Step) bool { return s.Need == health.ReadNodeLog })
+	f.Steps = slices.DeleteFunc(slices.Clone(f.Steps), func(s lint.Step) bool { return s.Action == remediation.DiagnoseCrashLoop })
 	if t.Reason == serverlog.ForeignSnapshots {
-		f.Steps = append(stepsFor(p, health.TheirSnapshots, health.Args{}), f.Steps...)
+		f.Steps = append(stepsFor(p, remediation.ChangeSnapshotDestination, message.Args{}), f.Steps...)
 	}
 	if t.About != "" {
-		f.Steps = stepsFor(p, health.EndInvocation, health.Args{Partitions: []cluster.PartitionID{*partition}, Text: t.About})
+		f.Steps = stepsFor(p, remediation.KillInvocation, message.Args{Partitions: []cluster.PartitionID{*partition}, Text: t.About})
 	}
 	if remedy, known := repairs[t.Reason]; known {
 		f.Steps = append([]lint.Step{remedy}, f.Steps...)

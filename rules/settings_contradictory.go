@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/serverconfig"
@@ -56,7 +56,7 @@ type contradiction struct {
 	while               values
 	severity            lint.Severity
 	says, expected, why string
-	do                  health.Message
+	do                  message.Message
 }
 
 // values are patterns by settings or variables, as fits takes them. What nobody set is "none".

@@ -19,7 +19,7 @@ var _ = register(lint.Rule{
 	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes
-		running := those(registeredNodes(pass), func(n *snapshots.Node) bool { return !pass.Condition.IsSilent(n.ID) })
+		running := those(registeredNodes(pass), func(n *snapshots.Node) bool { return !pass.Condition.IsUnresponsive(n.ID) })
 		silent := those(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
 		running = slices.DeleteFunc(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
 		if len(running) == 0 {

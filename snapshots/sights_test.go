@@ -101,7 +101,7 @@ func TestPastedTablesNameNodesThatAreDown(t *testing.T) {
 		"Alive partition processors (nodes config v30)\n ID  NODE  MODE\n 0   N1:2  Leader\n\n☠️ Dead nodes\n NODE  LAST-SEEN\n N3    33 seconds ago\n": down,
 	} {
 		s, err := load.Read("c", fstest.MapFS{"status.txt": {Data: []byte(pasted)}}, "status.txt")
-		if said := s.NoDocumentsError(true, health.Glimpse(s.Observations)); err == nil || !strings.Contains(said.Error(), want) {
+		if said := s.NoDocumentsError(true, health.SummarizeNodeTable(s.Observations)); err == nil || !strings.Contains(said.Error(), want) {
 			t.Errorf("%v, not %q, for\n%s", said, want, pasted)
 		}
 	}

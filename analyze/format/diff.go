@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/statediff"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/wording"
@@ -85,7 +85,7 @@ func (p *page) anotherCluster(d *statediff.Difference) {
 	}
 }
 
-func (p *page) change(label string, c *health.Status) *block {
+func (p *page) change(label string, c *remediation.Diagnosis) *block {
 	return p.add(block{Kind: paragraphBlock, width: len("Before:"), Name: phrase(label), Words: phrase(coloured(c), after(c))})
 }
 

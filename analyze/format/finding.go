@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
@@ -82,7 +82,7 @@ func (p *page) finding(f *lint.Finding, lines map[text.Position]text.Line) {
 		p.item(gutter+1, width, named(detail[0]), detail[1])
 	}
 	name := named("fix")
-	for _, line := range health.Lines(f.Steps, "# ") {
+	for _, line := range remediation.FormatSteps(f.Steps, "# ") {
 		p.item(gutter+1, width, name, boldCode.of(line)).whole = true // it is there to be copied
 		name = phrase(" ")
 	}
@@ -111,7 +111,7 @@ func details(f *lint.Finding) (list [][2]string) {
 	}
 	add("why", f.Why)
 	add("caused by", strings.Join(f.CausedBy, ", "))
-	for _, step := range health.Lines(f.Steps, "# ") {
+	for _, step := range remediation.FormatSteps(f.Steps, "# ") {
 		add("fix", step)
 	}
 	return list

@@ -23,8 +23,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/rules"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -154,7 +154,7 @@ func hostileReport(t testing.TB, content string) *analyze.Report {
 		f.Title, f.Nodeset, f.Observed, f.Expected, f.Why = named, content, content, content, content
 		f.At = text.Position{File: text.Untrusted(content), Line: 3, Column: 7, Pointer: "/" + content}
 		f.Related = []lint.Related{{Message: content, At: f.At}, {Message: content}}
-		f.Steps = []lint.Step{{Do: health.Verbatim(content), Command: health.Verbatim(content), Warning: health.Verbatim(content)}}
+		f.Steps = []lint.Step{{Do: message.Verbatim(content), Command: message.Verbatim(content), Warning: message.Verbatim(content)}}
 		if i == 4 {
 			f.Suppressed = &lint.Suppression{By: lint.ByConfiguration, Reason: named, Owner: content, Expires: "2027-01-31"}
 		}

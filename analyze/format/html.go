@@ -17,8 +17,9 @@ import (
 	"unicode"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -192,7 +193,7 @@ func missingIn(r *analyze.Result) []*block {
 	if len(flags) > 0 {
 		slices.Sort(flags)
 		command := "restate-lint capture" + strings.Join(slices.Compact(flags), "") + " | sh > capture.tar"
-		p.add(block{Kind: stepsBlock, Steps: []health.Step{{Do: health.Say("A new capture has them:"), Command: health.Verbatim(command)}}})
+		p.add(block{Kind: stepsBlock, Steps: []remediation.Step{{Do: message.New("A new capture has them:"), Command: message.Verbatim(command)}}})
 	}
 	p.crashes(r)
 	p.unread(r)

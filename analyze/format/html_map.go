@@ -7,6 +7,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
@@ -128,12 +129,12 @@ func domainAt(location cluster.Location) htmlDomain {
 }
 
 // tellState says what is wrong with a node, and how bad it is.
-func (n *htmlNode) tellState(c *health.Status) {
+func (n *htmlNode) tellState(c *remediation.Diagnosis) {
 	n.Off = n.Class != cluster.Active || slices.Contains(c.Unresponsive, n.Node)
-	weak := slices.IndexFunc(c.Impaired, func(w health.WeakNode) bool { return w.Node == n.Node })
+	weak := slices.IndexFunc(c.Impaired, func(w health.Impairment) bool { return w.Node == n.Node })
 	switch storage, worker := n.StorageState, n.WorkerState; {
 	case weak >= 0:
-		n.State = c.Impaired[weak].Fault.Brief()
+		n.State = c.Impaired[weak].Fault.Label()
 	case n.Class != cluster.Active:
 		n.State = n.Class.String()
 	case storage == cluster.StorageDataLoss:

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
@@ -48,7 +48,7 @@ func markdownBlock(b *block) (lines []string) {
 		return markdownTable([]string{"", "", ""}, rows)
 	case stepsBlock:
 		for i, step := range b.Steps {
-			lines = append(lines, markdownStep(cmp.Or(b.number(i), "- "), step.Words())...)
+			lines = append(lines, markdownStep(cmp.Or(b.number(i), "- "), step.Text())...)
 		}
 		return lines
 	case eventsBlock:
@@ -97,7 +97,7 @@ func markdownTable(head []string, rows [][]string) (lines []string) {
 }
 
 // markdownStep is an item with a paragraph for each part of a step. A danger stands before the command.
-func markdownStep(mark string, step health.Words) (lines []string) {
+func markdownStep(mark string, step remediation.StepText) (lines []string) {
 	add := func(text string, part ...string) {
 		if strings.TrimSpace(text) == "" {
 			return
@@ -110,9 +110,9 @@ func markdownStep(mark string, step health.Words) (lines []string) {
 		}
 	}
 	add(step.Do, markdown(wording.Sentence(step.Do)))
-	add(step.Danger, "**Danger:** "+markdown(step.Danger))
+	add(step.Warning, "**Danger:** "+markdown(step.Warning))
 	add(step.Command, fenced(step.Command)...)
-	add(step.Proof, "→ "+markdown(step.Proof))
+	add(step.Verification, "→ "+markdown(step.Verification))
 	return lines
 }
 

@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/text"
 )
 
@@ -72,7 +72,7 @@ func withStep(text, step string) string {
 }
 
 // firstStep is what to do first, and what never, in one paragraph.
-func firstStep(steps []health.Step) string {
+func firstStep(steps []remediation.Step) string {
 	if len(steps) == 0 {
 		return ""
 	}
@@ -82,5 +82,5 @@ func firstStep(steps []health.Step) string {
 			first.Warning = step.Warning
 		}
 	}
-	return strings.Join(health.Lines([]health.Step{first}, ""), " ")
+	return strings.Join(remediation.FormatSteps([]remediation.Step{first}, ""), " ")
 }

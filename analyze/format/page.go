@@ -9,6 +9,7 @@ import (
 
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots/wording"
 )
@@ -35,8 +36,8 @@ type Text struct {
 type page struct {
 	Text
 	blocks []*block
-	open   *block        // the item that further blocks may belong to
-	plan   []health.Step // what to do, if it is on the page
+	open   *block             // the item that further blocks may belong to
+	plan   []remediation.Step // what to do, if it is on the page
 	// comment is true for a report that is posted somewhere. It has no excerpts of the capture, and a bounded number of problems.
 	comment bool
 }
@@ -65,7 +66,7 @@ type block struct {
 	Head        []string
 	Rows        [][]string
 	Facts       []fact
-	Steps       []health.Step
+	Steps       []remediation.Step
 	Numbered    bool
 	Timeline    *timeline.Timeline
 	Events      []timeline.Event
@@ -153,7 +154,7 @@ func (p *page) fact(width int, name, text string) {
 }
 
 // steps adds a part on what to do. An empty one is left out.
-func (p *page) steps(title string, steps []health.Step) {
+func (p *page) steps(title string, steps []remediation.Step) {
 	if len(steps) > 0 {
 		p.title(title)
 		p.add(block{Kind: stepsBlock, indent: 2, Steps: steps, Numbered: true})

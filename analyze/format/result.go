@@ -8,6 +8,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/wording"
 )
@@ -147,31 +148,31 @@ func (p *page) cause(f *lint.Finding, severity lint.Severity, title string) {
 // firstStep prints what to do first, unless the plan says it: a command, with all that one has to know where it is dangerous to type it. Before it stands
 // which nodes must not restart.
 func (p *page) firstStep(f *lint.Finding) {
-	if len(f.Steps) == 0 || slices.ContainsFunc(p.plan, func(step health.Step) bool { return sameStep(step, f.Steps[0]) }) {
+	if len(f.Steps) == 0 || slices.ContainsFunc(p.plan, func(step remediation.Step) bool { return sameStep(step, f.Steps[0]) }) {
 		return
 	}
 	first := f.Steps[0]
 	switch {
 	case first.Command == nil && first.Warning == nil:
 		first.Verification = nil
-	case first.Command != nil && first.Risk != health.OfCommand:
+	case first.Command != nil && first.Risk != remediation.RiskCommand:
 		first.Verification = nil
 		if p.plan == nil || len(p.plan) > 0 { // something else says what it is for
 			first.Do = nil
 		}
-		if first.Risk == health.OfRestart {
+		if first.Risk == remediation.RiskRestart {
 			first.Warning = nil
 		}
 	}
-	p.add(block{Kind: stepsBlock, indent: besideSeverity, Steps: []health.Step{{Warning: f.NoRestart()}, first}})
+	p.add(block{Kind: stepsBlock, indent: besideSeverity, Steps: []remediation.Step{{Warning: f.NoRestart()}, first}})
 }
 
 // sameStep reports whether two steps do the same, perhaps to more nodes.
-func sameStep(a, b health.Step) bool {
+func sameStep(a, b remediation.Step) bool {
 	if a.Command != nil || b.Command != nil {
-		return a.Command.Same(b.Command)
+		return a.Command.Equal(b.Command)
 	}
-	return a.Do.Same(b.Do) || a.Need != "" && a.Need == b.Need
+	return a.Do.Equal(b.Do) || a.Action != "" && a.Action == b.Action
 }
 
 // documentsShown bounds the lists of what is missing, or could not be read.

@@ -12,6 +12,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
@@ -186,7 +187,7 @@ func TestAnOlderReportKeepsTheIDOfANode(t *testing.T) {
 		t.Fatal(err)
 	}
 	result := analyze.Check(s, nil, analyze.Options{})
-	result.Condition.Headline, result.Condition.Topic = health.Verbatim("N3 may have lost records."), ""
+	result.Condition.Headline, result.Condition.Topic = message.Verbatim("N3 may have lost records."), ""
 	result.Condition.Basis = health.Observed
 	if line := format.Line(saved(t, analyze.NewReport("1", result)).Captures[0]); !strings.HasSuffix(line, "WORKING. N3 may have lost records.") {
 		t.Error(line)

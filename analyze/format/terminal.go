@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/timeline"
 	"restate-lint/snapshots/wording"
 )
@@ -38,7 +38,7 @@ func (s *screen) block(b *block) {
 		s.facts(b.Facts)
 	case b.Kind == stepsBlock:
 		for i, step := range b.Steps {
-			s.step(prefix+b.number(i), step.Words())
+			s.step(prefix+b.number(i), step.Text())
 		}
 	case b.Kind == eventsBlock:
 		s.events(b.Timeline, b.Events)
@@ -120,20 +120,20 @@ func (s *screen) facts(list []fact) {
 }
 
 // step prints a danger before the command, and the command on a line of its own.
-func (s *screen) step(prefix string, step health.Words) {
+func (s *screen) step(prefix string, step remediation.StepText) {
 	if step.Do != "" {
 		s.wrapped(prefix, wording.Sentence(step.Do))
 		prefix = under(prefix)
 	}
-	if step.Danger != "" {
-		s.wrapped(prefix+s.Palette.paint(boldRed, "! "), step.Danger)
+	if step.Warning != "" {
+		s.wrapped(prefix+s.Palette.paint(boldRed, "! "), step.Warning)
 		prefix = under(prefix)
 	}
 	if step.Command != "" {
 		s.line(prefix + s.Palette.paint(bold, step.Command))
 	}
-	if step.Proof != "" {
-		s.wrapped(under(prefix), "→ "+step.Proof)
+	if step.Verification != "" {
+		s.wrapped(under(prefix), "→ "+step.Verification)
 	}
 }
 

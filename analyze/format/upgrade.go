@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/snapshots/wording"
 )
@@ -51,7 +51,7 @@ func (p *page) reasons(r *upgrade.Report) {
 		p.upgradeItem(boldRed.of("blocker"), item)
 	}
 	for _, item := range r.Warnings {
-		item.Steps = slices.DeleteFunc(slices.Clone(item.Steps), func(step health.Step) bool { return slices.ContainsFunc(r.Steps, step.Same) })
+		item.Steps = slices.DeleteFunc(slices.Clone(item.Steps), func(step remediation.Step) bool { return slices.ContainsFunc(r.Steps, step.Equal) })
 		p.upgradeItem(boldMagenta.of("warning"), item)
 	}
 	for i, item := range r.Undecided {
@@ -74,7 +74,7 @@ func (p *page) upgradeItem(word span, item upgrade.Item) {
 		p.below(indent, "at ", placeText(&item.Locations[i])).whole = true
 	}
 	for _, step := range item.Steps {
-		p.add(block{Kind: stepsBlock, indent: indent, Name: phrase(plain.ornament("-")), Steps: []health.Step{step}})
+		p.add(block{Kind: stepsBlock, indent: indent, Name: phrase(plain.ornament("-")), Steps: []remediation.Step{step}})
 	}
 	p.below(indent, code.of(item.Check), bracketed(item.Evidence))
 }

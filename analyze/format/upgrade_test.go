@@ -7,7 +7,8 @@ import (
 	"testing/fstest"
 
 	"restate-lint/analyze/format"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
@@ -63,10 +64,10 @@ func TestUpgradeTextIsClean(t *testing.T) {
 func TestUpgradeStepsCanBeCopied(t *testing.T) {
 	command := "restatectl snapshots create 0-3 --trim-log " + strings.Repeat("--again ", 20) + "."
 	prose := strings.TrimSpace(strings.Repeat("Wait until each is back. ", 8))
-	step := []health.Step{{Do: health.Verbatim(prose), Command: health.Verbatim(command), Warning: health.Verbatim(prose)}}
+	step := []remediation.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command), Warning: message.Verbatim(prose)}}
 	var text bytes.Buffer
 	text.WriteString(format.Text{}.Of(format.Upgrade(&upgrade.Report{
-		Verdict: upgrade.NoGo, To: cluster.Release{Major: 1, Minor: 7}, Warnings: []upgrade.Item{{Check: "c", Message: "m", Steps: []health.Step{{Do: health.Verbatim(prose), Command: health.Verbatim(command)}}}}, Steps: step,
+		Verdict: upgrade.NoGo, To: cluster.Release{Major: 1, Minor: 7}, Warnings: []upgrade.Item{{Check: "c", Message: "m", Steps: []remediation.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command)}}}}, Steps: step,
 	})))
 	if strings.Count(text.String(), command+"\n") != 2 {
 		t.Errorf("a command is broken:\n%s", text.String())

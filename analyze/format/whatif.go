@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/wording"
@@ -35,7 +36,7 @@ func WhatIf(r *whatif.WhatIf) Answer {
 func (p *page) mayRestart(r *whatif.WhatIf) {
 	nodes := wording.And(r.Without)
 	ails := func(node cluster.NodeID) bool {
-		return slices.Contains(r.Before.Unresponsive, node) || slices.ContainsFunc(r.Before.Impaired, func(weak health.WeakNode) bool { return weak.Node == node })
+		return slices.Contains(r.Before.Unresponsive, node) || slices.ContainsFunc(r.Before.Impaired, func(weak health.Impairment) bool { return weak.Node == node })
 	}
 	if slices.ContainsFunc(r.Without, ails) || r.Before.Basis != health.Observed || r.Before.Service == health.Outage || whatif.LeavesOpen(r.After) {
 		return
@@ -48,31 +49,31 @@ func (p *page) mayRestart(r *whatif.WhatIf) {
 		p.say("A part of the cluster stops while " + nodes + wording.Agree(len(r.Without), " restarts.", " restart."))
 	case len(r.Pauses) > 0:
 		p.say("Restart " + nodes + " one after the other: " + wording.Numbered("partition", r.Pauses) + wording.Agree(len(r.Pauses), " has", " have") + " no other copies, and would pause.")
-	case r.Before.MayMissStore():
+	case r.Before.IsStoreAccessUnverified():
 		p.say(nodes + " may be restarted if all other nodes reach the metadata store. The capture does not show that.")
 	default:
 		p.say(nodes + " may be restarted" + wording.Agree(len(r.Without), ".", " at the same time."))
-		if others := r.After.Unwitnessed(); others != nil {
+		if others := r.After.NonObservers(); others != nil {
 			p.say("That holds if " + wording.And(others) + " reach each other. Only nodes with the role admin tell whom they reach.")
 		}
 	}
 }
 
 // freshStarts answers whether every partition could be rebuilt without the copies of the workers: from where, or what is in the way.
-func (p *page) freshStarts(list []health.Bootstrap, now *health.Status) {
+func (p *page) freshStarts(list []health.Bootstrap, now *remediation.Diagnosis) {
 	var from []string
 	var no, unknown [][2]string
 	for _, start := range list {
 		partitions := wording.Numbered("partition", start.Partitions)
-		switch start.From {
+		switch start.Source {
 		case health.FromSnapshot:
 			from = append(from, partitions+wording.Agree(len(start.Partitions), " from its snapshot", " from their snapshots"))
 		case health.FromLog:
 			from = append(from, partitions+wording.Agree(len(start.Partitions), " from its log (no snapshot yet)", " from their logs (no snapshots yet)"))
 		case health.FromNothing:
-			no = append(no, [2]string{partitions, start.Why.String()})
+			no = append(no, [2]string{partitions, start.Reason.String()})
 		default:
-			unknown = append(unknown, [2]string{partitions, start.Why.String()})
+			unknown = append(unknown, [2]string{partitions, start.Reason.String()})
 		}
 	}
 	if len(no)+len(unknown) == 0 && len(from) > 0 {

@@ -6,34 +6,35 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
 
 var (
 	// started are nodes that have their data, and neverStarted those that must not start with it any more.
-	started      = []health.ActionID{health.Start, health.StartOne, health.StartEnded}
-	neverStarted = []health.ActionID{health.TakeOut, health.Leftover, health.OlderCopy, health.StartEmpty, health.StartFirst}
+	started      = []remediation.ActionID{remediation.StartNodes, remediation.StartAnyNode, remediation.StartIfExited}
+	neverStarted = []remediation.ActionID{remediation.RemoveDisabledNode, remediation.RemoveLeftoverNode, remediation.ReplaceRestoredNode, remediation.StartEmptyAfterTrim, remediation.StartEmptyBeforeTrim}
 	// restarted are nodes that run. Where a step names none, all restart.
-	restarted = []health.ActionID{
-		health.FreeDisk, health.AddRole, health.Rename, health.FillIn, health.RestartNodes, health.OwnSnapshots, health.TheirSnapshots,
-		health.RepositoryFirst, health.SetRepository, health.NewerRelease, health.OlderRelease,
+	restarted = []remediation.ActionID{
+		remediation.FreeDiskSpace, remediation.AddLogServerRole, remediation.RestoreNodeName, remediation.FixAddressPlaceholder, remediation.RestartNodes, remediation.CheckSnapshotDestination, remediation.ChangeSnapshotDestination,
+		remediation.ConfigureSnapshotsBeforeDrain, remediation.ConfigureSnapshots, remediation.StartNewerRelease, remediation.UndoDowngrade,
 	}
 	// standstill are the steps before whose end nothing may restart.
-	standstill = []health.ActionID{health.AskThem, health.MendNetwork, health.StoreBack}
+	standstill = []remediation.ActionID{remediation.ProbeNodes, remediation.RestoreNetwork, remediation.RestoreMetadataStore}
 )
 
 // Whoever does the steps one after the other finds all that they name, and is never told the opposite of another step.
 func TestStepsAgreeWithEachOther(t *testing.T) {
 	for _, s := range everySnapshot(t, "../../snapshots/testdata/captures", "../../snapshots/testdata/series/*.txtar", "testdata/*/*.txtar", "../../rules/testdata/*/*.txtar") {
-		now := health.Assess(s)
+		now := remediation.Diagnose(s)
 		agree(t, s, now)
 		if s.EffectiveMetadata().Nodes == nil {
 			continue
 		}
-		for _, node := range s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool { return !now.IsSilent(n.ID) }) {
-			agree(t, s, health.Assess(s, node.ID))
+		for _, node := range s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool { return !now.IsUnresponsive(n.ID) }) {
+			agree(t, s, remediation.Diagnose(s, node.ID))
 		}
 	}
 }
@@ -41,16 +42,16 @@ func TestStepsAgreeWithEachOther(t *testing.T) {
 func TestNothingRestartsBeforeItMay(t *testing.T) {
 	for _, restart := range restarted {
 		for _, first := range standstill {
-			if steps := (health.ActionSet{restart: health.Nodes(1), first: health.Nodes(1)}).Steps(new(snapshots.Snapshot)); steps[0].Need != first {
+			if steps := (remediation.ActionSet{restart: message.Nodes(1), first: message.Nodes(1)}).Steps(new(snapshots.Snapshot)); steps[0].Action != first {
 				t.Errorf("need %s restarts nodes, and comes before need %s", restart, first)
 			}
 		}
 	}
 }
 
-func agree(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
+func agree(t *testing.T, s *snapshots.Snapshot, now *remediation.Diagnosis) {
 	t.Helper()
-	wrong := func(step *health.Step, why string) {
+	wrong := func(step *remediation.Step, why string) {
 		t.Errorf("%s without %v: %s: %q\n%s", s.Name, now.Unresponsive, why, step.Do, words(now))
 	}
 	for i := range now.Steps {
@@ -61,11 +62,11 @@ func agree(t *testing.T, s *snapshots.Snapshot, now *health.Status) {
 		for k := range now.Steps {
 			other := &now.Steps[k]
 			switch {
-			case slices.Contains(started, step.Need) && slices.Contains(neverStarted, other.Need) && share(step.About.Nodes, other.About.Nodes):
+			case slices.Contains(started, step.Action) && slices.Contains(neverStarted, other.Action) && share(step.Args.Nodes, other.Args.Nodes):
 				wrong(step, "a node starts that must not")
-			case slices.Contains(restarted, step.Need) && i < k && share(step.About.Nodes, keptRunning(t, other)) && !strings.Contains(step.Warning.String(), "While "):
+			case slices.Contains(restarted, step.Action) && i < k && share(step.Args.Nodes, keptRunning(t, other)) && !strings.Contains(step.Warning.String(), "While "):
 				wrong(step, "a node restarts that must keep running")
-			case strings.HasPrefix(step.Command.String(), "restatectl provision") && (other.Need == health.NeverProvision || strings.Contains(other.Warning.String(), "Never run restatectl provision")):
+			case strings.HasPrefix(step.Command.String(), "restatectl provision") && (other.Action == remediation.PreserveRemainingData || strings.Contains(other.Warning.String(), "Never run restatectl provision")):
 				wrong(step, "it is to be provisioned, and never")
 			}
 		}
@@ -77,7 +78,7 @@ func share(a, b []cluster.NodeID) bool {
 }
 
 // keptRunning are the nodes that must not stop before a step is done.
-func keptRunning(t *testing.T, step *health.Step) []cluster.NodeID {
+func keptRunning(t *testing.T, step *remediation.Step) []cluster.NodeID {
 	t.Helper()
 	_, kept, _ := strings.Cut(step.Warning.String(), "Until then ")
 	kept, _, _ = strings.Cut(kept, " must keep running")
@@ -85,20 +86,20 @@ func keptRunning(t *testing.T, step *health.Step) []cluster.NodeID {
 }
 
 // strangers names something that a step is about, and that the capture does not have; empty if there is nothing of the kind.
-func strangers(t *testing.T, s *snapshots.Snapshot, step *health.Step) string {
+func strangers(t *testing.T, s *snapshots.Snapshot, step *remediation.Step) string {
 	t.Helper()
-	for _, id := range slices.Concat(step.About.Nodes, step.About.Then, nodesIn(t, step.Do.String()+step.Warning.String()+step.Command.String())) {
+	for _, id := range slices.Concat(step.Args.Nodes, step.Args.OtherNodes, nodesIn(t, step.Do.String()+step.Warning.String()+step.Command.String())) {
 		if s.EffectiveMetadata().Nodes.Class(id) != cluster.Active && s.Nodes.Class(id) != cluster.Active {
 			return id.String()
 		}
 	}
 	logs := s.EffectiveMetadata().Logs
-	for _, id := range step.About.Logs {
+	for _, id := range step.Args.Logs {
 		if logs.Get(id) == nil {
 			return fmt.Sprint("log ", id)
 		}
 	}
-	for _, id := range step.About.Partitions {
+	for _, id := range step.Args.Partitions {
 		if s.EffectiveMetadata().Partitions.Get(id) == nil && logs.Get(cluster.LogID(id)) == nil {
 			return fmt.Sprint("partition ", id)
 		}
@@ -107,22 +108,22 @@ func strangers(t *testing.T, s *snapshots.Snapshot, step *health.Step) string {
 }
 
 func TestStepsAreTheSameIfTheirDataIs(t *testing.T) {
-	step := func(need health.ActionID, about health.Args) health.Step {
-		return health.ActionSet{need: about}.Steps(new(snapshots.Snapshot))[0]
+	step := func(need remediation.ActionID, about message.Args) remediation.Step {
+		return remediation.ActionSet{need: about}.Steps(new(snapshots.Snapshot))[0]
 	}
-	reopen, wait := step(health.Reopen, health.Logs(1, 2)), step(health.EndWait, health.Logs(1, 2))
-	if !reopen.Same(step(health.Reopen, health.Logs(1, 2))) || reopen.Same(step(health.Reopen, health.Logs(1))) || reopen.Same(wait) {
+	reopen, wait := step(remediation.ReopenLogs, message.Logs(1, 2)), step(remediation.EndSequencerBackoff, message.Logs(1, 2))
+	if !reopen.Equal(step(remediation.ReopenLogs, message.Logs(1, 2))) || reopen.Equal(step(remediation.ReopenLogs, message.Logs(1))) || reopen.Equal(wait) {
 		t.Error("steps are the same if, and only if, they do the same to the same")
 	}
-	if !reopen.Command.Same(wait.Command) || reopen.Command.Same(health.Reopen.Command(health.Logs(1))) {
+	if !reopen.Command.Equal(wait.Command) || reopen.Command.Equal(remediation.ReopenLogs.Command(message.Logs(1))) {
 		t.Error("commands are the same if their rows and their arguments are")
 	}
 	// A sentence names no more than eight nodes.
-	some, others := step(health.Stop, health.Nodes(1, 2, 3, 4, 5, 6, 7, 8, 9)), step(health.Stop, health.Nodes(1, 2, 3, 4, 5, 6, 7, 8, 10))
-	if some.Words() != others.Words() || some.Do.Same(others.Do) {
+	some, others := step(remediation.StopNodes, message.Nodes(1, 2, 3, 4, 5, 6, 7, 8, 9)), step(remediation.StopNodes, message.Nodes(1, 2, 3, 4, 5, 6, 7, 8, 10))
+	if some.Text() != others.Text() || some.Do.Equal(others.Do) {
 		t.Errorf("%q and %q read alike, and are about other nodes", some.Do, others.Do)
 	}
-	if got := health.Say("Set {} to {}.", "{}", "{nodes}").String(); got != "Set {} to {nodes}." {
+	if got := message.New("Set {} to {}.", "{}", "{nodes}").String(); got != "Set {} to {nodes}." {
 		t.Errorf("a value was taken for a placeholder: %s", got)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -28,7 +28,7 @@ var deadOnes = regexp.MustCompile(`"seen_by":"(N\d+)","plain_node_id":"(N\d+)","
 func TestNodesThatAnsweredAreNotDead(t *testing.T) {
 	for _, s := range slices.Concat(samples(t, "captures"), samples(t, "gray"), samples(t, "trials"), samples(t, "network")) {
 		t.Run(s.name, func(t *testing.T) {
-			capture, c := captureOf(t, s.path), health.Assess(s.read(t, false))
+			capture, c := captureOf(t, s.path), remediation.Diagnose(s.read(t, false))
 			answered := make(map[string]bool)
 			for name, words := range ownWords {
 				files, err := fs.Glob(capture, path.Join("restatectl", name))
@@ -53,7 +53,7 @@ func TestNodesThatAnsweredAreNotDead(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if c.IsSilent(id) {
+				if c.IsUnresponsive(id) {
 					t.Errorf("%s answered, and is called dead: %s", node, c.Headline)
 				}
 				for _, step := range c.Steps {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots/cluster"
 )
@@ -14,9 +15,9 @@ type Status struct {
 	Service Service `json:"service"`
 	Data    Data    `json:"data"`
 	Basis   Basis   `json:"basis"`
-	// Witness is the node that was asked; 0 unless the basis is OneWitness.
-	Witness  cluster.NodeID `json:"witness,omitzero"`
-	Headline Message        `json:"headline"`
+	// Observer is the node that was asked; 0 unless the basis is OneWitness.
+	Observer cluster.NodeID  `json:"witness,omitzero"`
+	Headline message.Message `json:"headline"`
 	// Topic is what the headline says first, where that decides how to introduce it.
 	Topic Topic `json:"topic,omitempty"`
 	// Unresponsive are the registered nodes that do not answer: those that the capture shows as down, and those that the caller named.
@@ -24,42 +25,38 @@ type Status struct {
 	// PossiblyRunning are those of them that may run: nothing shows that they ended.
 	PossiblyRunning []cluster.NodeID `json:"unanswered_nodes,omitempty"`
 	// Impaired are the nodes that run, and that the cluster cannot count on.
-	Impaired   []WeakNode                 `json:"weak_nodes"`
+	Impaired   []Impairment               `json:"weak_nodes"`
 	Metadata   Metadata                   `json:"metadata"`
 	Logs       Group[cluster.LogID]       `json:"logs"`
 	Partitions Group[cluster.PartitionID] `json:"partitions"`
-	// Unseen is true if nodes answered, and none said how its partitions are. Their states follow from the metadata alone.
-	Unseen bool `json:"partitions_unseen,omitempty"`
+	// PartitionsUnobserved is true if nodes answered, and none said how its partitions are. Their states follow from the metadata alone.
+	PartitionsUnobserved bool `json:"partitions_unseen,omitempty"`
 	// SnapshotCoverage are the partitions that could not start anew on another node: their log was trimmed, and no snapshot has what it lost.
-	SnapshotCoverage Snapshots `json:"snapshots"`
-	Steps            []Step    `json:"steps"`
+	SnapshotCoverage SnapshotCoverage `json:"snapshots"`
 
-	evidence *sim.Evidence
-	expected []string         // the addresses of metadata servers that may have clusters of their own
-	spare    bool             // any one node can be lost
-	needed   []cluster.NodeID // the critical nodes that nothing is wrong with
-	parted   Args             // the groups of nodes that a cut of the network parts
-	link     []cluster.NodeID // the ends of the only link that is cut
-	endless  []cluster.LogID  // logs with an old segment that cannot be trimmed
-	blocked  bool             // a log can be neither written nor trimmed without nodes that lost their data
-	next     map[cluster.NodeID]*Impact
+	evidence           *sim.Evidence
+	details            Details
+	toleratesFailure   bool            // any one node can be lost
+	untrimmable        []cluster.LogID // logs with an old segment that cannot be trimmed
+	dependsOnLostNodes bool            // a log can be neither written nor trimmed without nodes that lost their data
+	impacts            map[cluster.NodeID]*Impact
 }
 
 type nodeSet = map[cluster.NodeID]bool
 
-// sorted are nodes in ascending order.
-func sorted[V any](nodes map[cluster.NodeID]V) []cluster.NodeID {
+// sortedIDs are nodes in ascending order.
+func sortedIDs[V any](nodes map[cluster.NodeID]V) []cluster.NodeID {
 	return slices.Sorted(maps.Keys(nodes))
 }
 
-// A WeakNode runs, and the cluster cannot count on it.
-type WeakNode struct {
+// A Impairment runs, and the cluster cannot count on it.
+type Impairment struct {
 	Node  cluster.NodeID `json:"node"`
 	Fault Fault          `json:"fault"`
 }
 
-// Snapshots are partitions in ascending order: those whose snapshot is missing or unusable, and those of which the capture does not tell.
-type Snapshots struct {
+// SnapshotCoverage are partitions in ascending order: those whose snapshot is missing or unusable, and those of which the capture does not tell.
+type SnapshotCoverage struct {
 	Missing []cluster.PartitionID `json:"missing"`
 	Unknown []cluster.PartitionID `json:"unknown"`
 }
@@ -71,17 +68,17 @@ type Impact struct {
 	// Partitions are in ascending order. Without a partition table they have the numbers of their logs.
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
 
-	sure bool // something stops in all worlds
+	certain bool // something stops in all worlds
 }
 
-// Sure reports whether something stops in all worlds. Otherwise it may.
-func (l Impact) Sure() bool { return l.sure }
+// IsCertain reports whether something stops in all worlds. Otherwise it may.
+func (l Impact) IsCertain() bool { return l.certain }
 
 // ImpactOfLosing is what stops when one more node fails.
 func (c *Status) ImpactOfLosing(id cluster.NodeID) (loss Impact) {
-	if c.next[id] != nil {
-		loss = *c.next[id]
-		loss.Partitions = distinct(loss.Partitions)
+	if c.impacts[id] != nil {
+		loss = *c.impacts[id]
+		loss.Partitions = sortedUnique(loss.Partitions)
 	}
 	return loss
 }
@@ -89,8 +86,8 @@ func (c *Status) ImpactOfLosing(id cluster.NodeID) (loss Impact) {
 // Evidence is what the condition was concluded from; nil if it came from a file.
 func (c *Status) Evidence() *sim.Evidence { return c.evidence }
 
-// Sound reports whether nothing shows that records are lost or at risk. Few captures show whether snapshots have what the logs lost.
-func (c *Status) Sound() bool {
+// IsDataIntact reports whether nothing shows that records are lost or at risk. Few captures show whether snapshots have what the logs lost.
+func (c *Status) IsDataIntact() bool {
 	return c.Data == Safe || c.Data == UndecidedData && len(c.SnapshotCoverage.Unknown) > 0
 }
 
@@ -99,50 +96,52 @@ type Topic string
 
 // The topics.
 const (
-	AnyNode    Topic = "any-node"         // any one node can be lost
-	SomeNodes  Topic = "nodes"            // their ids, in a cluster that was seen working
-	Other      Topic = "other"            // anything else in such a cluster
-	SingleNode Topic = "single-node"      // there is one
-	OnlyDisks  Topic = "data-directories" // nobody asked a running cluster
+	TopicFaultTolerant Topic = "any-node"         // any one node can be lost
+	TopicNodes         Topic = "nodes"            // their ids, in a cluster that was seen working
+	TopicOther         Topic = "other"            // anything else in such a cluster
+	TopicSingleNode    Topic = "single-node"      // there is one
+	TopicDataDirs      Topic = "data-directories" // nobody asked a running cluster
 )
 
-// IsSilent reports whether a node belongs to the cluster and does not answer.
-func (c *Status) IsSilent(id cluster.NodeID) bool { return slices.Contains(c.Unresponsive, id) }
+// IsUnresponsive reports whether a node belongs to the cluster and does not answer.
+func (c *Status) IsUnresponsive(id cluster.NodeID) bool { return slices.Contains(c.Unresponsive, id) }
 
-// Down says of silent nodes what is known of all: that they are dead, or only that they do not answer. It has the words for one node, and for several.
-func (c *Status) Down(ids ...cluster.NodeID) (one, several string) {
+// DownPhrases says of silent nodes what is known of all: that they are dead, or only that they do not answer. It has the words for one node, and for several.
+func (c *Status) DownPhrases(ids ...cluster.NodeID) (one, several string) {
 	if slices.ContainsFunc(ids, func(id cluster.NodeID) bool { return slices.Contains(c.PossiblyRunning, id) }) {
 		return "does not answer", "do not answer"
 	}
 	return "is dead", "are dead"
 }
 
-// IsWeak reports whether the cluster cannot count on a node that runs, or that starts again and again.
-func (c *Status) IsWeak(id cluster.NodeID) bool {
-	return slices.ContainsFunc(c.Impaired, func(w WeakNode) bool { return w.Node == id })
+// IsImpaired reports whether the cluster cannot count on a node that runs, or that starts again and again.
+func (c *Status) IsImpaired(id cluster.NodeID) bool {
+	return slices.ContainsFunc(c.Impaired, func(w Impairment) bool { return w.Node == id })
 }
 
-// OneLinkCut reports whether two nodes cannot connect, and no other node is unreached.
-func (c *Status) OneLinkCut() bool { return len(c.link) > 0 }
+// HasSingleBrokenLink reports whether two nodes cannot connect, and no other node is unreached.
+func (c *Status) HasSingleBrokenLink() bool { return len(c.details.BrokenLink) > 0 }
 
 // ToleratesNodeFailure reports whether any one node can be lost, as the headline says then.
-func (c *Status) ToleratesNodeFailure() bool { return c.spare }
+func (c *Status) ToleratesNodeFailure() bool { return c.toleratesFailure }
 
-// MayMissStore reports whether the metadata is kept outside the cluster, and nobody asked each living node whether it gets there. One that does not takes over
+// IsStoreAccessUnverified reports whether the metadata is kept outside the cluster, and nobody asked each living node whether it gets there. One that does not takes over
 // nothing.
-func (c *Status) MayMissStore() bool {
+func (c *Status) IsStoreAccessUnverified() bool {
 	return c.evidence != nil && c.Metadata.Members == 0 &&
-		slices.ContainsFunc(c.evidence.NodeStates, func(n sim.Node) bool { return !c.IsSilent(n.ID) && !c.evidence.Snapshot.Manifest.AskedStore(n.ID) })
+		slices.ContainsFunc(c.evidence.NodeStates, func(n sim.Node) bool {
+			return !c.IsUnresponsive(n.ID) && !c.evidence.Snapshot.Manifest.AskedStore(n.ID)
+		})
 }
 
-// Unwitnessed are the living nodes between which a cut of the network leaves no trace: only nodes with the role admin tell whom they reach. There are at
+// NonObservers are the living nodes between which a cut of the network leaves no trace: only nodes with the role admin tell whom they reach. There are at
 // least two, or none.
-func (c *Status) Unwitnessed() (ids []cluster.NodeID) {
+func (c *Status) NonObservers() (ids []cluster.NodeID) {
 	if c.evidence == nil {
 		return nil
 	}
 	for _, node := range c.evidence.NodeStates {
-		if len(node.Roles) > 0 && !node.Has(cluster.RoleAdmin) && !c.IsSilent(node.ID) {
+		if len(node.Roles) > 0 && !node.Has(cluster.RoleAdmin) && !c.IsUnresponsive(node.ID) {
 			ids = append(ids, node.ID)
 		}
 	}
@@ -153,24 +152,24 @@ func (c *Status) Unwitnessed() (ids []cluster.NodeID) {
 }
 
 // IsCritical reports whether some part of the cluster stops when a node does that answers now.
-func (c *Status) IsCritical(id cluster.NodeID) bool { return c.next[id] != nil }
+func (c *Status) IsCritical(id cluster.NodeID) bool { return c.impacts[id] != nil }
 
-func (c *Status) critical() []cluster.NodeID { return sorted(c.next) }
+func (c *Status) CriticalNodes() []cluster.NodeID { return sortedIDs(c.impacts) }
 
 // SelfProvisioned reports whether the only node has made a cluster of its own, though it was told of others.
-func (c *Status) SelfProvisioned() bool { return len(c.expected) > 0 }
+func (c *Status) SelfProvisioned() bool { return len(c.details.UnjoinedPeers) > 0 }
 
-// Untrimmable are the logs with an old segment that too few log servers can trim while the silent ones are silent, in ascending order. Restate tries again and
+// UntrimmableLogs are the logs with an old segment that too few log servers can trim while the silent ones are silent, in ascending order. Restate tries again and
 // again, and restatectl reports no error.
-func (c *Status) Untrimmable() []cluster.LogID { return c.endless }
+func (c *Status) UntrimmableLogs() []cluster.LogID { return c.untrimmable }
 
-// NeedsLost reports whether some log can be neither written nor trimmed without nodes that lost their data.
-func (c *Status) NeedsLost() bool { return c.blocked }
+// DependsOnLostNodes reports whether some log can be neither written nor trimmed without nodes that lost their data.
+func (c *Status) DependsOnLostNodes() bool { return c.dependsOnLostNodes }
 
-// Valid reports whether the state of the service and of the data are known ones: a condition may come from a file.
-func (c *Status) Valid() bool {
+// IsValid reports whether the state of the service and of the data are known ones: a condition may come from a file.
+func (c *Status) IsValid() bool {
 	return slices.Contains([]Service{Working, Degraded, UndecidedService, Outage}, c.Service) &&
-		slices.Contains(dataOrder, c.Data)
+		slices.Contains(dataBySeverity, c.Data)
 }
 
 // Service says whether the cluster serves requests.
@@ -195,7 +194,7 @@ const (
 	Lost          Data = "lost"    // no node has the records of a segment, and nothing shows that a partition applied them
 )
 
-var dataOrder = []Data{Safe, UndecidedData, AtRisk, Lost}
+var dataBySeverity = []Data{Safe, UndecidedData, AtRisk, Lost}
 
 // Basis says how it is known which nodes live.
 type Basis string
@@ -225,16 +224,16 @@ const (
 type Metadata struct {
 	State   State `json:"state"`
 	Alive   int   `json:"alive,omitempty"`
-	Needed  int   `json:"needed,omitempty"`
+	Quorum  int   `json:"needed,omitempty"`
 	Members int   `json:"members,omitempty"`
 }
 
 // A Group is the states of all logs, or all partitions. Those that it does not name work.
 type Group[ID ~uint32] struct {
-	Total     int  `json:"total"`
-	Stopped   []ID `json:"stopped"`
-	NoReserve []ID `json:"no_reserve"`
-	Undecided []ID `json:"undecided"`
+	Total        int  `json:"total"`
+	Stopped      []ID `json:"stopped"`
+	NoRedundancy []ID `json:"no_reserve"`
+	Undecided    []ID `json:"undecided"`
 }
 
 // State is that of one log or partition.
@@ -242,7 +241,7 @@ func (g *Group[ID]) State(id ID) State {
 	for _, in := range []struct {
 		state State
 		ids   []ID
-	}{{Stopped, g.Stopped}, {NoRedundancy, g.NoReserve}, {Undecided, g.Undecided}} {
+	}{{Stopped, g.Stopped}, {NoRedundancy, g.NoRedundancy}, {Undecided, g.Undecided}} {
 		if _, found := slices.BinarySearch(in.ids, id); found {
 			return in.state
 		}
@@ -251,7 +250,7 @@ func (g *Group[ID]) State(id ID) State {
 }
 
 func newGroup[ID ~uint32]() Group[ID] {
-	return Group[ID]{Stopped: []ID{}, NoReserve: []ID{}, Undecided: []ID{}}
+	return Group[ID]{Stopped: []ID{}, NoRedundancy: []ID{}, Undecided: []ID{}}
 }
 
 func (g *Group[ID]) add(id ID, state State) {
@@ -260,8 +259,18 @@ func (g *Group[ID]) add(id ID, state State) {
 	case Stopped:
 		g.Stopped = append(g.Stopped, id)
 	case NoRedundancy:
-		g.NoReserve = append(g.NoReserve, id)
+		g.NoRedundancy = append(g.NoRedundancy, id)
 	case Undecided:
 		g.Undecided = append(g.Undecided, id)
 	}
+}
+
+// filter returns the items for which keep is true, in a new slice.
+func filter[T any](items []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !keep(item) })
+}
+
+// sortedUnique returns ids in ascending order without duplicates, in a new slice.
+func sortedUnique[ID ~uint32](ids []ID) []ID {
+	return slices.Compact(slices.Sorted(slices.Values(ids)))
 }

@@ -16,6 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -82,7 +83,7 @@ func newSample(t *testing.T, path string, archive *txtar.Archive) *sample {
 func TestConditionOfRealClusters(t *testing.T) {
 	for _, s := range samples(t, "captures") {
 		t.Run(s.name, func(t *testing.T) {
-			c := health.Assess(s.read(t, false))
+			c := remediation.Diagnose(s.read(t, false))
 			if want := s.facts["service"]; want != "" && string(c.Service) != want {
 				t.Errorf("service is %s, want %s: %s", c.Service, want, c.Headline)
 			}
@@ -95,14 +96,14 @@ func TestConditionOfRealClusters(t *testing.T) {
 			if want := s.facts["step"]; want != "" && (len(c.Steps) == 0 || !strings.Contains(c.Steps[0].Command.String(), want)) {
 				t.Errorf("the first step is not %q: %+v", want, c.Steps)
 			}
-			if a, b := encoded(t, c), encoded(t, health.Assess(s.read(t, true))); a != b {
+			if a, b := encoded(t, c), encoded(t, remediation.Diagnose(s.read(t, true))); a != b {
 				t.Errorf("the order of files matters:\n%s\n%s", a, b)
 			}
 		})
 	}
 }
 
-func encoded(t *testing.T, c *health.Status) string {
+func encoded(t *testing.T, c *remediation.Diagnosis) string {
 	t.Helper()
 	text, err := json.Marshal(c)
 	if err != nil {
@@ -124,7 +125,7 @@ func TestPredictionsAgreeWithTrials(t *testing.T) {
 				}
 				killed = append(killed, id)
 			}
-			c := health.Assess(s.read(t, false), killed...)
+			c := remediation.Diagnose(s.read(t, false), killed...)
 			stopped, undecided := strings.Trim(fmt.Sprint(c.Partitions.Stopped), "[]"), strings.Trim(fmt.Sprint(c.Partitions.Undecided), "[]")
 			if stopped != s.facts["stopped"] || undecided != s.facts["either"] {
 				t.Errorf("partitions %s stop (undecided: %v), want %s", stopped, c.Partitions.Undecided, s.facts["stopped"])
@@ -140,7 +141,7 @@ func TestPredictionsAgreeWithTrials(t *testing.T) {
 func TestOutageWithoutMetadata(t *testing.T) {
 	list := samples(t, "captures")
 	i := slices.IndexFunc(list, func(s sample) bool { return s.name == "faults-1.8.1-9-n3-n5-dead" })
-	c := health.Assess(list[i].read(t, false))
+	c := remediation.Diagnose(list[i].read(t, false))
 	if !slices.Equal(c.Logs.Stopped, []cluster.LogID{0, 1}) || !slices.Equal(c.Partitions.Stopped, []cluster.PartitionID{0, 1}) || c.Basis != health.Observed {
 		t.Errorf("got %s", encoded(t, c))
 	}
@@ -160,7 +161,7 @@ func TestMoreSilentNodesMakeNothingBetter(t *testing.T) {
 					nodes = append(nodes, node.ID)
 				}
 			}
-			conditions := make([]*health.Status, 1<<len(nodes))
+			conditions := make([]*remediation.Diagnosis, 1<<len(nodes))
 			for set := range conditions {
 				var silent []cluster.NodeID
 				for i, id := range nodes {
@@ -168,7 +169,7 @@ func TestMoreSilentNodesMakeNothingBetter(t *testing.T) {
 						silent = append(silent, id)
 					}
 				}
-				conditions[set] = health.Assess(snapshot, silent...)
+				conditions[set] = remediation.Diagnose(snapshot, silent...)
 				for i := range nodes {
 					if set>>i&1 == 1 {
 						compare(t, conditions[set&^(1<<i)], conditions[set])
@@ -191,10 +192,10 @@ func TestMoreSilentNodesMakeNothingBetterInMadeUpClusters(t *testing.T) {
 			t.Fatal(err)
 		}
 		var silent []cluster.NodeID
-		before := health.Assess(snapshot)
+		before := remediation.Diagnose(snapshot)
 		for _, i := range rapid.Permutation([]int{1, 2, 3, 4, 5, 6, 7, 8}).Draw(r, "silent") {
 			silent = append(silent, cluster.NodeID(i))
-			after := health.Assess(snapshot, silent...)
+			after := remediation.Diagnose(snapshot, silent...)
 			compare(t, before, after)
 			before = after
 		}
@@ -237,7 +238,7 @@ func TestDamagedCapturesHaveACondition(t *testing.T) {
 			damaged[file.Name] = &fstest.MapFile{Data: file.Data}
 		}
 		if snapshot, err := load.Read("damaged", damaged, files(damaged)...); err == nil {
-			if c := health.Assess(snapshot, 1); c.Headline.String() == "" {
+			if c := remediation.Diagnose(snapshot, 1); c.Headline.String() == "" {
 				r.Error("no headline")
 			}
 		}
@@ -258,7 +259,7 @@ func TestWithoutNodesItIsSaidWhatIsThere(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := health.Assess(snapshot); c.Headline.String() != want || c.Service != health.UndecidedService {
+		if c := remediation.Diagnose(snapshot); c.Headline.String() != want || c.Service != health.UndecidedService {
 			t.Errorf("%s: %s: %s", file, c.Service, c.Headline)
 		}
 	}
@@ -284,7 +285,7 @@ func TestCutDocumentsMakeNoOutage(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if c := health.Assess(snapshot); c.Service == health.Outage || c.Data == health.AtRisk || len(c.Steps) > 0 {
+			if c := remediation.Diagnose(snapshot); c.Service == health.Outage || c.Data == health.AtRisk || len(c.Steps) > 0 {
 				t.Errorf("%s cut after %d %%: %s, %s: %s", cut, part*5, c.Service, c.Data, c.Headline)
 			}
 		}
@@ -298,12 +299,12 @@ func BenchmarkOf(b *testing.B) {
 		b.Fatal(err)
 	}
 	for b.Loop() {
-		health.Assess(snapshot, 1)
+		remediation.Diagnose(snapshot, 1)
 	}
 }
 
 // compare reports what is better with more silent nodes.
-func compare(t *testing.T, fewer, more *health.Status) {
+func compare(t *testing.T, fewer, more *remediation.Diagnosis) {
 	t.Helper()
 	worse := []string{"working", "degraded", "undecided", "outage"}
 	states := []health.State{health.Works, health.NoRedundancy, health.Undecided, health.Stopped}
@@ -335,7 +336,7 @@ func compare(t *testing.T, fewer, more *health.Status) {
 func TestNewReplicasNeedOldRecords(t *testing.T) {
 	all := samples(t, "captures")
 	s := all[slices.IndexFunc(all, func(s sample) bool { return s.name == "removed-node-1.7.12-0-before" })].read(t, false)
-	c := health.Assess(s, 3, 4)
+	c := remediation.Diagnose(s, 3, 4)
 	if !slices.Equal(c.Logs.Stopped, []cluster.LogID{0}) || !slices.Equal(c.Partitions.Stopped, []cluster.PartitionID{0, 2}) {
 		t.Errorf("logs %v and partitions %v are stopped", c.Logs.Stopped, c.Partitions.Stopped)
 	}
@@ -353,7 +354,7 @@ func TestMissingDisksLeaveTheDataOpen(t *testing.T) {
 		s.Stores = append(s.Stores, &stores.Store{Kind: stores.LogServer})
 		s.Live.Loglets = append(s.Live.Loglets, snapshots.LogletWorker{Node: cluster.GenerationalNodeID{ID: id + 1}})
 		whole := id == 2
-		if c := health.Assess(s); (c.Service == health.Working) != whole || (c.Data == health.Safe) != whole || strings.Contains(c.Headline.String(), "N3 is missing") == whole {
+		if c := remediation.Diagnose(s); (c.Service == health.Working) != whole || (c.Data == health.Safe) != whole || strings.Contains(c.Headline.String(), "N3 is missing") == whole {
 			t.Errorf("%d disks: %s, data %s: %s", id+1, c.Service, c.Data, c.Headline)
 		}
 	}
@@ -370,7 +371,7 @@ func TestSilentMetadataStoreIsAnOutage(t *testing.T) {
 	for _, failed := range []bool{false, true} {
 		request.Failed = failed
 		s.Manifest = &snapshots.Manifest{Requests: []snapshots.Request{request}}
-		if c := health.Assess(s); (c.Service == health.Outage) != failed || (c.Metadata.State == health.Stopped) != failed {
+		if c := remediation.Diagnose(s); (c.Service == health.Outage) != failed || (c.Metadata.State == health.Stopped) != failed {
 			t.Errorf("the store failed: %v, and the cluster is %s: %s", failed, c.Service, c.Headline)
 		}
 	}
@@ -395,7 +396,7 @@ func TestUnreadableNodesLeaveTheMetadataMajorityOpen(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := health.Assess(s); c.Metadata.State != want || want == health.Undecided && c.Service != health.UndecidedService {
+		if c := remediation.Diagnose(s); c.Metadata.State != want || want == health.Undecided && c.Service != health.UndecidedService {
 			t.Errorf("with %d unreadable nodes the metadata store is %s, want %s: %s", unreadable, c.Metadata.State, want, c.Headline)
 		}
 	}
@@ -415,7 +416,7 @@ func TestDocumentsOfTwoClustersShowNeither(t *testing.T) {
 		return func(f txtar.File) bool { return !strings.HasPrefix(f.Name, folder) }
 	}
 	mixed := &txtar.Archive{Files: slices.Concat(slices.DeleteFunc(stored.Files, in("metadata/")), slices.DeleteFunc(said.Files, in("restatectl/")))}
-	c := health.Assess(newSample(t, "mixed", mixed).read(t, false), 1)
+	c := remediation.Diagnose(newSample(t, "mixed", mixed).read(t, false), 1)
 	if c.Service != health.UndecidedService || c.ToleratesNodeFailure() || !strings.Contains(c.Headline.String(), "two clusters") || len(c.Steps) != 1 {
 		t.Errorf("got %s", encoded(t, c))
 	}
@@ -456,7 +457,7 @@ func TestANodeThatStartsAgainOnceStaysUp(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := health.Assess(s); c.IsWeak(3) != test.restarts {
+		if c := remediation.Diagnose(s); c.IsImpaired(3) != test.restarts {
 			t.Errorf("N3:%d, up for %s, then N3:%d: %s", test.first, test.uptime, test.last, c.Headline)
 		}
 	}

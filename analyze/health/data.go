@@ -9,13 +9,15 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// data judges what is stored. That is up to the documents of the store, unless nobody can read them.
-func (j *assessor) data() {
-	l, c := &j.losses, j.now
-	c.Data, l.nodes = Safe, make(nodeSet)
-	l.emptied, l.away = j.snapshot.WipedLogServers()
-	if len(l.away)+len(j.absent()) > 0 || !j.snapshot.Captured(documents.NodesConfig) || !j.snapshot.Captured(documents.BifrostConfig) {
-		c.worsen(UndecidedData)
+// assessData judges what is stored. That is up to the documents of the store, unless nobody can read them.
+func (j *assessor) assessData() {
+	l, c := &j.status.details.DataLoss, j.status
+	c.Data = Safe
+	wiped, possiblyWiped := j.snapshot.WipedLogServers()
+	l.PossiblyWiped = possiblyWiped
+	lostNodes := make(nodeSet)
+	if len(l.PossiblyWiped)+len(j.missingDataDirs()) > 0 || !j.snapshot.Captured(documents.NodesConfig) || !j.snapshot.Captured(documents.BifrostConfig) {
+		c.worsenData(UndecidedData)
 	}
 	unreadable := func(log *snapshots.Log) bool {
 		return slices.ContainsFunc(log.Segments, func(s snapshots.Segment) bool { return s.Undecodable() })
@@ -25,34 +27,35 @@ func (j *assessor) data() {
 			log = used
 		}
 		if unreadable(log) {
-			c.worsen(UndecidedData)
+			c.worsenData(UndecidedData)
 		}
-		j.copies(log)
+		j.assessLogCopies(log, wiped, lostNodes)
 	}
 	for _, partition := range j.evidence.EffectivePartitions {
 		switch j.evidence.SnapshotCoversTrimPoint(&partition) {
 		case sim.No:
 			c.SnapshotCoverage.Missing = append(c.SnapshotCoverage.Missing, partition.ID)
-			c.worsen(AtRisk)
+			c.worsenData(AtRisk)
 		case sim.Unknown:
 			c.SnapshotCoverage.Unknown = append(c.SnapshotCoverage.Unknown, partition.ID)
-			c.worsen(UndecidedData)
+			c.worsenData(UndecidedData)
 		}
 		if slices.ContainsFunc(j.snapshot.Live.ProcessorsOf(partition.ID), func(p snapshots.ProcessorStatus) bool { return p.Broken == "ahead_of_log" }) {
-			c.worsen(AtRisk) // it has records that its log has lost
+			c.worsenData(AtRisk) // it has records that its log has lost
 		}
 	}
-	slices.Sort(l.open)
-	slices.Sort(c.endless)
+	l.Nodes = sortedIDs(lostNodes)
+	slices.Sort(l.OpenLogs)
+	slices.Sort(c.untrimmable)
 }
 
-func (c *Status) worsen(to Data) {
-	c.Data = dataOrder[max(slices.Index(dataOrder, c.Data), slices.Index(dataOrder, to))]
+func (c *Status) worsenData(to Data) {
+	c.Data = dataBySeverity[max(slices.Index(dataBySeverity, c.Data), slices.Index(dataBySeverity, to))]
 }
 
-// copies judges the copies of the records that a log still has.
-func (j *assessor) copies(log *snapshots.Log) {
-	l, c := &j.losses, j.now
+// assessLogCopies judges the copies of the records that a log still has.
+func (j *assessor) assessLogCopies(log *snapshots.Log, wiped map[cluster.NodeID][]cluster.LogletID, lostNodes nodeSet) {
+	l, c := &j.status.details.DataLoss, j.status
 	trimmed, endless := j.evidence.TrimPoint(log.ID), false
 	for i, segment := range log.Segments {
 		end := cluster.MaxLSN
@@ -62,35 +65,35 @@ func (j *assessor) copies(log *snapshots.Log) {
 		if segment.Placement == nil {
 			continue
 		}
-		if !endless && !log.Open(i) && len(c.Unresponsive) > 0 && j.worlds[0].CanSeal(segment.Placement) == sim.No {
-			c.endless, endless = append(c.endless, log.ID), true
+		if !endless && !log.Open(i) && len(c.Unresponsive) > 0 && j.status.details.Scenarios[0].CanSeal(segment.Placement) == sim.No {
+			c.untrimmable, endless = append(c.untrimmable, log.ID), true
 		}
 		if end <= segment.BaseLSN || end-1 <= trimmed {
 			continue
 		}
 		gone, count := 0, segment.Placement.Count
 		strange := count.Unknown > 0
-		if count.Lost > count.Unknown || len(l.emptied) > 0 {
+		if count.Lost > count.Unknown || len(wiped) > 0 {
 			for _, id := range segment.Placement.Nodeset {
-				if !j.hasCopies(id) || slices.Contains(l.emptied[id], segment.Loglet) {
-					l.nodes[id] = true
+				if !j.hasCopies(id) || slices.Contains(wiped[id], segment.Loglet) {
+					lostNodes[id] = true
 					gone++
 				}
 			}
 		}
-		l.strange = l.strange || strange
+		l.HasUnknownMembers = l.HasUnknownMembers || strange
 		if log.Open(i) && (gone > 0 || strange) {
-			l.open = append(l.open, log.ID)
+			l.OpenLogs = append(l.OpenLogs, log.ID)
 		}
 		if gone == 0 {
 			continue
 		}
-		if checker := j.evidence.Checker(segment.Placement); checker != nil && !c.blocked {
-			c.blocked = !checker.WriteQuorum(func(m cluster.Member) bool { return j.hasCopies(m.Node) }) // a node that is down can return
+		if checker := j.evidence.Checker(segment.Placement); checker != nil && !c.dependsOnLostNodes {
+			c.dependsOnLostNodes = !checker.WriteQuorum(func(m cluster.Member) bool { return j.hasCopies(m.Node) }) // a node that is down can return
 		}
-		c.worsen(AtRisk)
-		if gone == len(segment.Placement.Nodeset) && j.unapplied(log.ID, segment.BaseLSN) {
-			c.worsen(Lost)
+		c.worsenData(AtRisk)
+		if gone == len(segment.Placement.Nodeset) && j.hasUnappliedRecords(log.ID, segment.BaseLSN) {
+			c.worsenData(Lost)
 		}
 	}
 }
@@ -101,8 +104,8 @@ func (j *assessor) hasCopies(id cluster.NodeID) bool {
 	return member.Class == cluster.Unknown || !member.Lost()
 }
 
-// unapplied reports whether nodes run the partition of a log, and none of them has applied a record from an LSN on.
-func (j *assessor) unapplied(log cluster.LogID, from cluster.LSN) bool {
+// hasUnappliedRecords reports whether nodes run the partition of a log, and none of them has applied a record from an LSN on.
+func (j *assessor) hasUnappliedRecords(log cluster.LogID, from cluster.LSN) bool {
 	said := j.snapshot.Live.ProcessorsOf(j.evidence.PartitionOfLog(log))
 	return len(said) > 0 && !slices.ContainsFunc(said, func(p snapshots.ProcessorStatus) bool { return p.LastAppliedLSN >= from })
 }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/testdump"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -63,7 +64,7 @@ func TestDumpsTellWhatCapturesTell(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got, want := encoded(t, health.Assess(ofDump(t, testdump.Dump{}, capture))), encoded(t, health.Assess(same)); got != want {
+			if got, want := encoded(t, remediation.Diagnose(ofDump(t, testdump.Dump{}, capture))), encoded(t, remediation.Diagnose(same)); got != want {
 				t.Errorf("got\n%s\nwant\n%s", got, want)
 			}
 		})
@@ -84,7 +85,7 @@ func TestLeadersThatMoveDidNotStop(t *testing.T) {
 		"stopped":         {testdump.Dump{Written: 1}, all},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if c := health.Assess(ofDump(t, test.dump, capture)); !slices.Equal(c.Partitions.Stopped, test.stopped) {
+			if c := remediation.Diagnose(ofDump(t, test.dump, capture)); !slices.Equal(c.Partitions.Stopped, test.stopped) {
 				t.Errorf("%v are stopped: %s", c.Partitions.Stopped, c.Headline)
 			}
 		})
@@ -112,7 +113,7 @@ func TestSilentMetadataServersDoNotCountAsAlive(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := health.Assess(s, test.without...).Metadata; got.State != test.want {
+		if got := remediation.Diagnose(s, test.without...).Metadata; got.State != test.want {
 			t.Errorf("%v do not answer, without %v: %+v", test.silent, test.without, got)
 		}
 	}
@@ -135,7 +136,7 @@ func TestLargeClustersWithoutAnyConnection(t *testing.T) {
 		}
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		c := health.Assess(s)
+		c := remediation.Diagnose(s)
 		runtime.ReadMemStats(&after)
 		if len(c.Impaired) < nodes/2 {
 			t.Errorf("%d of %d nodes are weak", len(c.Impaired), nodes)

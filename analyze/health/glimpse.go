@@ -8,8 +8,8 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// Glimpse says what is known if there is nothing but a table of nodes that restatectl printed; empty if nothing is.
-func Glimpse(sights snapshots.Observations) string {
+// SummarizeNodeTable says what is known if there is nothing but a table of nodes that restatectl printed; empty if nothing is.
+func SummarizeNodeTable(sights snapshots.Observations) string {
 	const says = "restatectl says that "
 	g := sim.NewGlimpse(sights)
 	switch {

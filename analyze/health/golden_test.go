@@ -14,6 +14,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
@@ -107,10 +108,10 @@ type said struct{ without, text string }
 // everythingSaid has the condition of a cluster, and each one that the death of another node would bring. Deaths that are alike share one: the dead
 // node is {}, and all that live are {others}.
 func everythingSaid(s *snapshots.Snapshot) []said {
-	now := health.Assess(s)
-	all, living := []said{{"", words(now)}}, s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool { return !now.IsSilent(n.ID) })
+	now := remediation.Diagnose(s)
+	all, living := []said{{"", words(now)}}, s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool { return !now.IsUnresponsive(n.ID) })
 	for _, dead := range living {
-		then := said{dead.ID.String(), words(health.Assess(s, dead.ID))}
+		then := said{dead.ID.String(), words(remediation.Diagnose(s, dead.ID))}
 		var others []string
 		for _, node := range living {
 			then.text = strings.ReplaceAll(then.text, " ("+string(node.Name)+")", "")
@@ -159,18 +160,18 @@ func shortened(text string, whole map[string]string) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
-func words(c *health.Status) string {
+func words(c *remediation.Diagnosis) string {
 	text := state(c)
 	for _, step := range c.Steps {
-		text += "\n- " + strings.Join(health.Lines([]health.Step{step}, ""), "\n  ")
+		text += "\n- " + strings.Join(remediation.FormatSteps([]remediation.Step{step}, ""), "\n  ")
 	}
 	return text
 }
 
-func state(c *health.Status) string {
+func state(c *remediation.Diagnosis) string {
 	witness := string(c.Basis)
-	if c.Witness != 0 {
-		witness += " " + c.Witness.String()
+	if c.Observer != 0 {
+		witness += " " + c.Observer.String()
 	}
 	nodes := "silent " + cmp.Or(wording.Joined(c.Unresponsive, ","), "nobody")
 	for _, weak := range c.Impaired {
@@ -190,7 +191,7 @@ func group[ID ~uint32](g health.Group[ID]) (text string) {
 	for _, part := range []struct {
 		state health.State
 		ids   []ID
-	}{{health.Stopped, g.Stopped}, {health.NoRedundancy, g.NoReserve}, {health.Undecided, g.Undecided}} {
+	}{{health.Stopped, g.Stopped}, {health.NoRedundancy, g.NoRedundancy}, {health.Undecided, g.Undecided}} {
 		if len(part.ids) > 0 {
 			text += fmt.Sprintf(" %s %s", part.state, strings.Join(cluster.Ranges(part.ids), ","))
 		}

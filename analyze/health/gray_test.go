@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -30,7 +31,7 @@ func TestBrokenClustersAreSeenAsTheyWere(t *testing.T) {
 
 func (s *sample) hold(t *testing.T) {
 	snapshot := s.read(t, false)
-	c := health.Assess(snapshot)
+	c := remediation.Diagnose(snapshot)
 	s.holdPartitions(t, c, "")
 	s.holdWords(t, c)
 	if want, known := s.facts["reserve"]; known && fmt.Sprint(hasReserve(c)) != want {
@@ -41,8 +42,8 @@ func (s *sample) hold(t *testing.T) {
 	}
 	if want, known := s.facts["no fresh start"]; known {
 		var unable []cluster.PartitionID
-		for _, start := range health.FreshStarts(c.Evidence()) {
-			if start.From == health.FromNothing {
+		for _, start := range health.Bootstraps(c.Evidence()) {
+			if start.Source == health.FromNothing {
 				unable = append(unable, start.Partitions...)
 			}
 		}
@@ -63,13 +64,13 @@ func (s *sample) hold(t *testing.T) {
 			}
 			killed = append(killed, id)
 		}
-		s.holdPartitions(t, health.Assess(snapshot, killed...), " "+fact)
+		s.holdPartitions(t, remediation.Diagnose(snapshot, killed...), " "+fact)
 	}
 }
 
 // holdPartitions compares the partitions that stopped with those that did. The fact "undecided" lists those that the capture cannot tell of: it was made
 // on one side of a cut. Of others, "unsure", the measurement itself could not tell.
-func (s *sample) holdPartitions(t *testing.T, c *health.Status, when string) {
+func (s *sample) holdPartitions(t *testing.T, c *remediation.Diagnosis, when string) {
 	t.Helper()
 	want, known := s.facts[strings.TrimSpace(cmp.Or(when, "stopped"))]
 	if !known {
@@ -95,7 +96,7 @@ func (s *sample) holdPartitions(t *testing.T, c *health.Status, when string) {
 
 // holdWords looks for patterns in the headline and the steps: those that must be there, or in the first step, and those that never may. They name nodes by the
 // numbers that these have in the file.
-func (s *sample) holdWords(t *testing.T, c *health.Status) {
+func (s *sample) holdWords(t *testing.T, c *remediation.Diagnosis) {
 	t.Helper()
 	first := ""
 	if len(c.Steps) > 0 {
@@ -176,7 +177,7 @@ func renumbered(t *testing.T, path string, turn int) *sample {
 func numbers(ids []cluster.PartitionID) string { return strings.Trim(fmt.Sprint(ids), "[]") }
 
 // hasReserve reports whether a condition promises that any one node can be lost.
-func hasReserve(c *health.Status) bool {
-	return c.Metadata.State == health.Works && len(c.Logs.Stopped)+len(c.Logs.NoReserve)+len(c.Logs.Undecided) == 0 &&
-		len(c.Partitions.Stopped)+len(c.Partitions.NoReserve)+len(c.Partitions.Undecided) == 0 && c.ToleratesNodeFailure()
+func hasReserve(c *remediation.Diagnosis) bool {
+	return c.Metadata.State == health.Works && len(c.Logs.Stopped)+len(c.Logs.NoRedundancy)+len(c.Logs.Undecided) == 0 &&
+		len(c.Partitions.Stopped)+len(c.Partitions.NoRedundancy)+len(c.Partitions.Undecided) == 0 && c.ToleratesNodeFailure()
 }

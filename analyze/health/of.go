@@ -3,6 +3,7 @@ package health
 import (
 	"slices"
 
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -16,90 +17,86 @@ import (
 // More silent nodes make nothing better, with one exception that was measured: a partition whose log can be written and not sealed stops where the
 // cluster controller can replace dead replicas, and goes on where it cannot: without a metadata majority, or without enough workers.
 func Assess(s *snapshots.Snapshot, silent ...cluster.NodeID) *Status {
-	return From(sim.NewEvidence(s), silent...)
+	return AssessEvidence(sim.NewEvidence(s), silent...)
 }
 
-// From is Of for evidence that was gathered before.
-func From(e *sim.Evidence, silent ...cluster.NodeID) *Status {
+// AssessEvidence is Of for evidence that was gathered before.
+func AssessEvidence(e *sim.Evidence, silent ...cluster.NodeID) *Status {
 	c := &Status{
 		Service: UndecidedService, Data: UndecidedData, Basis: Configuration,
-		Unresponsive: []cluster.NodeID{}, Impaired: []WeakNode{}, Metadata: Metadata{State: Undecided}, Logs: newGroup[cluster.LogID](), Partitions: newGroup[cluster.PartitionID](), Steps: []Step{},
-		SnapshotCoverage: Snapshots{[]cluster.PartitionID{}, []cluster.PartitionID{}}, evidence: e,
+		Unresponsive: []cluster.NodeID{}, Impaired: []Impairment{}, Metadata: Metadata{State: Undecided}, Logs: newGroup[cluster.LogID](), Partitions: newGroup[cluster.PartitionID](),
+		SnapshotCoverage: SnapshotCoverage{[]cluster.PartitionID{}, []cluster.PartitionID{}}, evidence: e,
 	}
 	_, listed := e.EffectiveNodes.Unreadable()
 	switch {
 	case e.Snapshot.Nodes == nil:
-		c.withoutNodes(e.Snapshot)
+		c.assessWithoutNodes(e.Snapshot)
 	case e.Snapshot.ClusterMismatch() != nil:
-		c.Headline = Say("The capture has documents of two clusters. It does not show how either of them is.")
-		c.Steps = ActionSet{OneCluster: {}}.Steps(e.Snapshot)
+		c.Headline = message.New("The capture has documents of two clusters. It does not show how either of them is.")
+		c.details.MixedClusters = true
 	case !listed:
-		c.Headline = Say("Only a part of the list of nodes can be read. Capture the cluster again.")
+		c.Headline = message.New("Only a part of the list of nodes can be read. Capture the cluster again.")
 	default:
-		c.judge(e, silent)
+		c.assessCluster(e, silent)
 	}
 	return c
 }
 
-// withoutNodes says what there is instead of a cluster.
-func (c *Status) withoutNodes(s *snapshots.Snapshot) {
+// assessWithoutNodes says what there is instead of a cluster.
+func (c *Status) assessWithoutNodes(s *snapshots.Snapshot) {
 	if alone := serverlog.UnjoinedServers(s.ServerLogs); len(alone) > 0 {
-		c.Service, c.Headline = Outage, Say("{} not joined a cluster.", wording.Say(alone, "has", "have"))
-		c.Steps = ActionSet{Join: {Text: wording.And(alone)}}.Steps(s)
+		c.Service, c.Headline = Outage, message.New("{} not joined a cluster.", wording.Say(alone, "has", "have"))
+		c.details.UnjoinedServers = alone
 	} else if why := s.Unanswered(); why != "" {
-		c.unanswered(s, why)
+		c.assessFailedCapture(s, why)
 	} else if s.OnlyRepository() {
-		c.Headline = Say("These are snapshots of partitions. They do not show how the cluster is.")
-		c.Steps = ActionSet{NewCluster: {}}.Steps(s)
+		c.Headline = message.New("These are snapshots of partitions. They do not show how the cluster is.")
+		c.details.OnlyRepository = true
 	} else if s.OnlySettings() {
-		c.Basis, c.Headline = Settings, settingsOf(s)
+		c.Basis, c.Headline = Settings, settingsHeadline(s)
 	} else {
-		c.Headline = Say("The capture does not show which nodes the cluster has.")
+		c.Headline = message.New("The capture does not show which nodes the cluster has.")
 	}
 }
 
-func (c *Status) judge(e *sim.Evidence, silent []cluster.NodeID) {
+func (c *Status) assessCluster(e *sim.Evidence, silent []cluster.NodeID) {
 	if e.Observed {
 		c.Basis = Observed
 	}
-	j := &assessor{snapshot: e.Snapshot, evidence: e, now: c, worlds: e.Scenarios().Without(silent...), silent: make(nodeSet), lost: make(map[cluster.NodeID]sim.Scenarios)}
+	c.details.Scenarios = e.Scenarios().Without(silent...)
+	j := &assessor{snapshot: e.Snapshot, evidence: e, status: c, unresponsive: make(nodeSet), scenariosByLostNode: make(map[cluster.NodeID]sim.Scenarios)}
 	for i := range e.NodeStates {
 		if node := &e.NodeStates[i]; node.Runs != sim.Yes || slices.Contains(silent, node.ID) {
-			j.silent[node.ID], j.named = true, j.named || node.Runs == sim.Yes
+			j.unresponsive[node.ID], j.hasAssumedFailures = true, j.hasAssumedFailures || node.Runs == sim.Yes
 			c.Unresponsive = append(c.Unresponsive, node.ID)
 		}
 	}
-	c.PossiblyRunning = j.nodes(func(n *sim.Node) bool { return j.silent[n.ID] && j.unanswered(n) })
+	c.PossiblyRunning = j.nodesWhere(func(n *sim.Node) bool { return j.unresponsive[n.ID] && j.isPossiblyRunning(n) })
 	for _, group := range e.Groups() {
-		if slices.ContainsFunc(group, j.up) {
-			j.groups = append(j.groups, those(group, j.up))
+		if slices.ContainsFunc(group, j.status.IsUp) {
+			j.status.details.Components = append(j.status.details.Components, filter(group, j.status.IsUp))
 		}
 	}
-	j.weak(silent)
-	j.parts()
-	c.Unseen = e.Observed && c.Partitions.Total > 0 && (e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0)
-	c.needed = slices.DeleteFunc(c.critical(), j.hasToRestart)
-	if living := j.living(every); !j.named && len(living) > 0 && j.oneSided() {
-		c.Basis, c.Witness = SingleObserver, living[0]
-		if e.Snapshot.Manifest != nil && j.up(e.Snapshot.Manifest.Node) {
-			c.Witness = e.Snapshot.Manifest.Node
+	j.findImpairedNodes(silent)
+	j.assessAvailability()
+	c.PartitionsUnobserved = e.Observed && c.Partitions.Total > 0 && (e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0)
+	if living := j.upNodes(anyNode); !j.hasAssumedFailures && len(living) > 0 && j.isOutageOneSided() {
+		c.Basis, c.Observer = SingleObserver, living[0]
+		if e.Snapshot.Manifest != nil && j.status.IsUp(e.Snapshot.Manifest.Node) {
+			c.Observer = e.Snapshot.Manifest.Node
 		}
 	}
-	j.data()
-	c.expected = j.stray()
-	c.Service = j.serve()
-	j.headline()
-	if c.Service == Working && j.onDisk() {
-		c.Steps = ActionSet{Start: Nodes(j.nodes(func(*sim.Node) bool { return true })...), SeeBack: {}}.Steps(e.Snapshot)
-	}
-	c.Steps = append(c.Steps, j.steps()...)
+	j.assessData()
+	c.Service = j.overallService()
+	j.recordDetails()
+	j.writeHeadline()
 	if c.Service == Working && e.Snapshot.Damaged() {
-		c.Service, c.Headline = UndecidedService, Say("A part of the capture cannot be read. What is left shows no outage.")
+		c.Service, c.Headline = UndecidedService, message.New("A part of the capture cannot be read. What is left shows no outage.")
 	}
 }
 
-// settingsOf says whose settings there are.
-func settingsOf(s *snapshots.Snapshot) Message {
+// settingsHeadline says whose settings there are.
+func settingsHeadline(s *snapshots.Snapshot) message.Message {
 	servers := 0
 	for _, config := range s.Configs {
 		if config.Container != nil {
@@ -109,7 +106,7 @@ func settingsOf(s *snapshots.Snapshot) Message {
 		}
 	}
 	if servers == 0 {
-		return Say("Nothing here starts a Restate server.")
+		return message.New("Nothing here starts a Restate server.")
 	}
-	return Say("This is the configuration of {}. How the cluster is, only a capture shows.", wording.Agree(servers, "a server", wording.Count(servers, "server")))
+	return message.New("This is the configuration of {}. How the cluster is, only a capture shows.", wording.Agree(servers, "a server", wording.Count(servers, "server")))
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/load"
 	"restate-lint/snapshots/wording"
 )
@@ -73,7 +73,7 @@ func TestPartsOfCapturesSayNothingElse(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := health.Assess(s); !strings.HasPrefix(c.Headline.String(), test.want) || wording.Joined(c.Unresponsive, ",") != test.silent || len(c.Impaired) > 0 {
+		if c := remediation.Diagnose(s); !strings.HasPrefix(c.Headline.String(), test.want) || wording.Joined(c.Unresponsive, ",") != test.silent || len(c.Impaired) > 0 {
 			t.Errorf("%s: want %q, got %q, silent %v, weak %v", test.capture, test.want, c.Headline, c.Unresponsive, c.Impaired)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
@@ -19,20 +20,20 @@ import (
 )
 
 // mends are the steps that bring back nodes, or rid them of what keeps them from their part.
-var mends = []health.ActionID{
-	health.Start, health.StartOne, health.StartEnded, health.ReadNodeLog, health.Reach, health.FreeDisk, health.AddRole,
-	health.ReadyCopies, health.RestartNodes,
+var mends = []remediation.ActionID{
+	remediation.StartNodes, remediation.StartAnyNode, remediation.StartIfExited, remediation.DiagnoseCrashLoop, remediation.FixNodeReachability, remediation.FreeDiskSpace, remediation.AddLogServerRole,
+	remediation.DiagnoseUnreadyReplicas, remediation.RestartNodes,
 }
 
 // open are the steps after which nobody knows yet what to do: somebody has to find out, and ask again. So are those that no need has.
-var open = []health.ActionID{
-	"", health.AskThem, health.MendNetwork, health.ReadServerLog, health.NoMembers, health.OneCluster, health.FindDisks, health.SeeNodes,
-	health.OlderRelease, health.NewerRelease, health.Rename, health.StoreBack, health.SnapshotGap, health.OldDisk, health.LowerReplication,
-	health.UnfreezeLeadership, health.ReadAgain, health.EndInvocation, health.AwaitStart, health.SaveMemory, health.RepairDocument,
+var open = []remediation.ActionID{
+	"", remediation.ProbeNodes, remediation.RestoreNetwork, remediation.DiagnosePartitionStart, remediation.RepairLogMetadata, remediation.CaptureSeparately, remediation.CollectDataDirs, remediation.FindOfflineNodes,
+	remediation.UndoDowngrade, remediation.StartNewerRelease, remediation.RestoreNodeName, remediation.RestoreMetadataStore, remediation.CreateMissingSnapshots, remediation.RestoreOldDisk, remediation.LowerLogReplication,
+	remediation.UnfreezeLeadership, remediation.EnableLogServerReads, remediation.KillInvocation, remediation.AwaitStartup, remediation.SaveCachedMetadata, remediation.RepairStoredDocument,
 }
 
 // restarts are the steps for which nodes that run have to restart.
-var restarts = []health.ActionID{health.FreeDisk, health.AddRole, health.Rename}
+var restarts = []remediation.ActionID{remediation.FreeDiskSpace, remediation.AddLogServerRole, remediation.RestoreNodeName}
 
 var nodeIDs = regexp.MustCompile(`\bN(\d+)\b`)
 
@@ -99,12 +100,12 @@ func TestPlansEndInAWorkingClusterInMadeUpOnes(t *testing.T) {
 // play does what is printed for a cluster in which some nodes were lost, on paper.
 func play(t *testing.T, s *snapshots.Snapshot, silent ...cluster.NodeID) {
 	t.Helper()
-	now := health.Assess(s, silent...)
+	now := remediation.Diagnose(s, silent...)
 	agree(t, s, now)
 	repair, ends := sim.Repair{}, true
 	for _, step := range now.Steps {
 		nodes := nodesIn(t, step.Do.String())
-		if step.Need == health.StartOne {
+		if step.Action == remediation.StartAnyNode {
 			for _, id := range nodes {
 				if later := after(sim.Repair{Nodes: []cluster.NodeID{id}}, s, silent...); !works(s, later) {
 					t.Errorf("without %v, %s is not enough", now.Unresponsive, id)
@@ -113,12 +114,12 @@ func play(t *testing.T, s *snapshots.Snapshot, silent ...cluster.NodeID) {
 		}
 		if _, needed, found := strings.Cut(step.Warning.String(), "Do not stop "); found && strings.Contains(needed, "while another node is down") {
 			for _, id := range living(s, now) {
-				if !slices.Contains(nodesIn(t, needed), id) && health.Assess(s, append(slices.Clone(silent), id)...).Service == health.Outage {
+				if !slices.Contains(nodesIn(t, needed), id) && remediation.Diagnose(s, append(slices.Clone(silent), id)...).Service == health.Outage {
 					t.Errorf("without %v, nobody says that %v must keep running: %s", silent, id, step.Warning)
 				}
 			}
 		}
-		if slices.Contains(restarts, step.Need) && !strings.Contains(step.Warning.String(), "While ") {
+		if slices.Contains(restarts, step.Action) && !strings.Contains(step.Warning.String(), "While ") {
 			before := after(repair, s, silent...)
 			for _, id := range nodes {
 				meanwhile := after(repair, s, append(slices.Clone(silent), id)...)
@@ -130,13 +131,13 @@ func play(t *testing.T, s *snapshots.Snapshot, silent ...cluster.NodeID) {
 			}
 		}
 		switch {
-		case slices.Contains(open, step.Need):
+		case slices.Contains(open, step.Action):
 			ends = false
-		case slices.Contains(mends, step.Need):
+		case slices.Contains(mends, step.Action):
 			repair.Nodes = append(repair.Nodes, nodes...)
 		case strings.HasPrefix(step.Command.String(), "restatectl logs reconfigure"):
 			repair.Logs = now.Logs.Stopped
-		case step.Need == health.StartOthers:
+		case step.Action == remediation.StartOtherNodes:
 			repair.Nodes = append(repair.Nodes, now.Unresponsive...)
 		}
 	}
@@ -171,8 +172,8 @@ func works(s *snapshots.Snapshot, c *repaired) bool {
 	return c.Changes()
 }
 
-func living(s *snapshots.Snapshot, now *health.Status) (ids []cluster.NodeID) {
-	for _, node := range s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool { return !now.IsSilent(n.ID) }) {
+func living(s *snapshots.Snapshot, now *remediation.Diagnosis) (ids []cluster.NodeID) {
+	for _, node := range s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool { return !now.IsUnresponsive(n.ID) }) {
 		ids = append(ids, node.ID)
 	}
 	return ids
@@ -189,9 +190,9 @@ func TestASnapshotComesBeforeARestart(t *testing.T) {
 	snapshot := newSample(t, path, txtar.Parse(full)).read(t, false)
 	play(t, snapshot)
 	var order []string
-	for _, step := range health.Assess(snapshot).Steps {
+	for _, step := range remediation.Diagnose(snapshot).Steps {
 		order = append(order, strings.Fields(step.Do.String())[0])
-		if step.Need == health.FreeDisk && !strings.Contains(step.Warning.String(), "While N1 restarts, partitions 1, 3 do not answer.") {
+		if step.Action == remediation.FreeDiskSpace && !strings.Contains(step.Warning.String(), "While N1 restarts, partitions 1, 3 do not answer.") {
 			t.Errorf("nobody says what stops while N1 restarts: %q", step.Warning)
 		}
 	}
@@ -209,8 +210,8 @@ func TestARestoredDiskIsReplaced(t *testing.T) {
 	}
 	older := regexp.MustCompile(`("gen_node_id":"N2:3".*"local_tail":)4(\d\d,.*"sequencer":"N2:2")`).ReplaceAll(data, []byte("${1}1${2}"))
 	for text, want := range map[string]bool{string(data): false, string(older): true} {
-		steps := health.Assess(newSample(t, path, txtar.Parse([]byte(text))).read(t, false)).Steps
-		if got := slices.ContainsFunc(steps, func(s health.Step) bool { return strings.Contains(s.Do.String(), "N2, whose disk was restored") }); got != want {
+		steps := remediation.Diagnose(newSample(t, path, txtar.Parse([]byte(text))).read(t, false)).Steps
+		if got := slices.ContainsFunc(steps, func(s remediation.Step) bool { return strings.Contains(s.Do.String(), "N2, whose disk was restored") }); got != want {
 			t.Errorf("a step to replace N2: %t, want %t: %+v", got, want, steps)
 		}
 	}
@@ -225,13 +226,13 @@ func TestANodeWithoutRecordsMayHaveBeenAway(t *testing.T) {
 	}
 	lost := newSample(t, path, txtar.Parse(data)).read(t, false)
 	emptied, _ := lost.WipedLogServers()
-	if len(emptied) != 1 || health.Assess(lost).Data != health.AtRisk {
-		t.Fatalf("emptied are %v, data is %s", emptied, health.Assess(lost).Data)
+	if len(emptied) != 1 || remediation.Diagnose(lost).Data != health.AtRisk {
+		t.Fatalf("emptied are %v, data is %s", emptied, remediation.Diagnose(lost).Data)
 	}
 	for id := range emptied {
 		others := regexp.MustCompile(`(sequencer[\\]*": ?[\\]*")`+id.String()+`:`).ReplaceAll(data, []byte("${1}N99:"))
-		c := health.Assess(newSample(t, path, txtar.Parse(others)).read(t, false))
-		asks := slices.ContainsFunc(c.Steps, func(s health.Step) bool {
+		c := remediation.Diagnose(newSample(t, path, txtar.Parse(others)).read(t, false))
+		asks := slices.ContainsFunc(c.Steps, func(s remediation.Step) bool {
 			return strings.HasPrefix(s.Do.String(), id.String()) && strings.HasPrefix(s.Command.String(), "restatectl replicated-loglet digest ")
 		})
 		if c.Data != health.UndecidedData || !asks {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -13,7 +14,7 @@ import (
 func TestRepairingNothingChangesNothing(t *testing.T) {
 	for _, s := range slices.Concat(samples(t, "captures"), samples(t, "trials"), samples(t, "gray")) {
 		snapshot := s.read(t, false)
-		now, later := health.Assess(snapshot), after(sim.Repair{}, snapshot)
+		now, later := remediation.Diagnose(snapshot), after(sim.Repair{}, snapshot)
 		for log := range snapshot.EffectiveMetadata().Logs.All() {
 			if stopped := slices.Contains(now.Logs.Stopped, log.ID); later.Writes(log.ID) == stopped {
 				t.Errorf("%s: log %d stopped: %t", s.name, log.ID, stopped)

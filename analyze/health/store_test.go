@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/internal/testing/testcluster"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -55,13 +56,13 @@ func TestTheMetadataStoreSaysWhoItsMembersAre(t *testing.T) {
 	s := networkSample(t, "removed-metadata-member-1-all-run", func(files fstest.MapFS) {
 		files["restatectl/metadata-servers.txt"] = &fstest.MapFile{Data: []byte(servers)}
 	})
-	if now := health.Assess(s).Metadata; now.State != health.NoRedundancy || now.Members != 4 || now.Needed != 3 {
+	if now := remediation.Diagnose(s).Metadata; now.State != health.NoRedundancy || now.Members != 4 || now.Quorum != 3 {
 		t.Errorf("the metadata store is %+v", now)
 	}
-	if said := health.Assess(s).Headline.String(); !strings.Contains(said, "N4 was removed, and still counts in the metadata store.") {
+	if said := remediation.Diagnose(s).Headline.String(); !strings.Contains(said, "N4 was removed, and still counts in the metadata store.") {
 		t.Errorf("the headline is %q", said)
 	}
-	if then := health.Assess(s, 3).Metadata; then.State != health.Stopped {
+	if then := remediation.Diagnose(s, 3).Metadata; then.State != health.Stopped {
 		t.Errorf("without N3 it is %+v", then)
 	}
 }
@@ -77,15 +78,15 @@ func TestNodesWithoutTheMetadataStoreTakeOverNothing(t *testing.T) {
 			files["capture.json"].Data = bytes.Replace(files["capture.json"].Data, []byte(`"asked":[`), []byte(`"asked":[`+answers.String()), 1)
 		})
 	}
-	if reached := health.Assess(answeredAfter("0")); reached.Headline.String() != "Any one node can be lost." {
+	if reached := remediation.Diagnose(answeredAfter("0")); reached.Headline.String() != "Any one node can be lost." {
 		t.Errorf("all nodes reach etcd: %s", reached.Headline)
 	}
 	s := answeredAfter("13")
-	now := health.Assess(s)
-	if len(now.Impaired) != 1 || now.Impaired[0].Node != 1 || now.Impaired[0].Fault != health.NoStore {
+	now := remediation.Diagnose(s)
+	if len(now.Impaired) != 1 || now.Impaired[0].Node != 1 || now.Impaired[0].Fault != health.FaultStoreUnreachable {
 		t.Errorf("weak are %+v", now.Impaired)
 	}
-	if then := health.Assess(s, 2); !slices.Equal(then.Partitions.Stopped, []cluster.PartitionID{1, 3}) {
+	if then := remediation.Diagnose(s, 2); !slices.Equal(then.Partitions.Stopped, []cluster.PartitionID{1, 3}) {
 		t.Errorf("without N2, partitions %v stop, and %v are undecided", then.Partitions.Stopped, then.Partitions.Undecided)
 	}
 }
@@ -113,8 +114,8 @@ func TestManyCutsInALargeCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var c *health.Status
-	if made := testing.AllocsPerRun(1, func() { c = health.Assess(s) }); made > 10*nodes*nodes {
+	var c *remediation.Diagnosis
+	if made := testing.AllocsPerRun(1, func() { c = remediation.Diagnose(s) }); made > 10*nodes*nodes {
 		t.Errorf("it takes %.0f allocations", made)
 	}
 	if len(c.Impaired) < nodes/2 || c.Service == health.Working {

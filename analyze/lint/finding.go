@@ -6,7 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/text"
@@ -64,7 +65,7 @@ func (f *Finding) Paragraph() string {
 }
 
 // A Step says what to do.
-type Step = health.Step
+type Step = remediation.Step
 
 // Related is a place that explains a finding.
 type Related struct {
@@ -180,9 +181,9 @@ func (f *Finding) AddRelated(at text.Position, format string, args ...any) {
 }
 
 // NoRestart is the danger that forbids to restart nodes; empty if none does.
-func (f *Finding) NoRestart() health.Message {
+func (f *Finding) NoRestart() message.Message {
 	for _, step := range f.Steps {
-		if step.Risk == health.OfRestart {
+		if step.Risk == remediation.RiskRestart {
 			return step.Warning
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -144,7 +144,7 @@ const BytesOfFinding = 256
 type Pass struct {
 	Snapshot *snapshots.Snapshot
 	// Condition is what the cluster can do. Rules ask it instead of computing quorums.
-	Condition *health.Status
+	Condition *remediation.Diagnosis
 	// Target is the release that an upgrade aims at. The zero value means none: the cluster is then judged by what it runs.
 	Target cluster.Release
 
@@ -166,7 +166,7 @@ type Pass struct {
 
 // Check runs the rule over a snapshot and its condition, for the given target and with the given values of its options. A panic ends
 // the rule and keeps what it found before.
-func (r *Rule) Check(snapshot *snapshots.Snapshot, now *health.Status, target cluster.Release, options map[string]int64) (pass *Pass) {
+func (r *Rule) Check(snapshot *snapshots.Snapshot, now *remediation.Diagnosis, target cluster.Release, options map[string]int64) (pass *Pass) {
 	pass = &Pass{Snapshot: snapshot, Condition: now, Target: target, rule: r, options: options}
 	pass.ofLog, pass.Places = make(map[cluster.LogID]int), make(map[text.Position]bool)
 	pass.most = min(2*FindingsOfLog+int(snapshot.Size/BytesOfFinding), FindingsOfRule)

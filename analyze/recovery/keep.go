@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/recovery/internal/seed"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -42,12 +42,12 @@ func (r *Plan) usableSnapshots() error {
 }
 
 // missing asks for the copies that may change the plan.
-func (r *Plan) missing(fsys fs.FS) (missing []health.Message) {
+func (r *Plan) missing(fsys fs.FS) (missing []message.Message) {
 	s := r.captured
 	if s.Nodes == nil {
 		return nil
 	}
-	ask := func(row health.Template, values ...any) { missing = append(missing, say(row, values...)) }
+	ask := func(row message.Template, values ...any) { missing = append(missing, say(row, values...)) }
 	if !exists(fsys, repositoryFolder) && !s.Captured(documents.SnapshotRepository) {
 		ask("Copy the snapshot repository into a folder {} beside the data directories, or make that folder if the cluster had no snapshots.", repositoryFolder)
 	}
@@ -151,7 +151,7 @@ func firstKey(id, count uint64) uint64 {
 }
 
 // keep finds out what each partition keeps. Backups stay out if the disks have as much: a node that is a week behind is worse than an empty one.
-func (r *Plan) keep(fsys fs.FS) (missing []health.Message, err error) {
+func (r *Plan) keep(fsys fs.FS) (missing []message.Message, err error) {
 	table, err := r.table()
 	if err != nil {
 		return nil, err
@@ -179,7 +179,7 @@ func (r *Plan) keep(fsys fs.FS) (missing []health.Message, err error) {
 
 // follow begins each partition with its newest store, and goes on with its log. Where that breaks, or ends before a newer snapshot, the partition begins
 // with the snapshot.
-func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []health.Message, err error) {
+func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []message.Message, err error) {
 	s := r.captured
 	for _, d := range s.Documents {
 		if d.Kind == documents.RuleBook || d.Kind == documents.SchemaRegistry && !s.CompactSchema {
@@ -201,7 +201,7 @@ func (r *Plan) follow(fsys fs.FS, table []snapshots.Partition) (missing []health
 	}
 	logs, err := readLogs(fsys, r.left, partitions, s.Logs)
 	if err != nil {
-		return []health.Message{say("Copy {}. If there is no better copy, leave an empty folder.", err)}, nil //nolint:nilerr // the error begins with what to copy
+		return []message.Message{say("Copy {}. If there is no better copy, leave an empty folder.", err)}, nil //nolint:nilerr // the error begins with what to copy
 	}
 	r.Partitions, r.trims = nil, make(map[Kind][]trim)
 	for _, p := range partitions {
@@ -309,7 +309,7 @@ func (r *Plan) outdated(d *seed.Document) bool {
 }
 
 // losses says in sentences what is lost of partitions.
-func (r *Plan) losses() (sentences []health.Message) {
+func (r *Plan) losses() (sentences []message.Message) {
 	var whole, shorter, open, empty []cluster.PartitionID
 	var last, oldest time.Time
 	var gone uint64
@@ -331,9 +331,9 @@ func (r *Plan) losses() (sentences []health.Message) {
 			whole = append(whole, p.Partition)
 		}
 	}
-	tell := func(ids []cluster.PartitionID, row health.Template, values ...any) {
+	tell := func(ids []cluster.PartitionID, row message.Template, values ...any) {
 		if len(ids) > 0 {
-			sentences = append(sentences, health.Partitions(ids...).Say(nil, row, values...))
+			sentences = append(sentences, message.Partitions(ids...).Format(nil, row, values...))
 		}
 	}
 	upTo := func(t time.Time, more, otherwise string) string {

@@ -7,7 +7,8 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -40,19 +41,19 @@ func (r *Plan) identify() error {
 	r.captured = &snapshots.Snapshot{Name: s.Name, Repository: s.Repository}
 	r.Gaps = []analyze.Gap{} // what was not captured is what is new
 	r.Fingerprint = saved.String()
-	r.Headline = r.strangers().And(say("Only snapshots are left."))
+	r.Headline = r.strangers().Append(say("Only snapshots are left."))
 	return nil
 }
 
 // strangers says which servers somebody started in the place of lost ones.
-func (r *Plan) strangers() (text health.Message) {
+func (r *Plan) strangers() (text message.Message) {
 	if others := r.folders(OtherCluster); slices.ContainsFunc(r.Copies, func(c DataDir) bool { return c.services }) {
 		text = ofFolders(others, "{} {is|are} another cluster, with services of its own. If you mean that one, ask without the other copies.")
 	} else if len(others) > 0 {
 		text = ofFolders(others, "{} {is|are} a new, empty cluster.")
 	}
 	if empty := r.folders(EmptyCopy); len(empty) > 0 {
-		text = text.And(ofFolders(empty, "{} {is a new server|are new servers}, and {has|have} nothing of this cluster."))
+		text = text.Append(ofFolders(empty, "{} {is a new server|are new servers}, and {has|have} nothing of this cluster."))
 	}
 	return text
 }
@@ -83,7 +84,7 @@ func (r *Plan) unseen() []cluster.NodeID {
 
 // stops says what does not work without the lost nodes, though all others run; nil if everything does. Restate replaces lost copies by itself as long as
 // it can change its metadata, and enough log servers of each log are left. It notes whether the metadata store lives.
-func (r *Plan) stops(newStore bool) health.Message {
+func (r *Plan) stops(newStore bool) message.Message {
 	s := r.captured
 	repair := sim.Repair{Nodes: r.nodes(every), Majority: len(r.nodes((*snapshots.Node).IsMetadataMember)) == 0, LogReplication: true, PartitionReplication: true}
 	for log := range s.Logs.All() {
@@ -117,7 +118,7 @@ func (r *Plan) stops(newStore bool) health.Message {
 	if len(partitions) == 0 {
 		return nil
 	}
-	return health.Args{Nodes: gone, Partitions: partitions}.Say(s.Nodes, "{Partition} cannot go on: too much of {its log|their logs} was on {nodes}.")
+	return message.Args{Nodes: gone, Partitions: partitions}.Format(s.Nodes, "{Partition} cannot go on: too much of {its log|their logs} was on {nodes}.")
 }
 
 // onlyStart is the answer for a cluster that needs no recovery.
@@ -125,14 +126,14 @@ func (r *Plan) onlyStart() {
 	s := r.captured
 	r.Left = r.nodes(func(n *snapshots.Node) bool { return !r.isLost(n) })
 	works := r.of(r.Left, "the cluster works again once {nodes} {runs|run}.")
-	r.Steps = health.ActionSet{health.Start: health.Nodes(r.Left...), health.SeeBack: {}}.Steps(s)
+	r.Steps = remediation.ActionSet{remediation.StartNodes: message.Nodes(r.Left...), remediation.VerifyNodesOnline: {}}.Steps(s)
 	unseen := r.unseen()
 	if len(unseen) == 0 || len(r.left) == 0 {
-		r.Headline = r.Headline.And(say("No recovery is needed:"), works)
-		r.Steps = append(r.Steps, health.Step{Do: say("If more disks are gone for good, ask again, and name all their nodes with --lost.")})
+		r.Headline = r.Headline.Append(say("No recovery is needed:"), works)
+		r.Steps = append(r.Steps, remediation.Step{Do: say("If more disks are gone for good, ask again, and name all their nodes with --lost.")})
 		return
 	}
-	r.Headline = r.Headline.And(r.of(unseen, "There is no copy of {nodes} here. No recovery is needed if the {disk is|disks are} intact:"), works)
+	r.Headline = r.Headline.Append(r.of(unseen, "There is no copy of {nodes} here. No recovery is needed if the {disk is|disks are} intact:"), works)
 	ask := r.of(slices.Concat(r.Lost, unseen), "Then ask again with --lost {ids}, and leave out the other steps.")
-	r.Steps = slices.Insert(r.Steps, 0, health.Step{Do: r.of(unseen, "{Is that disk|Are these disks} gone for good?").And(ask)})
+	r.Steps = slices.Insert(r.Steps, 0, remediation.Step{Do: r.of(unseen, "{Is that disk|Are these disks} gone for good?").Append(ask)})
 }

@@ -5,7 +5,7 @@ import (
 	"io/fs"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -14,7 +14,7 @@ import (
 func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request) (*Plan, error) {
 	r := &Plan{
 		Heading: analyze.NewHeading(version, s), Fingerprint: s.Fingerprint().String(), Lost: []cluster.NodeID{}, Left: []cluster.NodeID{},
-		Copies: []DataDir{}, Partitions: []RecoverablePartition{}, Steps: []health.Step{}, Actions: []Action{}, Gaps: analyze.GapsOf(s), captured: s,
+		Copies: []DataDir{}, Partitions: []RecoverablePartition{}, Steps: []remediation.Step{}, Actions: []Action{}, Gaps: analyze.GapsOf(s), captured: s,
 	}
 	if s.Nodes != nil {
 		r.Copies = copiesOf(s, fsys)
@@ -40,7 +40,7 @@ func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request)
 			r.onlyStart()
 			return r, nil
 		}
-		r.Headline = r.Headline.And(reason)
+		r.Headline = r.Headline.Append(reason)
 	}
 	err := r.usableSnapshots()
 	missing := r.missing(fsys)
@@ -52,14 +52,14 @@ func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request)
 	}
 	if len(missing) > 0 {
 		r.Partitions = []RecoverablePartition{}
-		r.Headline = r.Headline.And(say("The plan depends on what is left: more copies are needed."))
+		r.Headline = r.Headline.Append(say("The plan depends on what is left: more copies are needed."))
 		for _, what := range append(missing, say("Ask again.")) {
-			r.Steps = append(r.Steps, health.Step{Do: what})
+			r.Steps = append(r.Steps, remediation.Step{Do: what})
 		}
 		return r, nil
 	}
 	r.kept = r.kept && !r.outdated(r.services) && !r.outdated(r.rules)
-	r.Headline = r.Headline.And(r.losses()...)
+	r.Headline = r.Headline.Append(r.losses()...)
 	if err := r.place(); err != nil {
 		return nil, err
 	}

@@ -8,8 +8,9 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/recovery/internal/seed"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 )
@@ -20,7 +21,7 @@ type Plan struct {
 	// Fingerprint is that of the cluster, which it keeps.
 	Fingerprint string `json:"cluster_fingerprint"`
 	// Headline says whether there is nothing for it but a recovery.
-	Headline health.Message `json:"headline"`
+	Headline message.Message `json:"headline"`
 	// Lost are the nodes whose disks are gone, and Left those that have something: the newest first.
 	Lost []cluster.NodeID `json:"lost"`
 	Left []cluster.NodeID `json:"left"`
@@ -29,9 +30,9 @@ type Plan struct {
 	// Partitions are what each one keeps; empty if the copies do not tell.
 	Partitions []RecoverablePartition `json:"partitions"`
 	// Steps are what to do. Nothing of it was done. Actions are the same as data, one for each step; empty if the steps are no recovery.
-	Steps   []health.Step `json:"steps"`
-	Actions []Action      `json:"actions"`
-	Gaps    []analyze.Gap `json:"gaps"`
+	Steps   []remediation.Step `json:"steps"`
+	Actions []Action           `json:"actions"`
+	Gaps    []analyze.Gap      `json:"gaps"`
 
 	// Files are what the steps need, by their names.
 	Files map[string][]byte `json:"-"`

@@ -8,6 +8,8 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -18,17 +20,17 @@ import (
 type Outcome struct {
 	analyze.Heading
 	// Complete is false if something is missing that the plan promised, steps are left, or the capture does not tell.
-	Complete bool           `json:"complete"`
-	Headline health.Message `json:"headline"`
+	Complete bool            `json:"complete"`
+	Headline message.Message `json:"headline"`
 	// Stopped are the partitions that do not answer, Short those that have less than the plan promised, and Unknown those of which the capture does not
 	// tell. All are in ascending order.
 	Stopped []cluster.PartitionID `json:"stopped"`
 	Short   []cluster.PartitionID `json:"short"`
 	Unknown []cluster.PartitionID `json:"unknown"`
 	// Tell is what the users of partitions have to know, in sentences.
-	Tell  []health.Message `json:"tell"`
-	Steps []health.Step    `json:"steps"`
-	Gaps  []analyze.Gap    `json:"gaps"`
+	Tell  []message.Message  `json:"tell"`
+	Steps []remediation.Step `json:"steps"`
+	Gaps  []analyze.Gap      `json:"gaps"`
 }
 
 // ErrOtherPlan says that a plan is not one for the cluster, or none at all.
@@ -54,7 +56,7 @@ func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error
 	}
 	none := []cluster.PartitionID{}
 	r := &Outcome{Heading: analyze.NewHeading(version, s), Stopped: none, Short: none, Unknown: none, Gaps: analyze.GapsOf(s)}
-	now := health.Assess(s)
+	now := remediation.Diagnose(s)
 	r.Steps = plan.unfinished(s)
 	var cut []cluster.PartitionID
 	for _, p := range plan.Partitions {
@@ -82,7 +84,7 @@ func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error
 	r.Headline = r.headline(len(plan.Partitions))
 	r.Tell, r.Complete = plan.losses(), len(r.Stopped)+len(r.Short)+len(r.Unknown)+len(r.Steps) == 0
 	if len(cut) > 0 {
-		r.Tell = append(r.Tell, health.Partitions(cut...).Say(nil, "Ask the users of {partition} to look at what they did last, and to do it again."))
+		r.Tell = append(r.Tell, message.Partitions(cut...).Format(nil, "Ask the users of {partition} to look at what they did last, and to do it again."))
 	}
 	if len(r.Steps) == 0 {
 		r.Steps = now.Steps
@@ -93,14 +95,14 @@ func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error
 }
 
 // headline says how far the recovery of so many partitions is.
-func (r *Outcome) headline(partitions int) health.Message {
+func (r *Outcome) headline(partitions int) message.Message {
 	switch {
 	case len(r.Stopped) > 0:
-		return health.Partitions(r.Stopped...).Say(nil, "Not yet: {partition} {does|do} not answer.")
+		return message.Partitions(r.Stopped...).Format(nil, "Not yet: {partition} {does|do} not answer.")
 	case len(r.Short) > 0:
-		return health.Partitions(r.Short...).Say(nil, "{Partition} {has|have} less than the plan promised. Keep all copies, and ask Restate's developers.")
+		return message.Partitions(r.Short...).Format(nil, "{Partition} {has|have} less than the plan promised. Keep all copies, and ask Restate's developers.")
 	case len(r.Unknown) > 0:
-		return health.Partitions(r.Unknown...).Say(nil, "The capture does not show whether {partition} {answers|answer}.")
+		return message.Partitions(r.Unknown...).Format(nil, "The capture does not show whether {partition} {answers|answer}.")
 	case len(r.Steps) > 0:
 		return say("All partitions answer, but the recovery is not complete: {} left.", wording.Counted(len(r.Steps), "step", "is", "are"))
 	}
@@ -108,7 +110,7 @@ func (r *Outcome) headline(partitions int) health.Message {
 }
 
 // unfinished are the steps of a plan that a cluster still needs, or of which its capture does not show that they are done.
-func (r *Plan) unfinished(s *snapshots.Snapshot) (steps []health.Step) {
+func (r *Plan) unfinished(s *snapshots.Snapshot) (steps []remediation.Step) {
 	var processors []snapshots.ProcessorStatus
 	if s.Live != nil {
 		processors = s.Live.Processors

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -65,7 +65,7 @@ func TestVerify(t *testing.T) {
 			if test.change != nil {
 				test.change(s)
 			}
-			plan := Plan{Fingerprint: s.Fingerprint().String(), Actions: []Action{test.action}, Steps: make([]health.Step, 1)}
+			plan := Plan{Fingerprint: s.Fingerprint().String(), Actions: []Action{test.action}, Steps: make([]remediation.Step, 1)}
 			for p := range s.Partitions.All() {
 				plan.Partitions = append(plan.Partitions, RecoverablePartition{Partition: p.ID})
 			}

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
@@ -286,9 +286,9 @@ func weight(f *lint.Finding) int {
 type Diff struct {
 	analyze.Heading
 	// BeforeName is the name of the first capture. Heading is about the second one.
-	BeforeName text.Untrusted `json:"since"`
-	Before     *health.Status `json:"before"`
-	After      *health.Status `json:"after"`
+	BeforeName text.Untrusted         `json:"since"`
+	Before     *remediation.Diagnosis `json:"before"`
+	After      *remediation.Diagnosis `json:"after"`
 	// Services are those of the second capture.
 	Services []analyze.ServiceDescription `json:"services,omitzero"`
 	*Difference

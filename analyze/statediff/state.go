@@ -11,6 +11,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -73,7 +74,7 @@ func (p *State) of(e analyze.Entity) analyze.Facts {
 const byConfiguration = "service by configuration"
 
 // condition says what the cluster can do. What holds by configuration alone is another fact than what was observed.
-func (p *State) condition(c *health.Status) {
+func (p *State) condition(c *remediation.Diagnosis) {
 	facts, service := p.of(analyze.Entity{Kind: "condition"}), "service"
 	if c.Basis == health.Configuration {
 		service = byConfiguration
@@ -81,7 +82,7 @@ func (p *State) condition(c *health.Status) {
 	if c.Service != health.UndecidedService {
 		facts.Add(service, c.Service)
 	}
-	if c.Sound() {
+	if c.IsDataIntact() {
 		facts.Add("data", health.Safe)
 	} else if c.Data != health.UndecidedData {
 		facts.Add("data", c.Data)
@@ -140,7 +141,7 @@ func registered(nodes *snapshots.NodesConfiguration) []*snapshots.Node {
 	return nodes.Registered(func(*snapshots.Node) bool { return true })
 }
 
-func (p *State) nodes(s *snapshots.Snapshot, nodes *snapshots.NodesConfiguration, c *health.Status) {
+func (p *State) nodes(s *snapshots.Snapshot, nodes *snapshots.NodesConfiguration, c *remediation.Diagnosis) {
 	for _, node := range registered(nodes) {
 		facts := p.of(analyze.NumberedEntity("node", node.ID))
 		if node.Unreadable {

@@ -12,7 +12,8 @@ import (
 
 	"github.com/sebdah/goldie/v2"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
@@ -67,7 +68,7 @@ func TestWaysOfRealClusters(t *testing.T) {
 						title = fmt.Sprintf("%s back to %s", report.From, report.RollbackTo)
 					}
 					fmt.Fprintf(&text, "%s: %s", title, report.Verdict)
-					if answer := words(report, health.Assess(s)); places[answer] != "" {
+					if answer := words(report, remediation.Diagnose(s)); places[answer] != "" {
 						fmt.Fprintf(&text, ", as %s\n", places[answer])
 					} else {
 						places[answer] = string(s.Name) + " from " + title
@@ -81,7 +82,7 @@ func TestWaysOfRealClusters(t *testing.T) {
 }
 
 // words are an answer without what the condition says: that has goldens of its own.
-func words(r *Report, now *health.Status) string {
+func words(r *Report, now *remediation.Diagnosis) string {
 	var text strings.Builder
 	for mark, items := range [][]Item{r.Blockers, r.Warnings} {
 		for _, item := range items {
@@ -98,11 +99,11 @@ func words(r *Report, now *health.Status) string {
 		fmt.Fprintf(&text, "  way back: %s\n", r.WayBack)
 	}
 	steps := r.Steps
-	if len(now.Steps) > 0 && len(steps) >= len(now.Steps) && slices.EqualFunc(steps[:len(now.Steps)], now.Steps, health.Step.Same) {
-		steps = slices.Concat([]health.Step{{Do: health.Say("All steps of the condition.")}}, steps[len(now.Steps):])
+	if len(now.Steps) > 0 && len(steps) >= len(now.Steps) && slices.EqualFunc(steps[:len(now.Steps)], now.Steps, remediation.Step.Equal) {
+		steps = slices.Concat([]remediation.Step{{Do: message.New("All steps of the condition.")}}, steps[len(now.Steps):])
 	}
 	for i, step := range steps {
-		fmt.Fprintf(&text, "%3d. %s\n", i+1, strings.Join(health.Lines([]health.Step{step}, ""), "\n     "))
+		fmt.Fprintf(&text, "%3d. %s\n", i+1, strings.Join(remediation.FormatSteps([]remediation.Step{step}, ""), "\n     "))
 	}
 	return text.String()
 }

@@ -5,7 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -16,7 +17,7 @@ type release struct {
 	// proviso says on what the way back depends, behind the release that it leads to.
 	proviso string
 	// before are steps to do before the first node runs it.
-	before []health.Step
+	before []remediation.Step
 }
 
 // releases are all that is known, in order. The first one is known as a place to come from, or to go back to.
@@ -26,14 +27,14 @@ var releases = []release{
 	{newest: version(7, 14), from: version(6, 0), back: version(6, 0), proviso: ", unless features of 1.7 are in use"},
 	{
 		newest: version(8, 1), from: version(7, 3), back: version(7, 3), proviso: ", with experimental-enable-vqueues = true on all nodes",
-		before: []health.Step{{Do: say("Let probes ask /health of the admin port. Restate 1.8 has no /cluster-health.")}},
+		before: []remediation.Step{{Do: say("Let probes ask /health of the admin port. Restate 1.8 has no /cluster-health.")}},
 	},
 }
 
-var say = health.Say
+var say = message.New
 
 // vqueuesOn is what Restate 1.7 needs once 1.8 has run.
-var vqueuesOn = health.Step{
+var vqueuesOn = remediation.Step{
 	Do: say("Set experimental-enable-vqueues = true in restate.toml of all nodes. Restate 1.8 has migrated partitions to vqueues. " +
 		"If your invocations have scopes, set experimental-enable-scoped-virtual-objects = true as well."),
 	Warning: say("Do not start Restate 1.7 without this setting."),
@@ -88,7 +89,7 @@ type gate struct {
 	blocks   bool
 	says     string
 	seen     question
-	steps    []health.Step // in a rollback, none means to stay
+	steps    []remediation.Step // in a rollback, none means to stay
 	evidence string
 	oldest   cluster.Release // if the only remedy is to go back no further than this
 }
@@ -98,7 +99,7 @@ var toRelease = []gate{
 	{
 		id: "local-metadata-store", since: version(6, 0), blocks: true, seen: has("local-metadata-store"),
 		says: "A data directory still has the old metadata store. Restate 1.6 does not start with it.",
-		steps: []health.Step{
+		steps: []remediation.Step{
 			{Do: say("Start the node once with Restate 1.5 and metadata-server.type = \"replicated\". It takes the metadata over.")},
 			{Do: say("Move the directory local-metadata-store out of the data directory.")},
 		},
@@ -107,13 +108,13 @@ var toRelease = []gate{
 	{
 		id: "snapshots-to-files", since: version(6, 0), blocks: true, seen: says("worker.snapshots.destination", "file://"),
 		says:     "Snapshots can no longer be written to file://. Without them logs are not trimmed.",
-		steps:    []health.Step{{Do: say("Set worker.snapshots.destination to an object store in restate.toml.")}},
+		steps:    []remediation.Step{{Do: say("Set worker.snapshots.destination to an object store in restate.toml.")}},
 		evidence: "Restate release notes 1.6.0",
 	},
 	{
 		id: "vqueues-migration", since: version(8, 0), seen: toMigrate,
 		says: "Each partition migrates once, when it gets its first leader on 1.8. Until then it answers no request. This takes long if it stores many invocations.",
-		steps: []health.Step{
+		steps: []remediation.Step{
 			{
 				Do:      say("Count the invocations to migrate."),
 				Command: say(`restate sql "SELECT status, count(*) FROM sys_invocation_status WHERE vqueue_id IS NULL GROUP BY status"`),
@@ -129,13 +130,13 @@ var toRelease = []gate{
 	{
 		id: "invocations-limit", since: version(8, 0), seen: limitsInvocations,
 		says:     "worker.invoker.concurrent-invocations-limit counts for the whole node from 1.8 on, no longer for each partition.",
-		steps:    []health.Step{{Do: say("Multiply the value by the number of partitions on a node, or remove the setting. The default is 24000.")}},
+		steps:    []remediation.Step{{Do: say("Multiply the value by the number of partitions on a node, or remove the setting. The default is 24000.")}},
 		evidence: "Restate release notes 1.8.0",
 	},
 	{
 		id: "old-protocols", since: version(8, 0), seen: oldProtocols,
 		says: "Invocations that started with service protocol 3 or older fail on 1.8 (RT0020).",
-		steps: []health.Step{{
+		steps: []remediation.Step{{
 			Do:      say("Look for such invocations. Let them end, or cancel them."),
 			Command: say(`restate sql "SELECT id, target FROM sys_invocation_status WHERE pinned_service_protocol_version <= 3"`),
 		}},
@@ -144,7 +145,7 @@ var toRelease = []gate{
 	{
 		id: "grace-period", since: version(8, 2), seen: replicated,
 		says:     "If a node dies, its partitions get new copies after 5 minutes, no longer within seconds.",
-		steps:    []health.Step{{Do: say("Do you need new copies at once? Then set admin.reconfiguration-grace-period = \"0s\" in restate.toml.")}},
+		steps:    []remediation.Step{{Do: say("Do you need new copies at once? Then set admin.reconfiguration-grace-period = \"0s\" in restate.toml.")}},
 		evidence: "restatedev/restate #5667",
 	},
 	{
@@ -166,8 +167,8 @@ const endsInvocations = "every unfinished invocation that started with service p
 var unfinished = endFirst(" AND pinned_service_protocol_version < 4")
 
 // endFirst lists the unfinished invocations that are in the way.
-func endFirst(which string) []health.Step {
-	return []health.Step{{
+func endFirst(which string) []remediation.Step {
+	return []remediation.Step{{
 		Do:      say("List the invocations that are in the way. Wait until they have ended, or cancel them."),
 		Command: say(`restate sql "SELECT id, target, status, pinned_deployment_id FROM sys_invocation WHERE status != 'completed'{}"`, which),
 	}}
@@ -178,7 +179,7 @@ var back = []gate{
 	{
 		id: "kafka-batch-ingestion", since: version(6, 0), blocks: true, seen: sets("experimental-kafka-batch-ingestion"),
 		says:     "Kafka records are ingested in batches. Older releases cannot read them.",
-		steps:    []health.Step{{Do: say("Switch batch ingestion off, and wait until all its records are processed.")}},
+		steps:    []remediation.Step{{Do: say("Switch batch ingestion off, and wait until all its records are processed.")}},
 		evidence: "Restate release notes 1.6.0",
 	},
 	{
@@ -216,7 +217,7 @@ var back = []gate{
 	{
 		id: "partition-policies", since: version(7, 3), seen: policies,
 		says:     "Leaders or replicas of partitions are frozen or pinned. Older releases forget that.",
-		steps:    []health.Step{{Do: say("Note the policies, and set them again after the next upgrade."), Command: say("restatectl partitions list")}},
+		steps:    []remediation.Step{{Do: say("Note the policies, and set them again after the next upgrade."), Command: say("restatectl partitions list")}},
 		evidence: "Restate release notes 1.7.0, 1.7.3; restatedev/restate #5137",
 	},
 	{
@@ -237,7 +238,7 @@ var back = []gate{
 	{
 		id: "schema-in-bilrost-soon", since: version(8, 0), blocks: true, seen: compactSoon,
 		says: "The service registry gets the encoding of 1.8 when it changes next. Older releases cannot read it.",
-		steps: []health.Step{
+		steps: []remediation.Step{
 			{Do: say("Take experimental-enable-schema-bilrost-encoding out of restate.toml on all nodes, and restart them.")},
 			{Do: say("Capture again, and ask again.")},
 		},

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
@@ -63,7 +63,7 @@ type Report struct {
 	Warnings  []Item `json:"warnings"`
 	Undecided []Item `json:"undecided"`
 	// Steps are what has to be done, in order: what clears the blockers, then the upgrade itself. They are empty when nothing is to be done.
-	Steps []health.Step `json:"steps"`
+	Steps []remediation.Step `json:"steps"`
 	// Instead is the other way out of an upgrade or a rollback that is half done.
 	Instead *Report `json:"instead,omitempty"`
 
@@ -101,11 +101,11 @@ type Item struct {
 	Row     string `json:"row,omitempty"`
 	Message string `json:"message"`
 	// Observed is what was seen; Missing what would have to be captured, for what is undecided.
-	Observed  string          `json:"observed,omitempty"`
-	Missing   string          `json:"missing,omitempty"`
-	Locations []text.Position `json:"locations"`
-	Steps     []health.Step   `json:"steps"`
-	Evidence  string          `json:"evidence,omitempty"`
+	Observed  string             `json:"observed,omitempty"`
+	Missing   string             `json:"missing,omitempty"`
+	Locations []text.Position    `json:"locations"`
+	Steps     []remediation.Step `json:"steps"`
+	Evidence  string             `json:"evidence,omitempty"`
 
 	oldest cluster.Release // if the only remedy is to go back no further than this
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/sebdah/goldie/v2"
 	"golang.org/x/tools/txtar"
 
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/rules"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -245,7 +245,7 @@ func TestEveryHurdleIsMetWhereItStands(t *testing.T) {
 		for _, at := range item.Locations {
 			fmt.Fprintf(&text, " (%s:%d%s)", at.File, at.Line, at.Pointer)
 		}
-		fmt.Fprintf(&text, "\n  %s\n", strings.Join(health.Lines(item.Steps, "- "), "\n  "))
+		fmt.Fprintf(&text, "\n  %s\n", strings.Join(remediation.FormatSteps(item.Steps, "- "), "\n  "))
 	}
 	goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"), goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, "hurdles", []byte(text.String()))
 }

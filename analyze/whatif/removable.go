@@ -6,7 +6,9 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -32,7 +34,7 @@ const (
 // A Removable says which nodes of a cluster may be removed.
 type Removable struct {
 	analyze.Heading
-	Condition *health.Status `json:"condition"`
+	Condition *remediation.Diagnosis `json:"condition"`
 	// Nodes are judged each alone.
 	Nodes []NodeRemoval `json:"nodes"`
 	// Together judges all nodes that were given; nil where less than two registered ones were.
@@ -57,7 +59,7 @@ type NodeRemoval struct {
 	Blockers   []Blocker        `json:"blockers"`
 	Restatectl RestatectlAnswer `json:"restatectl"`
 	// Steps make the removal safe, in this order, or repair one that came too early.
-	Steps []health.Step `json:"steps"`
+	Steps []remediation.Step `json:"steps"`
 	// Afterwards says what could not be lost any more without the node; nil where all nodes are listed, or if it holds nothing.
 	Afterwards *Afterwards `json:"afterwards,omitempty"`
 }
@@ -78,7 +80,7 @@ func NewRemovable(version string, s *snapshots.Snapshot, words []string) (*Remov
 	if all {
 		ids = analyze.ListedNodes(s)
 	}
-	r := &remover{snapshot: s, now: health.Assess(s), undecided: analyze.UndecidedParts{}, references: noderefs.To(s, ids...)}
+	r := &remover{snapshot: s, now: remediation.Diagnose(s), undecided: analyze.UndecidedParts{}, references: noderefs.To(s, ids...)}
 	r.worlds = r.now.Evidence().Scenarios()
 	r.lacks()
 	if all && len(ids) > nodesOfMany {
@@ -93,7 +95,7 @@ func NewRemovable(version string, s *snapshots.Snapshot, words []string) (*Remov
 				removal.Blockers[i].Loglets = b.Loglets[:min(len(b.Loglets), logletsOfMany)]
 			}
 		} else {
-			if slices.ContainsFunc(removal.Steps, func(step health.Step) bool { return step.Need == health.LeaveMetadata }) {
+			if slices.ContainsFunc(removal.Steps, func(step remediation.Step) bool { return step.Action == remediation.RemoveMetadataMember }) {
 				r.gone = append(r.gone, id)
 			}
 			removal.Afterwards = r.afterwards(analyze.NodeList{id})
@@ -157,26 +159,26 @@ func (r *remover) removal(id cluster.NodeID) NodeRemoval {
 	default:
 		removal.Verdict = Safe
 	}
-	var steps []health.Step
+	var steps []remediation.Step
 	switch {
 	case r.now.Service == health.Outage && removal.Verdict != Safe:
 		steps = slices.Clone(r.now.Steps)
 		if registered {
-			steps = append(steps, health.ActionSet{health.AskAgain: health.Nodes(node.ID)}.Steps(r.snapshot)...)
+			steps = append(steps, remediation.ActionSet{remediation.RecheckRemovable: message.Nodes(node.ID)}.Steps(r.snapshot)...)
 		}
 	case registered:
 		needs := r.needs(node, named, blockers)
 		if len(blockers) > 0 && blockers[0].Kind == BlockedByOutage { // it can go once others are back
 			steps = slices.Clone(r.now.Steps)
-			delete(needs, health.SnapshotGap) // these have it
+			delete(needs, remediation.CreateMissingSnapshots) // these have it
 		} else {
-			steps = r.now.Before(id)
+			steps = r.now.StepsBeforeRemoval(id)
 		}
 		steps = append(steps, needs.Steps(r.snapshot)...)
 	case node != nil && node.Unreadable:
-		steps = []health.Step{{Do: health.Say("See what it is."), Command: health.Say("restatectl nodes list")}}
+		steps = []remediation.Step{{Do: message.New("See what it is."), Command: message.New("restatectl nodes list")}}
 	case named.Needed():
-		steps = health.ToLeave(r.now, r.references, named, true).Steps(r.snapshot)
+		steps = remediation.RemovalActions(r.now, r.references, named, true).Steps(r.snapshot)
 	}
 	removal.Steps = analyze.OrEmpty(steps)
 	return removal

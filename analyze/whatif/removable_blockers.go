@@ -8,7 +8,9 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -53,7 +55,7 @@ type Blocker struct {
 // A remover judges nodes by what names them, and by what would be left.
 type remover struct {
 	snapshot   *snapshots.Snapshot
-	now        *health.Status
+	now        *remediation.Diagnosis
 	worlds     sim.Scenarios
 	undecided  analyze.UndecidedParts
 	references *noderefs.Index
@@ -89,14 +91,14 @@ func (r *remover) inTheWay(node *snapshots.Node, named *noderefs.Node, registere
 		if r.now.Service == health.Outage {
 			b.when(true, BlockedByOutage, "the cluster has an outage: "+r.now.Headline.String())
 		} else if r.restKnown {
-			without := health.From(r.now.Evidence(), node.ID)
+			without := remediation.DiagnoseEvidence(r.now.Evidence(), node.ID)
 			b.when(without.Service == health.Outage, BlockedByOutage, "without it, the cluster would have an outage: "+without.Headline.String())
 		}
 		b.partitions(BlockedByMissingSnapshot, slices.DeleteFunc(slices.Clone(named.Current), func(id cluster.PartitionID) bool {
 			return !slices.Contains(r.now.SnapshotCoverage.Missing, id)
 		}), "data is at risk: no usable snapshot can replace its copy of")
 		b.when(node.Storage == cluster.StorageReadWrite, BlockedByStorageState, "its storage state is read-write: it is still chosen for new segments")
-		b.when(node.Has(cluster.RoleWorker) && node.Worker == cluster.WorkerActive && !r.now.IsSilent(node.ID), BlockedByWorkerState, "its worker state is active: it is still chosen for replica sets")
+		b.when(node.Has(cluster.RoleWorker) && node.Worker == cluster.WorkerActive && !r.now.IsUnresponsive(node.ID), BlockedByWorkerState, "its worker state is active: it is still chosen for replica sets")
 		b.when(isMetadataServer(node), BlockedByMetadata, "it is a member of the metadata store")
 	}
 	b.loglets(BlockedByOpenNodeset, named.Nodesets.Only(noderefs.Open), "it is in the nodeset of", "open segment")
@@ -197,58 +199,58 @@ func shortage(leaving analyze.NodeList, candidates, what string, replication clu
 }
 
 // needs are what has to be done before a registered node can leave, and how it leaves.
-func (r *remover) needs(node *snapshots.Node, named *noderefs.Node, blockers []Blocker) health.ActionSet {
-	needs, it := health.ToLeave(r.now, r.references, named, r.now.IsSilent(node.ID)), health.Nodes(node.ID)
+func (r *remover) needs(node *snapshots.Node, named *noderefs.Node, blockers []Blocker) remediation.ActionSet {
+	needs, it := remediation.RemovalActions(r.now, r.references, named, r.now.IsUnresponsive(node.ID)), message.Nodes(node.ID)
 	var shortages []string
 	for _, b := range blockers {
 		switch b.Kind {
 		case BlockedByRole, BlockedByLogCapacity, BlockedByPartitionCapacity:
 			shortages = append(shortages, b.Message)
-			needs[health.MoreNodes] = health.Args{Text: strings.Join(shortages, "; ")}
+			needs[remediation.AddNode] = message.Args{Text: strings.Join(shortages, "; ")}
 		case BlockedByProvider:
-			needs[health.ReplicateLogs] = health.Args{}
+			needs[remediation.ReplicateLogs] = message.Args{}
 		case BlockedByStorageState:
-			needs[health.NoNewRecords] = it
+			needs[remediation.DrainLogServer] = it
 		case BlockedByWorkerState:
-			needs[health.NoNewPartitions] = it
+			needs[remediation.DrainWorker] = it
 		case BlockedByMetadata:
 			r.leaveMetadata(needs, node.ID)
 		}
 	}
-	if node.Storage == cluster.StorageDataLoss && r.now.NeedsLost() {
-		needs[health.EmptyFirst] = it
-		needs[health.StartFirst] = it
-		needs[health.SeeFirst] = it
+	if node.Storage == cluster.StorageDataLoss && r.now.DependsOnLostNodes() {
+		needs[remediation.AllowEmptyDiskBeforeTrim] = it
+		needs[remediation.StartEmptyBeforeTrim] = it
+		needs[remediation.AwaitWritableBeforeTrim] = it
 	}
-	if _, missing := needs[health.SetRepository]; missing {
+	if _, missing := needs[remediation.ConfigureSnapshots]; missing {
 		r.setRepository(needs, node.ID)
 	}
-	needs.Add(health.SnapshotGap, health.Partitions(r.now.SnapshotCoverage.Missing...))
+	needs.Add(remediation.CreateMissingSnapshots, message.Partitions(r.now.SnapshotCoverage.Missing...))
 	if len(blockers)+len(r.undecided) > 0 {
-		needs[health.AskAgain] = it
+		needs[remediation.RecheckRemovable] = it
 		return needs
 	}
-	if !r.now.IsSilent(node.ID) {
-		needs[health.Stop] = it
+	if !r.now.IsUnresponsive(node.ID) {
+		needs[remediation.StopNodes] = it
 	}
-	needs[health.Remove] = it
+	needs[remediation.RemoveNodes] = it
 	return needs
 }
 
 // setRepository says when the nodes restart: while none has left yet, or once a dead one has, since the others are indispensable until then.
-func (r *remover) setRepository(needs health.ActionSet, leaving cluster.NodeID) {
+func (r *remover) setRepository(needs remediation.ActionSet, leaving cluster.NodeID) {
 	critical := analyze.IdsOf(r.snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return r.now.IsCritical(n.ID) }))
-	when := health.RepositoryFirst
-	if r.now.IsSilent(leaving) {
-		when = health.SetRepository
+	when := remediation.ConfigureSnapshotsBeforeDrain
+	if r.now.IsUnresponsive(leaving) {
+		when = remediation.ConfigureSnapshots
 	}
 	if slices.Equal(r.now.Unresponsive, analyze.NodeList{leaving}) {
 		if after := r.afterwards(analyze.NodeList{leaving}); after != nil {
 			critical = slices.Compact(slices.Sorted(slices.Values(slices.Concat(after.Writes, after.Metadata))))
 		}
 	}
-	delete(needs, health.SetRepository)
-	needs[when] = health.Nodes(critical...)
+	delete(needs, remediation.ConfigureSnapshots)
+	needs[when] = message.Nodes(critical...)
 }
 
 // keepsMajority reports whether the metadata store goes on for sure once some nodes have left it. Its last members hand over to another node first.
@@ -257,23 +259,23 @@ func (r *remover) keepsMajority(leaving analyze.NodeList) bool {
 }
 
 // leaveMetadata lets another node become a member of the metadata store first, if the store would be left without reserve.
-func (r *remover) leaveMetadata(needs health.ActionSet, id cluster.NodeID) {
+func (r *remover) leaveMetadata(needs remediation.ActionSet, id cluster.NodeID) {
 	left := r.membersBut(analyze.NodeList{id})
 	if !r.keepsMajority(analyze.NodeList{id}) || !r.keepsMajority(slices.Concat(r.gone, analyze.NodeList{id})) {
 		return // it would take the majority from the others: they have to come back first
 	}
 	for node := range r.snapshot.Nodes.All() {
-		stays := node.Worker != cluster.WorkerDraining && node.Storage != cluster.StorageReadOnly && !r.now.IsSilent(node.ID)
+		stays := node.Worker != cluster.WorkerDraining && node.Storage != cluster.StorageReadOnly && !r.now.IsUnresponsive(node.ID)
 		if len(left) < 3 && stays && !node.Removed && node.Has(cluster.RoleMetadataServer) && !node.IsMetadataMember() {
-			needs[health.ReplaceMember] = health.Nodes(node.ID)
+			needs[remediation.AddMetadataMember] = message.Nodes(node.ID)
 			left = append(left, node.ID)
 			break
 		}
 	}
 	if len(left) == 0 {
-		needs[health.LastMember] = health.Args{}
+		needs[remediation.AddMetadataServer] = message.Args{}
 	}
-	needs[health.LeaveMetadata] = health.Nodes(id)
+	needs[remediation.RemoveMetadataMember] = message.Nodes(id)
 }
 
 // Afterwards says which nodes a cluster must not lose once some others were removed from it, and everything was moved off

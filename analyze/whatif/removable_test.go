@@ -17,7 +17,8 @@ import (
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
-	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/testcapture"
 	"restate-lint/internal/testing/testcluster"
@@ -120,7 +121,7 @@ func openCapture(t *testing.T, name string) *snapshots.Snapshot {
 }
 
 // lines are the steps as lines.
-func lines(removal whatif.NodeRemoval) []string { return health.Lines(removal.Steps, "# ") }
+func lines(removal whatif.NodeRemoval) []string { return remediation.FormatSteps(removal.Steps, "# ") }
 
 // typed are the commands of the steps.
 func typed(removal whatif.NodeRemoval) (commands []string) {
@@ -672,7 +673,7 @@ func TestNodesRestartWhenTheyAreSpare(t *testing.T) {
 			t.Fatal(err)
 		}
 		place := func(part string) int {
-			return slices.IndexFunc(answer.Nodes[0].Steps, func(s health.Step) bool { return strings.Contains(s.Do.String()+s.Command.String(), part) })
+			return slices.IndexFunc(answer.Nodes[0].Steps, func(s remediation.Step) bool { return strings.Contains(s.Do.String()+s.Command.String(), part) })
 		}
 		restart := place("restart them one by one")
 		if len(answer.Condition.Unresponsive) != dead || restart < place("logs reconfigure") || restart > place("--trim-log") || (answer.Nodes[0].Steps[restart].Warning.String() == "") != (dead == 1) {
@@ -713,10 +714,10 @@ func TestLeavingRealClusters(t *testing.T) {
 				fmt.Fprintf(&text, "  %s\n", removal.Afterwards.Warning)
 			}
 			steps := removal.Steps
-			if now := answer.Condition.Steps; len(now) > 0 && len(steps) >= len(now) && slices.EqualFunc(steps[:len(now)], now, health.Step.Same) {
-				steps = slices.Concat([]health.Step{{Do: health.Say("All steps of the condition.")}}, steps[len(now):])
+			if now := answer.Condition.Steps; len(now) > 0 && len(steps) >= len(now) && slices.EqualFunc(steps[:len(now)], now, remediation.Step.Equal) {
+				steps = slices.Concat([]remediation.Step{{Do: message.New("All steps of the condition.")}}, steps[len(now):])
 			}
-			list := strings.Join(health.Lines(steps, "- "), "\n  ")
+			list := strings.Join(remediation.FormatSteps(steps, "- "), "\n  ")
 			if alike := numbers.ReplaceAllString(list, ""); places[alike] != "" {
 				list = "steps like those of " + places[alike]
 			} else {
@@ -757,7 +758,7 @@ func TestSeveralRemovalsKeepTheMajority(t *testing.T) {
 	}
 	leave := 0
 	for _, step := range slices.Concat(answer.Nodes[0].Steps, answer.Nodes[1].Steps) {
-		if step.Need == health.LeaveMetadata {
+		if step.Action == remediation.RemoveMetadataMember {
 			leave++
 		}
 	}
@@ -769,7 +770,7 @@ func TestSeveralRemovalsKeepTheMajority(t *testing.T) {
 // Packets get lost everywhere: nobody knows whether two of the three metadata servers would go on.
 func TestNoMemberLeavesAStoreThatMayStop(t *testing.T) {
 	steps := removalOf(t, testcapture.ReadFile(t, "../health/testdata/network/loss-everywhere.txtar"), 3).Steps
-	if steps[0].Need != health.Steady || slices.ContainsFunc(steps, func(step health.Step) bool { return step.Need == health.LeaveMetadata }) {
+	if steps[0].Action != remediation.DiagnoseFlakyNode || slices.ContainsFunc(steps, func(step remediation.Step) bool { return step.Action == remediation.RemoveMetadataMember }) {
 		t.Errorf("the steps are %+v", steps)
 	}
 }
@@ -777,7 +778,7 @@ func TestNoMemberLeavesAStoreThatMayStop(t *testing.T) {
 // The steps that take N3 out restart N1 and N2. Without its vote, that stops partitions.
 func TestALostVoteIsMendedBeforeItsNodeLeaves(t *testing.T) {
 	steps := removalOf(t, testcapture.ReadFile(t, "../health/testdata/gray/standby-metadata-server.txtar"), 3).Steps
-	if steps[0].Need != health.Rejoin {
+	if steps[0].Action != remediation.RejoinMetadataStore {
 		t.Errorf("the first step is %s", steps[0].Do)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/upgrade"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/testing/testcluster"
@@ -68,7 +69,7 @@ func TestAnswersNeverContradictTheCondition(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if known := len(now.Steps); !slices.EqualFunc(w.Before.Steps[:known], now.Steps, health.Step.Same) {
+			if known := len(now.Steps); !slices.EqualFunc(w.Before.Steps[:known], now.Steps, remediation.Step.Equal) {
 				t.Errorf("the steps without %v are %+v", loss.Nodes, w.Before.Steps)
 			}
 			w.Before.Steps = now.Steps // the rest is of findings

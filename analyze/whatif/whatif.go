@@ -7,6 +7,8 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -18,8 +20,8 @@ type WhatIf struct {
 	// Without are the nodes that the question names, ascending.
 	Without []cluster.NodeID `json:"without"`
 	// Before has the steps without which these nodes may not start again, besides those that the condition asks for.
-	Before *health.Status `json:"before"`
-	After  *health.Status `json:"after"`
+	Before *remediation.Diagnosis `json:"before"`
+	After  *remediation.Diagnosis `json:"after"`
 	// Pauses are the partitions that have all their copies on several of these nodes: they wait until one is back, or a new copy is ready.
 	Pauses []cluster.PartitionID `json:"pauses,omitempty"`
 	// FreshStarts say whether every partition could be rebuilt if only the partition stores of the workers were lost.
@@ -37,7 +39,7 @@ func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, words
 	evidence := sim.NewEvidence(s)
 	w := &WhatIf{
 		Heading: analyze.NewHeading(version, s), Without: analyze.OrEmpty(silent),
-		Before: health.From(evidence), After: health.From(evidence, silent...), FreshStarts: health.FreshStarts(evidence), Gaps: analyze.GapsOf(s),
+		Before: remediation.DiagnoseEvidence(evidence), After: remediation.DiagnoseEvidence(evidence, silent...), FreshStarts: health.Bootstraps(evidence), Gaps: analyze.GapsOf(s),
 	}
 	for _, epoch := range s.EffectiveMetadata().Epochs {
 		if len(silent) > 1 && epoch.Current != nil && len(epoch.Current.ReplicaSet) > 1 && contains(silent, epoch.Current.ReplicaSet) {
@@ -57,25 +59,25 @@ func (w *WhatIf) Stops() bool {
 }
 
 // beforeRestarts are steps of findings that forbid to restart the nodes of the question.
-func beforeRestarts(s *snapshots.Snapshot, checks []*lint.Rule, w *WhatIf) (steps []health.Step) {
-	var told []health.Message
+func beforeRestarts(s *snapshots.Snapshot, checks []*lint.Rule, w *WhatIf) (steps []remediation.Step) {
+	var told []message.Message
 	for _, f := range analyze.Check(s, checks, analyze.Options{}).Findings {
 		danger := f.NoRestart()
 		another := f.Subject.Node != nil && !slices.Contains(w.Without, *f.Subject.Node)
-		if danger == nil || slices.ContainsFunc(told, danger.Same) || another ||
-			slices.ContainsFunc(w.Before.Steps, func(step health.Step) bool { return step.Command.Same(f.Steps[0].Command) }) {
+		if danger == nil || slices.ContainsFunc(told, danger.Equal) || another ||
+			slices.ContainsFunc(w.Before.Steps, func(step remediation.Step) bool { return step.Command.Equal(f.Steps[0].Command) }) {
 			continue
 		}
 		told = append(told, danger)
 		first := f.Steps[0]
-		first.Do = slices.Concat(health.Say("{}.", f.Title), first.Do)
+		first.Do = slices.Concat(message.New("{}.", f.Title), first.Do)
 		steps = append(append(steps, first), f.Steps[1:]...)
 	}
 	return steps
 }
 
 // LeavesOpen reports whether a capture does not show what some part of the cluster can do.
-func LeavesOpen(c *health.Status) bool {
+func LeavesOpen(c *remediation.Diagnosis) bool {
 	return c.Service == health.UndecidedService || c.Metadata.State == health.Undecided ||
 		c.Logs.Total == 0 || len(c.Logs.Undecided) > 0 || c.Partitions.Total == 0 || len(c.Partitions.Undecided) > 0
 }
@@ -84,8 +86,8 @@ func LeavesOpen(c *health.Status) bool {
 type Survey struct {
 	analyze.Heading
 	// Without are the nodes that the question takes as silent already.
-	Without []cluster.NodeID `json:"without"`
-	Before  *health.Status   `json:"before"`
+	Without []cluster.NodeID       `json:"without"`
+	Before  *remediation.Diagnosis `json:"before"`
 	// Losses are the living nodes, sets of two and three, zones and regions. A set is left out if a part of it is an outage already.
 	Losses []Loss `json:"losses"`
 	// Tried is the size of the largest sets that were all tried: 3, but less in small and in very large clusters.
@@ -98,9 +100,9 @@ type Survey struct {
 // A Loss is the condition of a cluster without some of its living nodes.
 type Loss struct {
 	// Domain is "zone:eu.a" or "region:eu" where all of it is lost.
-	Domain    string           `json:"domain,omitempty"`
-	Nodes     []cluster.NodeID `json:"nodes"`
-	Condition *health.Status   `json:"condition"`
+	Domain    string                 `json:"domain,omitempty"`
+	Nodes     []cluster.NodeID       `json:"nodes"`
+	Condition *remediation.Diagnosis `json:"condition"`
 }
 
 // mostWork bounds the number of losses times the size of the cluster: about two seconds.
@@ -126,7 +128,7 @@ func NewSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule, words
 	left := mostWork / work
 	var fatal []analyze.NodeList
 	try := func(domain string, nodes analyze.NodeList) {
-		after := health.From(v.Before.Evidence(), slices.Concat(v.Without, nodes)...)
+		after := remediation.DiagnoseEvidence(v.Before.Evidence(), slices.Concat(v.Without, nodes)...)
 		v.Losses = append(v.Losses, Loss{Domain: domain, Nodes: nodes, Condition: after})
 		if after.Service == health.Outage && domain == "" {
 			fatal = append(fatal, nodes)

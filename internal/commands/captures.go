@@ -149,7 +149,7 @@ func processCapture[T any](capture load.Capture, process func(load.Capture, *sna
 	}()
 	s, err := capture.Read()
 	if err != nil {
-		err = s.NoDocumentsError(len(capture.Files) == 1, health.Glimpse(s.Observations))
+		err = s.NoDocumentsError(len(capture.Files) == 1, health.SummarizeNodeTable(s.Observations))
 		return captureOutcome[T]{failure: &analyze.Failure{Capture: text.Untrusted(capture.Name), Reason: err.Error()}}
 	}
 	o.value, o.err = process(capture, s)

@@ -13,6 +13,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/load"
 )
@@ -58,7 +59,7 @@ func TestExitCodeFor_Findings(t *testing.T) {
 	}
 	for _, test := range tests {
 		result := &analyze.Result{
-			Condition: &health.Status{},
+			Condition: &remediation.Diagnosis{},
 			Findings:  []lint.Finding{{Severity: lint.Error, Suppressed: &lint.Suppression{}}},
 		}
 		if test.worst > 0 {
@@ -88,7 +89,7 @@ func TestExitCodeFor_ClusterHealth(t *testing.T) {
 		{health.UndecidedService, health.Safe, thresholds{failOn: severityNever, requireComplete: true}, exitUnreadable},
 		{health.Outage, health.UndecidedData, thresholds{failOn: lint.Error, requireComplete: true}, exitUnreadable},
 	} {
-		result := &analyze.Result{Condition: &health.Status{Service: test.service, Data: test.data}}
+		result := &analyze.Result{Condition: &remediation.Diagnosis{Status: health.Status{Service: test.service, Data: test.data}}}
 		if got := test.t.exitCodeFor(result); got != test.want {
 			t.Errorf("%s, data %s: exit code %d, want %d", test.service, test.data, got, test.want)
 		}

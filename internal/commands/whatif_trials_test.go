@@ -12,6 +12,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/internal/commands"
 )
 
@@ -44,7 +45,7 @@ func TestWhatIf_MatchesLiveClusterTrials(t *testing.T) {
 			var stdout, stderr bytes.Buffer
 			code := commands.Run([]string{"whatif", "--without", strings.Join(fact("killed"), ","), "--format", "json", dir},
 				commands.Environment{Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" }})
-			var answer struct{ Before, After health.Status }
+			var answer struct{ Before, After remediation.Diagnosis }
 			if err := json.Unmarshal(stdout.Bytes(), &answer); err != nil {
 				t.Fatalf("%v: %s", err, stderr.String())
 			}

@@ -165,7 +165,7 @@ func (m *minimizer) holds() bool {
 		return false
 	}
 	if m.want == nil {
-		return now.Condition.Headline.Same(before.Condition.Headline)
+		return now.Condition.Headline.Equal(before.Condition.Headline)
 	}
 	return slices.ContainsFunc(now.Findings, same(m.want))
 }

@@ -19,6 +19,7 @@ import (
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -224,7 +225,7 @@ func (b *networkTrial) lintJSON(capture []byte, answer any, question ...string) 
 
 // compareWithTruth compares the reported state of each partition with its measured availability. An
 // unknown state is not a wrong answer: one component of a network partition cannot see the other.
-func (b *networkTrial) compareWithTruth(question string, status *health.Status, answered routes, failed []uint64) {
+func (b *networkTrial) compareWithTruth(question string, status *remediation.Diagnosis, answered routes, failed []uint64) {
 	for id := range uint64(b.partitions) {
 		state := status.Partitions.State(cluster.PartitionID(id))
 		switch {
@@ -317,7 +318,7 @@ func (b *networkTrial) killOne(capture []byte) {
 	id := 1 + slices.Index(b.nodes, running[b.IntN(len(running))])
 	b.truth.Killed = fmt.Sprintf("N%d", id)
 	b.Kill(id)
-	var prediction struct{ After *health.Status }
+	var prediction struct{ After *remediation.Diagnosis }
 	b.lintJSON(capture, &prediction, "whatif", "--without", b.truth.Killed)
 	now, stopped := b.awaitRecovery(b.truth.Available)
 	b.truth.AfterKill = now
@@ -327,10 +328,10 @@ func (b *networkTrial) killOne(capture []byte) {
 }
 
 // follow executes steps in order. No step may make an available partition unavailable.
-func (b *networkTrial) follow(steps []health.Step) {
+func (b *networkTrial) follow(steps []remediation.Step) {
 	before := b.truth.Available
 	for i := range steps {
-		step := steps[i].Words()
+		step := steps[i].Text()
 		if !b.execute(step) {
 			continue
 		}
@@ -355,7 +356,7 @@ var (
 )
 
 // execute carries out a step, and reports whether it changed the cluster.
-func (b *networkTrial) execute(step health.Words) bool {
+func (b *networkTrial) execute(step remediation.StepText) bool {
 	switch {
 	case onlyIf.MatchString(step.Do):
 		return false

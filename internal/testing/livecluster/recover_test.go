@@ -19,8 +19,8 @@ import (
 	"testing"
 	"time"
 
-	"restate-lint/analyze/health"
 	"restate-lint/analyze/recovery"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 )
 
@@ -482,7 +482,7 @@ func (r *recoveryOperator) executePlan() (plan *recovery.Plan) {
 	r.found = plan.Copies
 	r.t.Log(plan.Headline)
 	for i, a := range plan.Actions {
-		step := plan.Steps[i].Words()
+		step := plan.Steps[i].Text()
 		r.t.Logf("%d. %s  %s", i+1, step.Do, step.Command)
 		if (a.Kind == recovery.Replicate || a.Kind == recovery.AddMembers) && r.checkComplete(plan) == nil {
 			r.t.Error("it is called complete before this step")
@@ -490,7 +490,7 @@ func (r *recoveryOperator) executePlan() (plan *recovery.Plan) {
 		if !r.prepare(a, step, plan) {
 			continue
 		}
-		shows := regexp.MustCompile(`^It prints "(.*?)"`).FindStringSubmatch(step.Proof)
+		shows := regexp.MustCompile(`^It prints "(.*?)"`).FindStringSubmatch(step.Verification)
 		if step.Command != "" {
 			r.Eventually("do this: "+step.Do, func() error {
 				answer, err := r.runChecked("unset CI; " + step.Command)
@@ -498,7 +498,7 @@ func (r *recoveryOperator) executePlan() (plan *recovery.Plan) {
 					err = fmt.Errorf("it does not print %q:\n%s", shows[1], answer)
 				}
 				if err == nil && a.Kind == recovery.SkipGaps { // the step says to repeat it
-					err = r.verify(step.Proof, nil)
+					err = r.verify(step.Verification, nil)
 				}
 				return err
 			})
@@ -512,7 +512,7 @@ func (r *recoveryOperator) executePlan() (plan *recovery.Plan) {
 			r.repeat(step.Command)
 		}
 		if shows == nil {
-			r.Eventually("see this: "+step.Proof, func() error { return r.verify(step.Proof, nil) })
+			r.Eventually("see this: "+step.Verification, func() error { return r.verify(step.Verification, nil) })
 		}
 	}
 	return plan
@@ -555,7 +555,7 @@ func (r *recoveryOperator) waitForPlacement() {
 }
 
 // prepare does the manual part of an action, and reports whether its command should be run.
-func (r *recoveryOperator) prepare(a recovery.Action, step health.Words, plan *recovery.Plan) bool {
+func (r *recoveryOperator) prepare(a recovery.Action, step remediation.StepText, plan *recovery.Plan) bool {
 	first := plan.Actions[slices.IndexFunc(plan.Actions, func(a recovery.Action) bool { return a.Kind == recovery.StartFirst })].Nodes
 	if len(first) == 0 {
 		first = []cluster.NodeID{1}

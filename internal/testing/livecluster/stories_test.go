@@ -21,6 +21,7 @@ import (
 	"restate-lint/analyze"
 	"restate-lint/analyze/health"
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/remediation"
 	"restate-lint/analyze/whatif"
 	"restate-lint/internal/commands"
 )
@@ -110,7 +111,7 @@ var stories = []struct {
 		}
 		op.Restart(3)
 		op.Eventually("see that N3 does not vote", func() error {
-			if c := op.check().Condition; !slices.Equal(c.Impaired, []health.WeakNode{{Node: 3, Fault: health.NoVote}}) || len(c.Partitions.Stopped) > 0 {
+			if c := op.check().Condition; !slices.Equal(c.Impaired, []health.Impairment{{Node: 3, Fault: health.FaultMetadataStandby}}) || len(c.Partitions.Stopped) > 0 {
 				return errors.New(c.Headline.String())
 			}
 			return nil
@@ -346,7 +347,7 @@ func openProblems(result *analyze.Result) (found []string) {
 			found = append(found, problem.Rule())
 		}
 	}
-	if c := result.Condition; len(found) == 0 && (c.Service != health.Working || !c.Sound()) {
+	if c := result.Condition; len(found) == 0 && (c.Service != health.Working || !c.IsDataIntact()) {
 		found = append(found, c.Headline.String())
 	}
 	return found
@@ -590,10 +591,10 @@ var nodeIDPattern = regexp.MustCompile(`\bN(\d+)\b`)
 
 var snapshotFailedPattern = regexp.MustCompile(`Failed to create snapshot for partition \d+`)
 
-func (op *operator) follow(steps []health.Step) {
+func (op *operator) follow(steps []remediation.Step) {
 	op.t.Helper()
 	for i := range steps {
-		step := steps[i].Words()
+		step := steps[i].Text()
 		op.t.Logf("%d. %s  %s", i+1, step.Do, step.Command)
 		if skippedSteps.MatchString(step.Do) {
 			continue
@@ -621,7 +622,7 @@ func (op *operator) follow(steps []health.Step) {
 		if strings.Contains(step.Command, "--trim-log") {
 			op.trim = step.Command
 		}
-		prints, began := printsPattern.FindStringSubmatch(step.Proof), time.Now()
+		prints, began := printsPattern.FindStringSubmatch(step.Verification), time.Now()
 		op.Eventually("do this: "+step.Do, func() error {
 			answer := ""
 			if step.Command != "" {
@@ -649,7 +650,7 @@ func (op *operator) follow(steps []health.Step) {
 			}
 			return nil
 		})
-		op.Eventually("see this: "+step.Proof, func() error { return op.verify(step.Proof, nodes) })
+		op.Eventually("see this: "+step.Verification, func() error { return op.verify(step.Verification, nodes) })
 	}
 }
 

@@ -25,6 +25,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/load"
 )
@@ -221,7 +222,7 @@ func (t *trial) run() {
 // is accepted after a gray failure, after several simultaneous failures (the order of detection
 // matters), and with a log replication of 1. A node with a wrong advertised address may still lead,
 // although the status must not count on that.
-func (t *trial) predicted(status *health.Status, stopped []cluster.PartitionID, impaired []int) bool {
+func (t *trial) predicted(status *remediation.Diagnosis, stopped []cluster.PartitionID, impaired []int) bool {
 	if !t.grayFailure && (t.killed < 2 && !t.oneCopy || status.Metadata.State == health.Stopped) && len(status.Partitions.Undecided) > 0 {
 		return false
 	}
@@ -414,7 +415,7 @@ func (t *trial) capture() *txtar.Archive {
 
 // whatIf returns the status of the captured cluster, and its predicted status without the killed
 // nodes.
-func (t *trial) whatIf(capture *txtar.Archive, killed []cluster.NodeID) (before, after *health.Status) {
+func (t *trial) whatIf(capture *txtar.Archive, killed []cluster.NodeID) (before, after *remediation.Diagnosis) {
 	fsys, err := txtar.FS(capture)
 	if err != nil {
 		t.Fatal(err)
@@ -427,5 +428,5 @@ func (t *trial) whatIf(capture *txtar.Archive, killed []cluster.NodeID) (before,
 	if err != nil {
 		t.Fatal(err)
 	}
-	return health.Assess(s), health.Assess(s, killed...)
+	return remediation.Diagnose(s), remediation.Diagnose(s, killed...)
 }

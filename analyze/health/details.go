@@ -1,0 +1,179 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// Details are the results of an assessment that reports do not include, but that remediation is
+// planned from. Lists of ids are in ascending order. Callers must not modify them.
+type Details struct {
+	// Assessed is true if the capture has a complete nodes configuration of a single cluster.
+	// Otherwise only the five fields from MixedClusters to OfflineNodes can be set.
+	Assessed bool
+	// MixedClusters is true if the capture contains documents of two clusters.
+	MixedClusters bool
+	// OnlyRepository is true if the capture contains only partition snapshots.
+	OnlyRepository bool
+	// UnjoinedServers names the servers whose logs show that they never joined a cluster.
+	UnjoinedServers []string
+	// CaptureFailure is the reason why no node returned any metadata, or empty.
+	CaptureFailure snapshots.FailureReason
+	// OfflineNodes are the nodes that restatectl listed as offline. It is set only if
+	// CaptureFailure is snapshots.NoControlPlane.
+	OfflineNodes []cluster.NodeID
+
+	// Scenarios are the states of nodes and links that fit the evidence, with the failures that
+	// the caller assumed.
+	Scenarios sim.Scenarios
+	// Components are the nodes that are up, grouped by network connectivity, the largest first.
+	Components [][]cluster.NodeID
+	// BrokenLink holds the two nodes that cannot connect to each other, if that link is the only
+	// reason for FaultUnreachable. Otherwise it is nil.
+	BrokenLink []cluster.NodeID
+	// MissingNodes are the unresponsive nodes that the cluster still depends on. Nodes that were
+	// drained for removal are not included.
+	MissingNodes []cluster.NodeID
+	// MissingDataDirs are the log servers that are absent from a capture of data directories.
+	MissingDataDirs []cluster.NodeID
+	// StartingNodes are the nodes that are still starting during an outage and have no known fault.
+	StartingNodes []cluster.NodeID
+	// MustKeepRunning are the critical nodes, except those that need a restart to be repaired.
+	MustKeepRunning []cluster.NodeID
+	// IsolatedSequencers are the nodes whose sequencers cannot reach enough healthy log servers.
+	IsolatedSequencers []cluster.NodeID
+	// UnreadyNodes are the healthy nodes with a replica that is needed and does not become ready.
+	UnreadyNodes []cluster.NodeID
+	// BackoffLogs are the logs whose sequencers are waiting to retry a write.
+	BackoffLogs []cluster.LogID
+	// SealedLogs are the logs whose next write has to open a new segment.
+	SealedLogs []cluster.LogID
+	// UnreadableDocuments are the documents in the metadata store that no server can decode.
+	UnreadableDocuments []documents.Kind
+	// ExternalStore names the metadata store outside the cluster, such as "etcd". It is empty if
+	// the store is built in, or its type is unknown.
+	ExternalStore string
+	// UnjoinedPeers are the addresses of the other metadata servers that a self-provisioned single
+	// node was configured with. See Status.SelfProvisioned.
+	UnjoinedPeers []string
+	// ForeignSnapshots is true if a server logged that it found snapshots of another cluster.
+	ForeignSnapshots bool
+	// HealthyDataDirs is true if the capture consists of data directories that show no problem.
+	// The cluster itself is probably down.
+	HealthyDataDirs bool
+	// DataLoss describes the copies of log records that are missing.
+	DataLoss DataLoss
+}
+
+// DataLoss describes the copies of log records that a cluster is missing.
+type DataLoss struct {
+	// Nodes lost, or were removed with, copies of records that are still needed.
+	Nodes []cluster.NodeID
+	// OpenLogs are the logs that still write to one of Nodes, or to a node that never existed.
+	OpenLogs []cluster.LogID
+	// HasUnknownMembers is true if a nodeset references a node that never existed. No records were
+	// lost, but the segment has to be trimmed to remove the reference.
+	HasUnknownMembers bool
+	// PossiblyWiped maps log servers to the loglets of which they have no records, either because
+	// they lost their disk or because they were down while the records were written.
+	PossiblyWiped map[cluster.NodeID][]cluster.LogletID
+}
+
+// Details returns the results that remediation is planned from. They are zero for a status that
+// was decoded from a report. The other methods in this file require Details().Assessed.
+func (c *Status) Details() *Details { return &c.details }
+
+// IsUp reports whether a registered node is known to be running and is not crash-looping.
+func (c *Status) IsUp(id cluster.NodeID) bool {
+	_, unresponsive := slices.BinarySearch(c.Unresponsive, id)
+	node := c.evidence.Node(id)
+	return node != nil && !unresponsive && !node.CrashLooping
+}
+
+// NodesWithFault returns the impaired nodes that have the given fault, in a new slice.
+func (c *Status) NodesWithFault(fault Fault) (nodes []cluster.NodeID) {
+	for _, impaired := range c.Impaired {
+		if impaired.Fault == fault {
+			nodes = append(nodes, impaired.Node)
+		}
+	}
+	return nodes
+}
+
+// UnreachablePeers returns the nodes in the same component as id to which its direct link is
+// broken, in either direction. It returns nil if the node is not up.
+func (c *Status) UnreachablePeers(id cluster.NodeID) []cluster.NodeID {
+	for _, component := range c.details.Components {
+		if slices.Contains(component, id) {
+			return filter(c.evidence.Misses(id), func(other cluster.NodeID) bool { return slices.Contains(component, other) })
+		}
+	}
+	return nil
+}
+
+// RenamedNode returns the node that is up at the address of node under another name, or nil if
+// there is none. Both entries belong to the same server, whose node name was changed.
+func (c *Status) RenamedNode(node *snapshots.Node) *snapshots.Node {
+	sameServer := c.evidence.EffectiveNodes.Registered(func(n *snapshots.Node) bool {
+		return n.Address != "" && n.Address == node.Address && n.Name != node.Name && c.IsUp(n.ID)
+	})
+	return cmp.Or(sameServer...)
+}
+
+// IsBlockedByFreeze reports whether a partition lacks only a new leader, which cannot be elected
+// because its leader election is frozen.
+func (c *Status) IsBlockedByFreeze(id cluster.PartitionID) bool {
+	state := c.evidence.Place(id)
+	return state.Frozen && !c.IsUp(state.Leader) && c.Metadata.State != Stopped && slices.ContainsFunc(state.Replicas, c.IsUp)
+}
+
+// StoppedIn returns the logs and partitions that are unavailable in every one of the scenarios.
+func (c *Status) StoppedIn(scenarios sim.Scenarios) (logs []cluster.LogID, partitions []cluster.PartitionID) {
+	for log := range c.evidence.Snapshot.EffectiveMetadata().Logs.All() {
+		if scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.LogWritable(log.ID) }) == sim.No {
+			logs = append(logs, log.ID)
+		}
+	}
+	for i := range c.evidence.EffectivePartitions {
+		id := c.evidence.EffectivePartitions[i].ID
+		if scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(id) }) == sim.No {
+			partitions = append(partitions, id)
+		}
+	}
+	return logs, partitions
+}
+
+// HasOutageIn reports whether the metadata store, a log or a partition is unavailable in every one
+// of the scenarios.
+func (c *Status) HasOutageIn(scenarios sim.Scenarios) bool {
+	if scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No {
+		return true
+	}
+	logs, partitions := c.StoppedIn(scenarios)
+	return len(logs)+len(partitions) > 0
+}
+
+// recordDetails fills in the details that depend on the finished assessment.
+func (j *assessor) recordDetails() {
+	d := &j.status.details
+	d.Assessed = true
+	d.BrokenLink = j.singleBrokenLink()
+	d.MissingNodes = j.missingNodes()
+	d.MissingDataDirs = j.missingDataDirs()
+	d.StartingNodes = j.startingNodes()
+	d.MustKeepRunning = slices.DeleteFunc(j.status.CriticalNodes(), j.needsRestart)
+	d.IsolatedSequencers = j.isolatedSequencers()
+	d.UnreadyNodes, _ = j.unreadyReplicas()
+	d.BackoffLogs = j.backoffLogs()
+	d.SealedLogs = j.sealedLogs()
+	d.UnreadableDocuments = j.unreadableDocuments()
+	d.ExternalStore = j.externalStoreName()
+	d.UnjoinedPeers = j.unjoinedPeerAddresses()
+	d.ForeignSnapshots = j.hasForeignSnapshots()
+	d.HealthyDataDirs = j.status.Service == Working && j.hasOnlyDataDirs()
+}

@@ -1,0 +1,157 @@
+package remediation
+
+import (
+	"cmp"
+	"slices"
+
+	"restate-lint/analyze/message"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// An ActionID identifies an entry in the catalog of actions. Its value appears in JSON reports.
+type ActionID string
+
+// A phase is a stage of a plan. Steps are ordered by the phases of their actions, and that order
+// is what makes a plan safe to follow from top to bottom.
+type phase int
+
+// The phases, in the order in which the operator works through them.
+const (
+	phasePreserve              phase = iota + 1 // save what a restart would destroy
+	phaseReachCluster                           // get any server to respond
+	phaseInvestigate                            // find out what the capture does not show
+	phaseRestoreConnectivity                    // no node may restart before this phase ends
+	phaseFixConfiguration                       // correct names, addresses, clocks and disks
+	phaseFixReachability                        // repair the connections of individual nodes
+	phaseMitigate                               // restore service without starting a node
+	phaseStartNodes                             // start the nodes that are down and have their data
+	phaseSnapshotBeforeRestart                  // protect partitions that have no usable snapshot
+	phaseRepairNodes                            // repair running nodes, which may take a restart
+	phaseResumeWrites                           // end the backoff of sequencers
+	phaseHandlePermanentLoss                    // deal with nodes that could not be started
+	phaseReopenLogs                             // give unavailable logs a new segment
+	phaseRecoverPartitions                      // start partitions, which need writable logs
+	phasePrepareRemoval                         // add the capacity that replaces departing nodes
+	phaseDrain                                  // move work off departing nodes
+	phaseRejoinBeforeTrim                       // start wiped log servers that the trim depends on
+	phaseMoveWrites                             // open segments on the remaining log servers
+	phaseTrim                                   // create snapshots and drop old segments
+	phaseRejoinAfterTrim                        // start wiped nodes once their records are obsolete
+	phaseRemove                                 // stop and remove departing nodes
+)
+
+// An action is an entry of the catalog: the templates of a step, and its place in a plan.
+type action struct {
+	id    ActionID
+	phase phase
+	// do, command, warning and verification are the templates for the parts of the Step.
+	do, command, warning, verification message.Template
+	risk                               Risk
+	// warnKeepRunning appends the nodes that must keep running to the warning.
+	warnKeepRunning bool
+	// warnRestartImpact appends the partitions that a restart makes unavailable to the warning.
+	warnRestartImpact bool
+}
+
+// catalogIndex maps each action to its index in catalog.
+var catalogIndex = func() map[ActionID]int {
+	index := make(map[ActionID]int, len(catalog))
+	for i := range catalog {
+		index[catalog[i].id] = i
+	}
+	return index
+}()
+
+// A task is an action together with the nodes, logs or partitions that it applies to.
+type task struct {
+	id   ActionID
+	args message.Args
+}
+
+// taskIfAny returns one task, or none if args lists no node, log or partition.
+func taskIfAny(id ActionID, args message.Args) []task {
+	if len(args.Nodes)+len(args.Logs)+len(args.Partitions) == 0 {
+		return nil
+	}
+	return []task{{id, args}}
+}
+
+// cautions are facts about the cluster that some actions append to their warnings.
+type cautions struct {
+	// mustKeepRunning are the nodes whose failure would cause an outage before the plan is done.
+	mustKeepRunning []cluster.NodeID
+	// restartImpact lists the nodes that the plan restarts and the partitions that become
+	// unavailable meanwhile.
+	restartImpact message.Args
+}
+
+// buildSteps turns tasks into steps, ordered by phase and then by position in the catalog. If
+// several tasks have the same action, the last one supersedes the others. Tasks whose action is not
+// in the catalog are ignored.
+func buildSteps(s *snapshots.Snapshot, tasks []task, c cautions) (steps []Step) {
+	tasks = filter(tasks, func(t task) bool { _, known := catalogIndex[t.id]; return known })
+	slices.SortStableFunc(tasks, func(a, b task) int {
+		i, j := catalogIndex[a.id], catalogIndex[b.id]
+		return cmp.Or(cmp.Compare(catalog[i].phase, catalog[j].phase), cmp.Compare(i, j))
+	})
+	for i, t := range tasks {
+		if superseded := i+1 < len(tasks) && tasks[i+1].id == t.id; !superseded {
+			steps = append(steps, catalog[catalogIndex[t.id]].instantiate(s, t.args, c))
+		}
+	}
+	return steps
+}
+
+// instantiate binds the templates of the action to args. A few actions vary their text with args
+// or with the captured cluster.
+func (a action) instantiate(s *snapshots.Snapshot, args message.Args, c cautions) Step {
+	nodes := s.EffectiveMetadata().Nodes
+	switch a.id {
+	case VerifyNodesOnline, ConfigureSnapshotsBeforeDrain, ConfigureSnapshots:
+		if len(args.Nodes) == 0 { // the warning is about these nodes
+			a.warning = ""
+		}
+	case FixNodeReachability:
+		if len(args.OtherNodes) > 0 {
+			a.do = "See why the connection between {then} fails: the network may be cut there, or an advertised-address wrong."
+		}
+	case redirectRequests:
+		if len(args.Nodes) == 0 {
+			a.do = "Until then some requests hang: at {one end} those for partitions that {other end} leads, and the other way round."
+		}
+	case ProbeNodes:
+		if node := nodes.Get(args.Nodes[0]); node != nil && message.IsShellSafeAddress(string(node.Address)) {
+			args.Text = string(node.Address)
+		} else {
+			a.command = ""
+		}
+	case UnpinLeader, UnfreezeLeadership:
+		args.Text = "leadership"
+		if release := s.Release(); !release.IsZero() && !release.AtLeast(1, 7, 3) {
+			args.Text = "leader"
+		}
+	}
+	step := Step{
+		Do:           args.Expand(a.do, nodes),
+		Command:      args.Expand(a.command, nil),
+		Warning:      args.Expand(a.warning, nodes),
+		Verification: args.Expand(a.verification, nodes),
+		Risk:         a.risk,
+		Action:       a.id,
+		Args:         args,
+	}
+	if a.warnKeepRunning && len(c.mustKeepRunning) > 0 {
+		step.Warning = step.Warning.Append(message.Nodes(c.mustKeepRunning...).Expand(keepRunningWarning, nodes))
+	}
+	if a.warnRestartImpact && len(c.restartImpact.Nodes) > 0 {
+		step.Warning = step.Warning.Append(c.restartImpact.Expand(restartImpactWarning, nodes))
+	}
+	return step
+}
+
+// Command returns only the command of the action, for a step with its own instruction. id must be
+// one of the constants of this package.
+func (id ActionID) Command(args message.Args) message.Message {
+	return ActionSet{id: args}.Steps(new(snapshots.Snapshot))[0].Command
+}

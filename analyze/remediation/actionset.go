@@ -1,0 +1,176 @@
+package remediation
+
+import (
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/noderefs"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+)
+
+// An ActionSet selects actions from the catalog, each with its arguments. Rules and commands use
+// it to recommend steps, in any order, and have them sorted by phase.
+type ActionSet map[ActionID]message.Args
+
+// Steps returns the steps for the selected actions, in the order in which to do them. s provides
+// node names, addresses and the release.
+func (set ActionSet) Steps(s *snapshots.Snapshot) []Step {
+	var tasks []task
+	for id, args := range set {
+		tasks = append(tasks, task{id, args})
+	}
+	return buildSteps(s, tasks, cautions{})
+}
+
+// Add selects an action, unless args lists no node, log or partition.
+func (set ActionSet) Add(id ActionID, args message.Args) { set.addTasks(taskIfAny(id, args)) }
+
+func (set ActionSet) addTasks(tasks []task) {
+	for _, t := range tasks {
+		set[t.id] = t.args
+	}
+}
+
+// AddStart selects the actions that start unresponsive nodes. A node that may be running behind a
+// network partition is probed first, and a hung process is killed. ids must be in ascending order.
+func (set ActionSet) AddStart(d *Diagnosis, ids ...cluster.NodeID) {
+	exited, preparations := prepareStart(d.Evidence(), ids)
+	set.addTasks(preparations)
+	set.Add(StartNodes, message.Nodes(exited...))
+}
+
+// prepareStart returns those of the unresponsive nodes that can simply be started, and the tasks
+// for nodes whose processes may be hung or running behind a network partition.
+func prepareStart(e *sim.Evidence, ids []cluster.NodeID) (exited []cluster.NodeID, tasks []task) {
+	possiblyRunning, exited := split(ids, func(id cluster.NodeID) bool {
+		node := e.Node(id)
+		return node != nil && node.Runs == sim.Unknown
+	})
+	timeouts := []snapshots.FailureReason{snapshots.TimedOut, snapshots.GivenUp, snapshots.Throttled}
+	possiblyHung := filter(exited, func(id cluster.NodeID) bool {
+		node := e.Node(id)
+		return node != nil && node.Runs == sim.No && slices.Contains(timeouts, node.FailureReason)
+	})
+	return exited, slices.Concat(
+		taskIfAny(KillHungProcess, message.Nodes(possiblyHung...)),
+		taskIfAny(ProbeNodes, message.Nodes(possiblyRunning...)),
+		taskIfAny(StartIfExited, message.Nodes(possiblyRunning...)),
+	)
+}
+
+// AddTrim selects the actions that trim logs, including the configuration of a snapshot repository
+// if there may be none. trim is TrimLogs or TrimUnderReplicatedLogs, and logs must be in ascending
+// order. All logs are trimmed if logs is empty or the captured log metadata is incomplete.
+func (set ActionSet) AddTrim(trim ActionID, s *snapshots.Snapshot, logs ...cluster.LogID) {
+	set.addTasks(trimTasks(trim, s, logs, nil))
+}
+
+// trimTasks returns the tasks of AddTrim. If a snapshot repository has to be configured, the step
+// warns that restarting one of criticalNodes causes a partial outage.
+func trimTasks(trim ActionID, s *snapshots.Snapshot, logs []cluster.LogID, criticalNodes []cluster.NodeID) []task {
+	if !s.Captured(documents.BifrostConfig) {
+		logs = nil
+	}
+	var partitions []cluster.PartitionID
+	for _, log := range logs {
+		partitions = append(partitions, s.Partitions.IDOfLog(log))
+	}
+	tasks := []task{{trim, message.Partitions(sortedUnique(partitions)...)}, {VerifyLogsTrimmed, message.Logs(logs...)}}
+	destinations := s.Live.SettingsOf(snapshots.SnapshotDestination)
+	hasArchived := func(p snapshots.ProcessorStatus) bool { return p.ArchivedLSN > 0 }
+	switch {
+	case slices.ContainsFunc(destinations, (*snapshots.Setting).Off):
+		return append(tasks, task{ConfigureSnapshots, message.Nodes(criticalNodes...)})
+	case len(destinations) == 0 && (s.Live == nil || !slices.ContainsFunc(s.Live.Processors, hasArchived)):
+		return append(tasks, task{id: ConfigureSnapshotsIfMissing})
+	}
+	return tasks
+}
+
+// AddEmptyDisk selects the actions that let a node that lost its data start with an empty disk:
+// after the logs are trimmed, or before if trimming depends on the node. Repeated calls accumulate
+// their nodes.
+func (set ActionSet) AddEmptyDisk(d *Diagnosis, node *snapshots.Node) {
+	for _, t := range emptyDiskTasks(&d.Status, []*snapshots.Node{node}) {
+		set[t.id] = message.Nodes(slices.Concat(set[t.id].Nodes, t.args.Nodes)...)
+	}
+}
+
+// emptyDiskTasks returns the tasks of AddEmptyDisk for several nodes.
+func emptyDiskTasks(status *health.Status, nodes []*snapshots.Node) []task {
+	allow, start, await, join := allowEmptyDiskAfterTrim, StartEmptyAfterTrim, awaitWritableAfterTrim, JoinMetadataAfterTrim
+	if status.DependsOnLostNodes() {
+		allow, start, await, join = AllowEmptyDiskBeforeTrim, StartEmptyBeforeTrim, AwaitWritableBeforeTrim, joinMetadataBeforeTrim
+	}
+	all, members := message.Nodes(nodeIDs(nodes)...), message.Nodes(nodeIDs(filter(nodes, (*snapshots.Node).IsMetadataMember))...)
+	return slices.Concat(
+		taskIfAny(allow, all), taskIfAny(start, all), taskIfAny(await, all),
+		taskIfAny(RemoveMetadataMember, members), taskIfAny(join, members),
+	)
+}
+
+func nodeIDs(nodes []*snapshots.Node) (ids []cluster.NodeID) {
+	for _, node := range nodes {
+		ids = append(ids, node.ID)
+	}
+	return ids
+}
+
+// RepairDocumentSteps returns the steps for a corrupt document in the metadata store, whose only
+// valid version may be the copy cached by the running nodes.
+func RepairDocumentSteps(s *snapshots.Snapshot, kind documents.Kind) []Step {
+	return ActionSet{SaveCachedMetadata: {Document: kind}, RepairStoredDocument: {Document: kind}}.Steps(s)
+}
+
+// RestoreNodeNameArgs returns the arguments of RestoreNodeName for a server that was registered as
+// original and now runs as renamed.
+func RestoreNodeNameArgs(original, renamed *snapshots.Node) message.Args {
+	return message.Args{Nodes: []cluster.NodeID{renamed.ID}, Text: original.Name.Literal()}
+}
+
+// RemovalActions returns the actions that remove all references to a node, so that other nodes
+// lead and run its partitions and no log segment depends on it. refs is the node's entry in index.
+// copiesLost is true if the records on the node are lost or unreachable.
+func RemovalActions(d *Diagnosis, index *noderefs.Index, refs *noderefs.Node, copiesLost bool) ActionSet {
+	s, set := d.Evidence().Snapshot, make(ActionSet)
+	replicas := sortedUnique(slices.Concat(refs.Current, refs.Next))
+	frozenPlacements := filter(replicas, func(id cluster.PartitionID) bool { return s.Epoch(id).PlacementFreeze != nil })
+	set.Add(UnpinLeader, message.Partitions(refs.Pinned...))
+	set.Add(UnfreezeLeadership, message.Partitions(refs.Frozen...))
+	set.Add(UnfreezePlacement, message.Partitions(frozenPlacements...))
+	set.Add(MoveLogWrites, message.Logs(slices.Concat(refs.Nodesets, refs.Sequences).Only(noderefs.Open).Logs()...))
+	if len(replicas) > 0 {
+		set[awaitPartitionsMoved] = message.Nodes(refs.ID)
+	}
+	if logs := slices.Concat(refs.Nodesets, index.Local).Logs(); len(logs) > 0 {
+		trim := TrimLogs
+		if copiesLost {
+			trim = TrimUnderReplicatedLogs
+		}
+		set.AddTrim(trim, s, logs...)
+		if down := NodesBlockingTrim(s, d, logs); len(down) > 0 {
+			set.AddStart(d, down[0].ID)
+			set[RecreateLostNode] = message.Nodes(down[0].ID)
+		}
+	}
+	return set
+}
+
+// NodesBlockingTrim returns the unresponsive nodes without which some of logs cannot be trimmed.
+// It returns nil during an outage, because the steps that end the outage come first.
+func NodesBlockingTrim(s *snapshots.Snapshot, d *Diagnosis, logs []cluster.LogID) []*snapshots.Node {
+	if d.Service == health.Outage || len(d.UntrimmableLogs()) == 0 {
+		return nil
+	}
+	isBlocked := func(log cluster.LogID) bool {
+		return slices.Contains(logs, log) && slices.Contains(d.UntrimmableLogs(), log)
+	}
+	index := noderefs.To(s, d.Unresponsive...)
+	return s.Nodes.Registered(func(n *snapshots.Node) bool {
+		return slices.ContainsFunc(index.Of(n.ID).Nodesets.Logs(), isBlocked)
+	})
+}

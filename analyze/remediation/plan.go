@@ -1,0 +1,231 @@
+package remediation
+
+import (
+	"maps"
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+// Plan returns the steps that repair a cluster, in the order in which to do them. Steps that
+// resolve uncertainty come first, and a node that may be running is not restarted blindly.
+//
+// The result is empty, never nil, if there is nothing to do or if status was decoded from a report.
+// Plan does not modify status.
+func Plan(status *health.Status) []Step {
+	steps := []Step{}
+	if status.Evidence() == nil {
+		return steps
+	}
+	s, details := status.Evidence().Snapshot, status.Details()
+	if !details.Assessed {
+		return append(steps, planWithoutCluster(s, details)...)
+	}
+	p := newPlanner(status)
+	if details.HealthyDataDirs {
+		all := p.nodesWhere(func(*sim.Node) bool { return true })
+		steps = ActionSet{StartNodes: message.Nodes(all...), VerifyNodesOnline: {}}.Steps(s)
+	}
+	return append(steps, p.plan()...)
+}
+
+// A planner holds the inputs of Plan, and is not modified after newPlanner. Each of its methods
+// that returns tasks covers one kind of problem, and buildSteps puts the tasks in order.
+type planner struct {
+	status   *health.Status
+	details  *health.Details
+	evidence *sim.Evidence
+	snapshot *snapshots.Snapshot
+	missing  missingNodes
+}
+
+// missingNodes classifies the unresponsive nodes that the cluster depends on by their remedy.
+// Crash-looping nodes are not included, because they are repaired as impaired nodes.
+type missingNodes struct {
+	// dataLost are in the storage state data-loss.
+	dataLost []cluster.NodeID
+	// withData are all others: the union of the four lists below.
+	withData []cluster.NodeID
+	// disabled cannot start, because their log servers are disabled.
+	disabled []cluster.NodeID
+	// renamed are the original entries of servers that now run under a new name.
+	renamed []cluster.NodeID
+	// leftover were registered under a new name by servers that have their original name back.
+	leftover []cluster.NodeID
+	// startable only need to be started.
+	startable []cluster.NodeID
+}
+
+func newPlanner(status *health.Status) *planner {
+	p := &planner{status: status, details: status.Details(), evidence: status.Evidence(), snapshot: status.Evidence().Snapshot}
+	for _, id := range p.details.MissingNodes {
+		node, m := p.node(id), &p.missing
+		if node.Storage == cluster.StorageDataLoss {
+			m.dataLost = append(m.dataLost, id)
+			continue
+		}
+		if status.IsImpaired(id) {
+			continue
+		}
+		m.withData = append(m.withData, id)
+		switch running := status.RenamedNode(node); {
+		case node.Storage == cluster.StorageDisabled:
+			m.disabled = append(m.disabled, id)
+		case running == nil:
+			m.startable = append(m.startable, id)
+		case running.ID > id:
+			m.renamed = append(m.renamed, id)
+		default:
+			m.leftover = append(m.leftover, id)
+		}
+	}
+	return p
+}
+
+// node returns the entry of the effective nodes configuration.
+func (p *planner) node(id cluster.NodeID) *snapshots.Node { return p.evidence.EffectiveNodes.Get(id) }
+
+// nodesWhere returns the registered nodes for which match is true, in ascending order.
+func (p *planner) nodesWhere(match func(*sim.Node) bool) (ids []cluster.NodeID) {
+	for i := range p.evidence.NodeStates {
+		if node := &p.evidence.NodeStates[i]; match(node) {
+			ids = append(ids, node.ID)
+		}
+	}
+	return ids
+}
+
+// plan returns the steps for a cluster that could be assessed.
+func (p *planner) plan() (steps []Step) {
+	if p.status.SelfProvisioned() { // any other step would put the wrong cluster into service
+		probe := message.Args{Nodes: p.status.Unresponsive, Text: p.details.UnjoinedPeers[0]}
+		return ActionSet{probeOtherServers: probe, keepOneCluster: {}}.Steps(p.snapshot)
+	}
+	for _, kind := range p.details.UnreadableDocuments {
+		steps = append(steps, RepairDocumentSteps(p.snapshot, kind)...)
+	}
+	tasks := slices.Concat(
+		taskIfAny(CollectDataDirs, message.Nodes(p.details.MissingDataDirs...)),
+		p.repairImpairedNodes(),
+		p.redirectRequests(),
+		p.restoreMetadataStore(),
+		p.handleUnstartableNodes(),
+		p.startNodes(),
+		p.resumeLogs(),
+		p.restoreLostCopies(),
+		p.repairRemainingOutage(),
+		p.checkPartitions(),
+		p.checkPossiblyWipedNodes(),
+	)
+	c := cautions{mustKeepRunning: p.details.MustKeepRunning, restartImpact: p.restartImpact()}
+	steps = append(steps, buildSteps(p.snapshot, tasks, c)...)
+	if len(steps) == 0 && p.status.Basis == health.Observed && len(p.status.Partitions.Undecided) > 0 {
+		return ActionSet{AwaitNewLeaders: {}}.Steps(p.snapshot) // a failover may be in progress
+	}
+	return steps
+}
+
+// restoreMetadataStore returns the tasks for an unavailable metadata store, and for nodes that are
+// still starting, which are usually waiting for it.
+func (p *planner) restoreMetadataStore() []task {
+	tasks := taskIfAny(AwaitStartup, message.Nodes(p.details.StartingNodes...))
+	if p.status.Metadata.State != health.Stopped {
+		return tasks
+	}
+	if p.status.Metadata.Members > 0 && len(p.missing.withData) > 0 {
+		tasks = append(tasks, task{id: PreserveRemainingData})
+	}
+	knownCauses := len(p.details.StartingNodes) + len(p.details.UnreadableDocuments) +
+		len(p.missing.startable) + len(p.missing.dataLost) + len(p.status.Impaired)
+	switch {
+	case p.details.ExternalStore != "" && p.snapshot.Manifest.MetadataStoreUnresponsive():
+		tasks = append(tasks, task{RestoreMetadataStore, message.Args{Text: p.details.ExternalStore}})
+	case knownCauses == 0:
+		tasks = append(tasks, task{id: FindOfflineNodes})
+	}
+	return tasks
+}
+
+// resumeLogs returns the tasks for logs that are sealed or whose sequencers are backing off.
+func (p *planner) resumeLogs() []task {
+	tasks := taskIfAny(connectLogServers, message.Nodes(p.details.IsolatedSequencers...))
+	if len(tasks) == 0 {
+		tasks = taskIfAny(EndSequencerBackoff, message.Logs(p.details.BackoffLogs...))
+	}
+	if p.status.Service == health.Degraded {
+		tasks = append(tasks, taskIfAny(ReopenLogs, message.Logs(p.details.SealedLogs...))...)
+	}
+	return tasks
+}
+
+// restoreLostCopies returns the tasks that restore the redundancy of records whose copies were
+// lost, and that let nodes without their data rejoin.
+func (p *planner) restoreLostCopies() (tasks []task) {
+	if p.status.Metadata.State == health.Stopped && len(p.missing.startable) > 0 {
+		return nil // no metadata can be changed until those nodes are back
+	}
+	loss, dataLost := &p.details.DataLoss, p.missing.dataLost
+	rejoinFirst := len(dataLost) > 0 && p.status.DependsOnLostNodes()
+	if !rejoinFirst {
+		tasks = taskIfAny(MoveLogWrites, message.Logs(loss.OpenLogs...))
+	}
+	if len(loss.Nodes) > 0 {
+		tasks = append(tasks, trimTasks(TrimUnderReplicatedLogs, p.snapshot, nil, p.status.CriticalNodes())...)
+	} else if loss.HasUnknownMembers {
+		tasks = append(tasks, trimTasks(TrimLogs, p.snapshot, nil, p.status.CriticalNodes())...)
+	}
+	tasks = append(tasks, taskIfAny(ReplaceRestoredNode, message.Nodes(filter(loss.Nodes, p.snapshot.Restored)...))...)
+	if len(dataLost) == 0 {
+		return tasks
+	}
+	if slices.ContainsFunc(dataLost, func(id cluster.NodeID) bool { return slices.Contains(loss.Nodes, id) }) {
+		tasks = append(tasks, task{RestoreOldDisk, message.Nodes(dataLost...)})
+	}
+	var nodes []*snapshots.Node
+	for _, id := range dataLost {
+		nodes = append(nodes, p.node(id))
+	}
+	reconfigure := task{id: reconfigureLogsAfterTrim}
+	if rejoinFirst {
+		reconfigure.id = reconfigureLogsBeforeTrim
+	}
+	for log := range p.snapshot.EffectiveMetadata().Logs.All() {
+		reconfigure.args.Logs = append(reconfigure.args.Logs, log.ID)
+	}
+	return slices.Concat(tasks, emptyDiskTasks(p.status, nodes), []task{reconfigure})
+}
+
+// checkPartitions returns the tasks for partitions whose state was not captured, whose snapshots
+// are missing, or whose replicas do not become ready.
+func (p *planner) checkPartitions() []task {
+	tasks := taskIfAny(CreateMissingSnapshots, message.Partitions(p.status.SnapshotCoverage.Missing...))
+	if len(tasks) == 0 { // otherwise the missing snapshots explain the unready replicas
+		tasks = taskIfAny(DiagnoseUnreadyReplicas, message.Nodes(p.details.UnreadyNodes...))
+	}
+	if p.status.PartitionsUnobserved && p.status.Service == health.UndecidedService {
+		tasks = append(tasks, task{id: VerifyPartitionsActive})
+	}
+	return tasks
+}
+
+// checkPossiblyWipedNodes returns the tasks for log servers that lack the records of older
+// segments. It returns none during an outage, which is more urgent.
+func (p *planner) checkPossiblyWipedNodes() []task {
+	logletsByNode := p.details.DataLoss.PossiblyWiped
+	if len(logletsByNode) == 0 || p.status.Service == health.Outage {
+		return nil
+	}
+	nodes := slices.Sorted(maps.Keys(logletsByNode))
+	var logs []cluster.LogID
+	for _, id := range nodes {
+		for _, loglet := range logletsByNode[id] {
+			logs = append(logs, loglet.Log())
+		}
+	}
+	locate := task{locateRecords, message.Args{Nodes: nodes[:1], Text: logletsByNode[nodes[0]][0].String()}}
+	return append(trimTasks(TrimLogs, p.snapshot, sortedUnique(logs), nil), locate)
+}

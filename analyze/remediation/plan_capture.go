@@ -1,0 +1,59 @@
+package remediation
+
+import (
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/wording"
+)
+
+// actionsByCaptureFailure lists the actions for each reason why a capture got no metadata. They
+// are alternatives, and are presented in the order given here: the most likely remedy first.
+var actionsByCaptureFailure = map[snapshots.FailureReason][]ActionID{
+	snapshots.Refused:       {startAllServers, captureAtOtherAddress, copyDataDirs},
+	snapshots.TimedOut:      {killHungServer, captureAtOtherAddress},
+	snapshots.Unprovisioned: {joinExistingCluster, provisionCluster},
+	snapshots.Joining:       {startRemainingNodes, connectRemainingNodes},
+	snapshots.NotReady:      {startPossiblePeers, configurePeerAddresses, provisionCluster},
+	snapshots.TLS:           {captureThroughSocket},
+	snapshots.OtherPort:     {captureAtOtherAddress},
+	snapshots.UnknownHost:   {captureAtOtherAddress},
+	snapshots.Closed:        {captureAtOtherAddress},
+	snapshots.OtherReason:   {captureAtOtherAddress, startAllServers},
+}
+
+// planWithoutCluster returns the steps for a capture from which no cluster could be assessed.
+func planWithoutCluster(s *snapshots.Snapshot, details *health.Details) []Step {
+	switch offline := message.Nodes(details.OfflineNodes...); {
+	case details.MixedClusters:
+		return ActionSet{CaptureSeparately: {}}.Steps(s)
+	case details.OnlyRepository:
+		return ActionSet{recoverFromSnapshots: {}}.Steps(s)
+	case len(details.UnjoinedServers) > 0:
+		return ActionSet{joinCluster: {Text: wording.And(details.UnjoinedServers)}}.Steps(s)
+	case len(offline.Nodes) > 0:
+		return ActionSet{ProbeNodes: offline, StartIfExited: offline, PreserveRemainingData: {}}.Steps(s)
+	case details.CaptureFailure == snapshots.NoControlPlane:
+		return ActionSet{startAllServers: {}, captureAtOtherAddress: {}}.Steps(s)
+	case details.CaptureFailure != "":
+		return planFailedCapture(s, details.CaptureFailure)
+	}
+	return nil
+}
+
+// planFailedCapture returns the steps for a capture that got no metadata for the given reason. An
+// unlisted reason is treated like a refused connection.
+func planFailedCapture(s *snapshots.Snapshot, reason snapshots.FailureReason) (steps []Step) {
+	actions, known := actionsByCaptureFailure[reason]
+	if !known {
+		actions = actionsByCaptureFailure[snapshots.Refused]
+	}
+	var args message.Args
+	if m := s.Manifest; m != nil && len(m.Addresses) > 0 && message.IsShellSafeAddress(string(m.Addresses[0])) {
+		args.Text = " --address " + string(m.Addresses[0])
+	}
+	for _, id := range actions {
+		steps = append(steps, ActionSet{id: args}.Steps(s)...)
+	}
+	return steps
+}

@@ -1,0 +1,223 @@
+package remediation
+
+import (
+	"maps"
+	"slices"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/serverconfig"
+)
+
+// actionByFault maps each fault of an impaired node to the action that repairs it.
+var actionByFault = map[health.Fault]ActionID{
+	health.FaultCrashLoop:             DiagnoseCrashLoop,
+	health.FaultClockSkew:             fixClock,
+	health.FaultPartitioned:           RestoreNetwork,
+	health.FaultUnreachable:           FixNodeReachability,
+	health.FaultWritesRejected:        FreeDiskSpace,
+	health.FaultNoLogServerRole:       AddLogServerRole,
+	health.FaultMetadataStandby:       RejoinMetadataStore,
+	health.FaultStoreUnreachable:      connectMetadataStore,
+	health.FaultHanging:               diagnoseHangingNode,
+	health.FaultFlaky:                 DiagnoseFlakyNode,
+	health.FaultUnreachableFromClient: captureOnNode,
+	health.FaultUnexplained:           readCaptureError,
+}
+
+// repairsFault reports whether an action is the remedy for a fault of an impaired node.
+func repairsFault(id ActionID) bool {
+	return slices.Contains(slices.Collect(maps.Values(actionByFault)), id)
+}
+
+// faultTask returns the task that repairs a fault of the given nodes. A network partition is always
+// repaired as a whole.
+func faultTask(status *health.Status, fault health.Fault, nodes ...cluster.NodeID) task {
+	args := message.Nodes(nodes...)
+	switch fault {
+	case health.FaultPartitioned:
+		args = message.Args{Nodes: status.NodesWithFault(fault), Groups: status.Details().Components}
+	case health.FaultUnreachable:
+		args.OtherNodes = status.Details().BrokenLink
+	}
+	return task{actionByFault[fault], args}
+}
+
+// repairImpairedNodes returns the tasks for all faults of impaired nodes.
+func (p *planner) repairImpairedNodes() (tasks []task) {
+	for _, fault := range slices.Sorted(maps.Keys(actionByFault)) {
+		switch nodes := p.status.NodesWithFault(fault); {
+		case len(nodes) == 0:
+		case fault == health.FaultUnreachable:
+			tasks = append(tasks, p.repairUnreachableNodes(nodes)...)
+		case fault == health.FaultMetadataStandby:
+			// Members rejoin one at a time, and only while the others form a quorum.
+			if store := p.status.Metadata; store.State != health.Stopped && len(nodes) <= store.Members-store.Quorum {
+				tasks = append(tasks, faultTask(p.status, fault, nodes[0]))
+			}
+		default:
+			tasks = append(tasks, faultTask(p.status, fault, nodes...))
+		}
+	}
+	return tasks
+}
+
+// repairUnreachableNodes returns the tasks for nodes to which peers cannot connect. The general
+// advice is omitted if an unexpanded placeholder in the address explains the last of the nodes.
+func (p *planner) repairUnreachableNodes(nodes []cluster.NodeID) (tasks []task) {
+	for i, id := range nodes {
+		if placeholder := serverconfig.Placeholder.FindString(string(p.node(id).Address)); placeholder != "" {
+			args := message.Args{Nodes: []cluster.NodeID{id}, Text: serverconfig.ShownPlaceholder(placeholder)}
+			tasks = append(tasks, task{FixAddressPlaceholder, args})
+		} else if i == len(nodes)-1 {
+			tasks = append(tasks, faultTask(p.status, health.FaultUnreachable, nodes...))
+		}
+	}
+	return tasks
+}
+
+// redirectRequests returns the tasks that keep client requests away from broken links. Restate
+// sends a request directly to the leader of its partition, never through a third node.
+func (p *planner) redirectRequests() (tasks []task) {
+	ingresses := p.nodesWhere(func(n *sim.Node) bool {
+		return p.status.IsUp(n.ID) && n.Has(cluster.RoleHTTPIngress) && !p.status.IsImpaired(n.ID)
+	})
+	if len(ingresses) == 0 {
+		return nil
+	}
+	partitioned := p.status.NodesWithFault(health.FaultPartitioned)
+	if len(partitioned) > 0 && !p.status.HasOutageIn(p.details.Scenarios.Without(partitioned...)) {
+		// the others lead all partitions
+		tasks = append(tasks, task{stopRequests, message.Nodes(partitioned...)})
+	}
+	unreachable := filter(p.status.NodesWithFault(health.FaultUnreachable), func(id cluster.NodeID) bool { return !p.evidence.Node(id).Flaky })
+	if len(unreachable) == 0 {
+		return tasks
+	}
+	peers := p.status.UnreachablePeers(unreachable[0])
+	if len(peers) == 0 {
+		return append(tasks, task{stopRequests, message.Nodes(unreachable[0])})
+	}
+	unaffected := filter(ingresses, func(id cluster.NodeID) bool { return !slices.Contains(peers, id) })
+	args := message.Args{Nodes: unaffected[:min(1, len(unaffected))], OtherNodes: []cluster.NodeID{unreachable[0], peers[0]}}
+	return append(tasks, task{redirectRequests, args})
+}
+
+// handleUnstartableNodes returns the tasks for missing nodes that cannot simply be started: those
+// with a disabled log server, and those whose server runs under another name.
+func (p *planner) handleUnstartableNodes() (tasks []task) {
+	switch disabled := p.missing.disabled; {
+	case len(disabled) == 0:
+	case p.status.Service == health.Outage:
+		tasks = []task{{EnableLogServerReads, message.Nodes(disabled...)}, {RecreateLostNode, message.Nodes(disabled[0])}}
+	default:
+		tasks = []task{{RemoveDisabledNode, message.Nodes(disabled...)}}
+	}
+	if len(p.missing.renamed) > 0 {
+		original := p.node(p.missing.renamed[0])
+		tasks = append(tasks, task{RestoreNodeName, RestoreNodeNameArgs(original, p.status.RenamedNode(original))})
+	}
+	return append(tasks, taskIfAny(RemoveLeftoverNode, message.Nodes(p.missing.leftover...))...)
+}
+
+// restartImpact returns the running nodes that the plan restarts and whose restart makes partitions
+// unavailable, together with those partitions. It assumes that the startable nodes are back by
+// then, and that nodes restart one at a time.
+func (p *planner) restartImpact() (impact message.Args) {
+	restarted := slices.Concat(p.status.NodesWithFault(health.FaultWritesRejected), p.status.NodesWithFault(health.FaultNoLogServerRole))
+	if len(p.missing.renamed) > 0 {
+		restarted = append(restarted, p.status.RenamedNode(p.node(p.missing.renamed[0])).ID)
+	}
+	if len(restarted) == 0 {
+		return impact
+	}
+	scenarios := p.details.Scenarios.After(&sim.Repair{Nodes: p.missing.startable})
+	_, stoppedBefore := p.status.StoppedIn(scenarios)
+	for _, id := range restarted {
+		_, stopped := p.status.StoppedIn(scenarios.Without(id))
+		stopped = filter(stopped, func(partition cluster.PartitionID) bool { return !slices.Contains(stoppedBefore, partition) })
+		if len(stopped) > 0 {
+			impact.Nodes, impact.Partitions = append(impact.Nodes, id), append(impact.Partitions, stopped...)
+		}
+	}
+	return message.Args{Nodes: sortedUnique(impact.Nodes), Partitions: sortedUnique(impact.Partitions)}
+}
+
+// startNodes returns the tasks that start the missing nodes that still have their data, and the
+// fallbacks in case they do not start.
+func (p *planner) startNodes() []task {
+	startable := p.missing.startable
+	if len(startable) == 0 {
+		return nil
+	}
+	exited, tasks := prepareStart(p.evidence, startable)
+	startOrder := p.startOrder(exited)
+	if len(startOrder.OtherNodes) > 0 {
+		tasks = append(tasks, task{addMetadataAddresses, startOrder})
+	}
+	if p.status.Service != health.Outage {
+		tasks = append(tasks, taskIfAny(StartNodes, startOrder)...)
+		return append(tasks, task{VerifyNodesOnline, message.Nodes(p.status.CriticalNodes()...)}, task{ReplaceLostNode, message.Nodes(startable...)})
+	}
+	tasks = append(tasks, task{id: VerifyNodesOnline})
+	if store := p.status.Metadata.State; store == health.Stopped || store == health.Undecided || len(p.status.Logs.Stopped) > 0 {
+		tasks = append(tasks, task{id: copyDataDirs})
+	}
+	if sufficient := filter(exited, p.endsOutageAlone); len(sufficient) > 0 {
+		tasks = append(tasks, task{StartAnyNode, message.Nodes(sufficient...)}, task{id: StartOtherNodes})
+		return append(tasks, p.handlePermanentLoss(sufficient)...)
+	}
+	return slices.Concat(tasks, taskIfAny(StartNodes, startOrder), p.handlePermanentLoss(startable))
+}
+
+// startOrder returns the arguments of StartNodes. If some node is configured with only one metadata
+// address, the metadata servers start first (Nodes) and the rest afterwards (OtherNodes).
+func (p *planner) startOrder(nodes []cluster.NodeID) message.Args {
+	hasSingleAddress := func(s *snapshots.Setting) bool { return len(s.Texts()) == 1 }
+	if slices.ContainsFunc(p.snapshot.Live.SettingsOf(snapshots.MetadataAddresses), hasSingleAddress) {
+		members, others := split(nodes, func(id cluster.NodeID) bool { return p.node(id).IsMetadataMember() })
+		if len(members) > 0 && len(others) > 0 {
+			return message.Args{Nodes: members, OtherNodes: others}
+		}
+	}
+	return message.Nodes(nodes...)
+}
+
+// maxStartCandidates is the largest number of missing nodes for which the planner simulates
+// starting each one alone.
+const maxStartCandidates = 6
+
+// endsOutageAlone reports whether starting only this one of several missing nodes ends the outage.
+// It is always false during a network partition.
+func (p *planner) endsOutageAlone(id cluster.NodeID) bool {
+	candidates, scenarios := len(p.missing.startable), p.details.Scenarios
+	return candidates > 1 && candidates <= maxStartCandidates && !scenarios.HasNetworkPartition() &&
+		!p.status.HasOutageIn(scenarios.After(&sim.Repair{Nodes: []cluster.NodeID{id}}))
+}
+
+// handlePermanentLoss returns the tasks that make stopped logs writable if the missing nodes are
+// permanently lost. If a log cannot be sealed, one of candidates has to return with an empty disk.
+// It returns none without a metadata quorum, because nothing can be reconfigured then.
+func (p *planner) handlePermanentLoss(candidates []cluster.NodeID) (tasks []task) {
+	if p.status.Metadata.State == health.Stopped {
+		return nil
+	}
+	for _, log := range p.status.Logs.Stopped {
+		placement := p.evidence.Tail(log).Placement
+		if p.evidence.Checker(placement) == nil {
+			continue
+		}
+		if p.details.Scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.CanSeal(placement) }) != sim.No {
+			// a new segment can use a new node
+			tasks = []task{{ReplaceLostNode, message.Nodes(p.missing.startable...)}}
+			continue
+		}
+		if i := slices.IndexFunc(candidates, func(id cluster.NodeID) bool { return slices.Contains(placement.Nodeset, id) }); i >= 0 {
+			return append(tasks, task{RecreateLostNode, message.Nodes(candidates[i])})
+		}
+	}
+	return tasks
+}

@@ -1,0 +1,133 @@
+package remediation
+
+import (
+	"slices"
+	"strings"
+
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/sim"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/serverlog"
+)
+
+// repairRemainingOutage returns the tasks for the logs and partitions that stay unavailable even
+// after all missing and impaired nodes are repaired. It assumes that those repairs succeed. If they
+// do not, the next capture results in a different plan.
+func (p *planner) repairRemainingOutage() []task {
+	status := p.status
+	if len(status.Logs.Stopped)+len(status.Partitions.Stopped) == 0 && p.details.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No {
+		return nil
+	}
+	impaired := p.nodesWhere(func(n *sim.Node) bool { return status.IsImpaired(n.ID) })
+	repaired := p.details.Scenarios.After(&sim.Repair{Nodes: slices.Concat(p.missing.withData, impaired), Logs: status.Logs.Stopped})
+	stoppedLogs, stoppedPartitions := status.StoppedIn(repaired)
+	stoppedDespiteLog := filter(status.Partitions.Stopped, func(id cluster.PartitionID) bool {
+		log := p.snapshot.EffectiveMetadata().Partitions.Get(id).Log
+		return !slices.Contains(stoppedLogs, log) && (p.evidence.Place(id).Frozen || slices.Contains(stoppedPartitions, id))
+	})
+	kill, unexplained := p.killCrashingInvocations(stoppedDespiteLog)
+	return slices.Concat(
+		p.repairUnwritableLogs(repaired, stoppedLogs),
+		taskIfAny(UnfreezePlacement, message.Partitions(filter(status.Partitions.Stopped, p.isFrozenOnDownNodes)...)),
+		kill,
+		p.diagnoseFailedStarts(unexplained),
+		p.restoreLeaders(unexplained),
+	)
+}
+
+// repairUnwritableLogs returns the task for an unsatisfiable log replication, or for logs that can
+// never be sealed. stopped are the logs that are unwritable in the repaired scenarios.
+func (p *planner) repairUnwritableLogs(repaired sim.Scenarios, stopped []cluster.LogID) []task {
+	if len(p.details.UnreadableDocuments)+len(p.missing.dataLost) > 0 {
+		return nil // the steps for these problems come first
+	}
+	if repaired.Unanimous((*sim.Scenario).CanPlaceSegment) == sim.No {
+		logServers := p.evidence.EffectiveNodes.Candidates(func(n *snapshots.Node) bool {
+			return n.IsNodesetCandidate() && (p.status.IsUp(n.ID) || slices.Contains(p.missing.withData, n.ID) || p.status.IsImpaired(n.ID))
+		})
+		if lower, ok := cluster.LowerForLogs(p.snapshot.Logs.DefaultProvider.Replication, logServers); ok {
+			return []task{{LowerLogReplication, message.Args{Text: lower.String()}}}
+		}
+		return nil
+	}
+	if repaired.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No {
+		return nil
+	}
+	unsealable := filter(p.status.Logs.Stopped, func(id cluster.LogID) bool { return slices.Contains(stopped, id) })
+	return taskIfAny(RepairLogMetadata, message.Logs(unsealable...))
+}
+
+// isFrozenOnDownNodes reports whether a partition's placement is frozen and no replica is up.
+func (p *planner) isFrozenOnDownNodes(id cluster.PartitionID) bool {
+	state := p.evidence.Place(id)
+	return state.PlacementFrozen && !slices.ContainsFunc(state.Replicas, p.status.IsUp)
+}
+
+// killCrashingInvocations returns the task for those of the stopped partitions whose processors an
+// invocation crashes repeatedly, according to a server log. It also returns the other partitions.
+func (p *planner) killCrashingInvocations(stopped []cluster.PartitionID) (tasks []task, others []cluster.PartitionID) {
+	var crashing []cluster.PartitionID
+	var invocations []string
+	for _, id := range stopped {
+		i := slices.IndexFunc(p.snapshot.UnresolvedErrors, func(m serverlog.Message) bool {
+			return m.Kind == serverlog.ProcessorFailed && m.ID == uint32(id) && m.About != ""
+		})
+		if i < 0 {
+			others = append(others, id)
+			continue
+		}
+		crashing, invocations = append(crashing, id), append(invocations, p.snapshot.UnresolvedErrors[i].About)
+	}
+	return taskIfAny(KillInvocation, message.Args{Partitions: crashing, Text: strings.Join(invocations, " && "+killInvocationCommand)}), others
+}
+
+// diagnoseFailedStarts returns the tasks for those of the stopped partitions that no node can
+// start.
+func (p *planner) diagnoseFailedStarts(stopped []cluster.PartitionID) []task {
+	s := p.snapshot
+	failing := filter(stopped, func(id cluster.PartitionID) bool { return p.evidence.Place(id).CannotStart })
+	switch {
+	case len(failing) == 0:
+		return nil
+	case !s.ReadsSchema(p.evidence.Release()):
+		return []task{{id: StartNewerRelease}, {id: VerifyPartitionsActive}}
+	case p.details.ForeignSnapshots:
+		return []task{{id: ChangeSnapshotDestination}}
+	}
+	first, tasks := failing[0], []task{{DiagnosePartitionStart, message.Partitions(failing...)}}
+	neverStarted := s.EffectiveMetadata().Logs.Len() == 0 && s.Captured(documents.BifrostConfig)
+	if neverStarted || s.Repository.Holds(first) && p.evidence.TrimPoint(s.EffectiveMetadata().Partitions.Get(first).Log) == 0 {
+		// the partition needs no snapshot, but one may block it
+		tasks = append(tasks, task{id: CheckSnapshotDestination})
+	}
+	reportsCause := slices.ContainsFunc(s.Live.ProcessorsOf(first), func(p snapshots.ProcessorStatus) bool { return p.Broken != "" })
+	if !neverStarted && !reportsCause {
+		tasks = append(tasks, task{id: UndoDowngrade})
+	}
+	return tasks
+}
+
+// restoreLeaders returns the tasks for those of the stopped partitions that are stalled or whose
+// leader election is frozen.
+func (p *planner) restoreLeaders(stopped []cluster.PartitionID) []task {
+	var stalledNodes []cluster.NodeID
+	var frozen []cluster.PartitionID
+	for _, id := range stopped {
+		switch state := p.evidence.Place(id); {
+		case p.status.IsBlockedByFreeze(id):
+			frozen = append(frozen, id)
+		case !state.Stalled, state.Leader != sim.NoNode && !p.status.IsUp(state.Leader):
+		case state.Leader != sim.NoNode:
+			stalledNodes = append(stalledNodes, state.Leader)
+		default:
+			stalledNodes = append(stalledNodes, state.Replicas...)
+		}
+	}
+	tasks := taskIfAny(UnfreezeLeadership, message.Partitions(frozen...))
+	if len(stalledNodes) > 0 {
+		tasks = append(tasks, task{id: AwaitNewLeaders}, task{RestartNodes, message.Nodes(sortedUnique(stalledNodes)...)})
+	}
+	return tasks
+}
