@@ -212,9 +212,9 @@ func (r *resultReader) clusterState(encoded []byte, at int64) {
 			break
 		}
 		switch {
-		case known.Content(1) != nil:
+		case known.Bytes(1) != nil:
 			node.State, node.Generation = Alive, uint32(alive.Message(1).Number(2))
-		case known.Content(2) != nil:
+		case known.Bytes(2) != nil:
 			node.State = Dead
 		}
 		r.live.Nodes = append(r.live.Nodes, node)

@@ -9,40 +9,42 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// maxHeld bounds a file that has to be held, in bytes.
-const maxHeld = 1 << 30
+// maxBufferedFileBytes limits the size of a file that OpenRandomAccess loads into memory.
+const maxBufferedFileBytes = 1 << 30
 
-// Open opens a regular file, and no other. It also returns the size. The error does not name the file.
+// Open opens a regular file and returns its size in bytes. It rejects other file types, such as
+// pipes. The error does not include the file name.
 func Open(fsys fs.FS, name string) (f fs.File, size int64, err error) {
 	f, size, err = text.OpenRegular(fsys, name)
 	return f, size, text.Underlying(err)
 }
 
-// A File can be read at any place.
+// A RandomAccessFile is an open file that can be read at any offset.
 type File interface {
 	io.ReaderAt
 	fs.File
 }
 
-// OpenAt opens a file like Open, for reading at any place. One that can only be read from its beginning on, such as a large
-// one in an archive, is held.
+// OpenRandomAccess is like Open, but returns a file that supports ReadAt. A file that supports only
+// sequential reads, such as a large file in an archive, is loaded into memory; this fails above 1
+// GiB.
 func OpenAt(fsys fs.FS, name string) (File, int64, error) {
 	f, size, err := Open(fsys, name)
 	if err != nil {
 		return nil, 0, err
 	}
-	if at, ok := f.(File); ok {
-		return at, size, nil
+	if seekable, ok := f.(File); ok {
+		return seekable, size, nil
 	}
-	content, err := io.ReadAll(io.LimitReader(f, maxHeld+1))
-	if err == nil && len(content) > maxHeld {
+	content, err := io.ReadAll(io.LimitReader(f, maxBufferedFileBytes+1))
+	if err == nil && len(content) > maxBufferedFileBytes {
 		err = errors.New("is too large to be read out of an archive: unpack it first")
 	}
-	return held{f, bytes.NewReader(content)}, int64(len(content)), err
+	return bufferedFile{f, bytes.NewReader(content)}, int64(len(content)), err
 }
 
-// held is a file whose content is in memory.
-type held struct {
+// A bufferedFile serves ReadAt from an in-memory copy of a sequential file.
+type bufferedFile struct {
 	fs.File
 	io.ReaderAt
 }

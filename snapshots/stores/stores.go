@@ -1,8 +1,10 @@
-// Package stores reads cluster metadata where it lies: in an etcd database, in the objects of a bucket, in the RocksDB
-// directory of a metadata server. A cluster that is down cannot export anything; a copy of its store still can be read.
+// Package stores models the contents of a metadata store that was read from disk: an etcd database,
+// the objects of a bucket, or the RocksDB directories of replicated metadata servers. A cluster
+// that is down cannot export its metadata, but a copy of its store can still be read.
 //
-// It only ever reads, through an fs.FS, and trusts nothing that it reads. It knows keys and bytes, not what the values
-// mean.
+// The readers (package datadir, and internal packages for etcd and object stores) only read,
+// through an fs.FS, and treat all input as untrusted. They return keys and encoded values, which
+// package valuejson converts to JSON.
 package stores
 
 import (
@@ -14,122 +16,139 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// A Value is one version of one metadata key, as a store holds it.
+// A Value is one version of one metadata key, in its stored encoding.
 type Value struct {
 	// Key is the metadata key, such as "nodes_config".
 	Key string
-	// File is that of an object whose name is no key; empty for all others.
+	// File is the name of the source file if the key could not be derived from that name. It is
+	// empty otherwise.
 	File string
-	// Version is the one that the store keeps beside the value; 0 where it keeps none, or none could be read.
+	// Version is the version that the store keeps alongside the payload; 0 if it is absent or
+	// unreadable.
 	Version uint32
-	// Payload is the value in Restate's storage codec: one byte that names the codec, and what it encoded. It is nil where
-	// the key was deleted.
+	// Payload is the value in Restate's storage encoding: a codec byte followed by the encoded
+	// data. It is nil for a deletion.
 	Payload []byte
-	// Revision orders the writes of one store: etcd's revision, or the index in a raft log. It is 0 where the store has
-	// no such order.
+	// Revision orders the writes within one store: it is the etcd revision or the Raft log index.
+	// It is 0 for stores without such an order.
 	Revision uint64
 }
 
-// A Store is what could be read of one store.
+// A Store is the readable content of one metadata store or log server store.
+//
+// Package load writes stores as JSON into redacted captures, so the JSON keys of Store and of the
+// types that it contains are part of that file format.
 type Store struct {
-	// Kind says what the store is.
+	// Kind is the storage backend.
 	Kind Kind
-	// Name is that of the file or directory it was read from, relative to the capture, with forward slashes.
+	// Name is the slash-separated path of the source file or directory, relative to the capture.
 	Name string
-	// Format says how it is stored, for people: "bbolt, page size 4096", "RocksDB, format version 6".
+	// Format describes the on-disk format for reports, such as "bbolt, page size 4096" or "RocksDB,
+	// format version 6".
 	Format string
-	// Size is in bytes, all files taken together.
+	// Size is the total size of the store's files, in bytes.
 	Size int64
-	// Values are the current ones, sorted by key; a key that was deleted is not among them.
+	// Values are the current values, sorted by key. Deleted keys are omitted.
 	Values []Value
-	// Older counts the values that were replaced or deleted, and are still there. History has the newest of them, in their order.
-	Older   int
+	// SupersededCount is the number of overwritten or deleted values that the store still contains.
+	Older int `json:"Older"`
+	// History holds the most recently superseded values, oldest first, up to 16 MiB of payloads.
 	History []Value
-	// Deleted are the deletions that are still there.
+	// Deleted are the deletions that the store still has a record of.
 	Deleted []Value
-	// Others counts the keys that are not Restate's.
-	Others int
-	// Unsure says that newer writes may be somewhere else, so that a key that is not here may exist. What `etcdctl snapshot save` wrote lacks
-	// nothing.
-	Unsure bool
-	// Raft is what metadata servers tell about how they agree; nil for other kinds.
+	// UnrelatedKeyCount is the number of keys that are not Restate metadata keys.
+	Others int `json:"Others"`
+	// MaybeStale is set if newer writes may exist elsewhere, so that a key missing here may exist.
+	// It is set for an etcd member's database file, but not for the output of `etcdctl snapshot
+	// save`.
+	Unsure bool `json:"Unsure"`
+	// Raft is the consensus state of the replicated metadata servers; nil for other kinds of store.
 	Raft *Raft
-	// LogServer is what a log server tells of loglets; nil for other kinds.
+	// LogServer is the loglet state of a log server; nil for other kinds of store.
 	LogServer *LogServerState
-	// Problems are what could not be read, or is not as Restate writes it.
+	// Problems are the parts of the store that are unreadable or that Restate would not have
+	// written.
 	Problems []Problem
 
-	historySize int // of the payloads
+	historySize int // total payload size of History, in bytes
 }
 
-// Whole reports whether a key that the store lacks does not exist. Of a bucket, and of what etcdctl printed, there may be a part only. Whoever has
-// these three keys has them all.
+// IsComplete reports whether a key missing from s is known not to exist. A copy of a bucket may be
+// partial, and is never complete. Other stores, including etcdctl output, are assumed complete if
+// they have no problems, are not stale, and hold the nodes configuration, the logs configuration
+// and the partition table.
 func (s *Store) Whole() bool {
 	has := func(key documents.Kind) bool {
 		return slices.ContainsFunc(s.Values, func(v Value) bool { return v.Key == string(key) })
 	}
-	return s.Kind != ObjectStore && len(s.Problems) == 0 && !s.Unsure && has(documents.NodesConfig) && has(documents.BifrostConfig) && has(documents.PartitionTable)
+	return s.Kind != ObjectStore && len(s.Problems) == 0 && !s.Unsure && has(documents.NodesConfig) &&
+		has(documents.BifrostConfig) && has(documents.PartitionTable)
 }
 
-// mostHistory bounds the payloads of a history, in bytes.
-const mostHistory = 16 << 20
+// maxHistoryBytes limits the total payload size of Store.History.
+const maxHistoryBytes = 16 << 20
 
-// Replace notes that one value of a key followed another. Where a payload is nil, the key did not exist.
-func (s *Store) Replace(old, now Value) {
-	if now.Payload == nil {
-		s.Deleted = append(s.Deleted, now)
+// RecordWrite updates Deleted, SupersededCount and History for a write that replaced previous with
+// next. A nil payload means that the key did not exist before, or does not exist after, the write.
+// It does not change Values.
+func (s *Store) Replace(previous, next Value) {
+	if next.Payload == nil {
+		s.Deleted = append(s.Deleted, next)
 	}
-	if old.Payload == nil {
+	if previous.Payload == nil {
 		return
 	}
 	s.Older++
-	s.History, s.historySize = append(s.History, old), s.historySize+len(old.Payload)
-	for s.historySize > mostHistory {
+	s.History, s.historySize = append(s.History, previous), s.historySize+len(previous.Payload)
+	for s.historySize > maxHistoryBytes {
 		s.historySize -= len(s.History[0].Payload)
-		s.History[0].Payload = nil // or its memory stays
+		s.History[0].Payload = nil // release the payload, which the backing array would retain
 		s.History = s.History[1:]
 	}
 }
 
-// A Kind is what a store is.
+// A Kind is the storage backend or export format of a Store.
 type Kind string
 
 // The kinds of stores.
 const (
-	// EtcdSnapshot is a database file as `etcdctl snapshot save` writes it, or as it lies in a member's data directory.
+	// EtcdSnapshot is a database file written by `etcdctl snapshot save` or copied from an etcd
+	// member's data directory.
 	EtcdSnapshot Kind = "etcd snapshot"
-	// EtcdRange is what `etcdctl get --prefix "" -w json` prints.
+	// EtcdRange is the output of `etcdctl get --prefix "" -w json`.
 	EtcdRange Kind = "etcdctl get"
-	// ObjectStore is a copy of the objects of a bucket, as files.
+	// ObjectStore is a directory of objects copied from a bucket.
 	ObjectStore Kind = "object store"
-	// MetadataServer is the directory replicated-metadata-server of a node.
+	// MetadataServer is the replicated-metadata-server directory of one or more nodes.
 	MetadataServer Kind = "replicated metadata server"
-	// LogServer is the directory log-store of a node. It holds no metadata.
+	// LogServer is the log-store directory of a node. It holds no cluster metadata.
 	LogServer Kind = "log-server store"
 )
 
-// Known reports whether Restate keeps metadata under a key.
+// IsMetadataKey reports whether key is one under which Restate stores cluster metadata.
 func Known(key string) bool {
 	id, isEpoch := documents.EpochKey(key)
 	return documents.KindOf(key) != "" && (!isEpoch || key == fmt.Sprint("pp_epoch_", id))
 }
 
-// A Problem is a part of a store that is missing, damaged or of an unknown form.
+// A Problem describes a part of a store that is missing, corrupt or in an unsupported format.
 type Problem struct {
-	// Key is the metadata key that it is about; empty where it is about the store.
+	// Key is the affected metadata key; empty if the problem is not specific to a key.
 	Key string
-	// Source is the name of the file, relative to the capture; empty where it is about the store.
+	// Source is the path of the affected file, relative to the capture; empty if the problem
+	// concerns the whole store.
 	Source string
-	// Offset is the place in the file, in bytes; 0 where it is not about a place.
+	// Offset is the byte offset in Source; 0 if the problem has no position.
 	Offset int64
-	// Torn says that the newest write-ahead log of a database ends within a record, as it does when the process is killed or
-	// the log was copied while it was written. What was being written there was never acknowledged.
-	Torn bool
-	// Reason starts in lower case and names neither key nor source.
+	// TornWrite is set if the newest write-ahead log of a database ends in the middle of a record.
+	// This happens if the process is killed, or the log is copied, during a write. The torn write
+	// was never acknowledged.
+	Torn bool `json:"Torn"`
+	// Reason describes the problem. It starts in lower case and does not repeat Key or Source.
 	Reason string
 }
 
-// Error names the file without its directory.
+// Error returns Reason, prefixed with the base name of Source if there is one.
 func (p *Problem) Error() string {
 	if p.Source == "" {
 		return p.Reason
@@ -137,15 +156,16 @@ func (p *Problem) Error() string {
 	return path.Base(p.Source) + ": " + p.Reason
 }
 
-// A LogServerState is what the directory of a log server tells.
+// A LogServerState is the state of a log server according to its log-store directory.
 type LogServerState struct {
-	// NodeID is the id of the node that the directory belongs to; 0 where it does not say.
+	// NodeID is the id of the node that owns the directory; 0 if unknown.
 	NodeID uint32
-	// Loglets are in ascending order of ids.
+	// Loglets are sorted by id.
 	Loglets []Loglet
 }
 
-// Records is how many the log server ever got.
+// RecordCount estimates how many records the log server has ever stored, including trimmed ones,
+// from the local tails of its loglets.
 func (s *LogServerState) Records() (records uint64) {
 	for _, loglet := range s.Loglets {
 		records += loglet.LocalTail - 1
@@ -153,92 +173,105 @@ func (s *LogServerState) Records() (records uint64) {
 	return records
 }
 
-// A Loglet is what a log server stores of one loglet.
+// A Loglet is the state of one loglet on one log server.
 type Loglet struct {
-	// ID is the loglet's id: the log in the upper 32 bits, the segment in the lower.
+	// ID is the loglet id: the log id in the upper 32 bits, and the segment index in the lower.
 	ID uint64
-	// Sealed says that the server takes no more records.
+	// Sealed is set if the log server accepts no more records for the loglet.
 	Sealed bool
-	// TrimPoint is the offset of the last record that was trimmed; 0 where none was.
+	// TrimPoint is the offset of the last trimmed record; 0 if none was trimmed.
 	TrimPoint uint32
-	// LocalTail is the offset behind the last record that the server has, or had before it was trimmed: 1 where it never
-	// had one.
+	// LocalTail is one past the highest offset that the log server has stored or trimmed; 1 if
+	// there is none.
 	LocalTail uint64
-	// KnownGlobalTail is the offset up to which the server had heard that records are committed (Restate 1.7); 0 where it
-	// has not written that down.
+	// KnownGlobalTail is the offset up to which the log server knew records to be committed
+	// (Restate 1.7); 0 if the server has not persisted it.
 	KnownGlobalTail uint32
-	// Sequencer is the node and its generation that last wrote to the loglet; zeros where it is not known.
+	// Sequencer is the node id and generation of the last sequencer that wrote to the loglet; zero
+	// if unknown.
 	Sequencer struct{ Node, Generation uint32 }
 }
 
-// A Raft is what the directories of metadata servers tell about how these agree on the writes. Its log is a list of
-// entries, each with an index and the term of the leader that proposed it; an entry counts once a majority of the voters
-// has it.
+// A RaftState is the consensus state of the replicated metadata servers, reconstructed from their
+// directories. Each entry of the Raft log has an index and the term of the leader that proposed it.
+// An entry is considered committed once a majority of the voters has it.
 type Raft struct {
-	// Members are the servers whose directories were read, sorted by directory.
+	// Members are the metadata servers whose directories were read, sorted by directory.
 	Members []Member
-	// Used is which of them the values come from: the one with the highest term and index, of the cluster that has most.
-	Used int
-	// Committed is the highest index that is known to be agreed upon: by what a member says, because a snapshot holds it,
-	// or because a majority of the voters has it.
-	Committed uint64
-	// Settled says that it is known of every later entry that no majority has it, as the directories of enough voters were
-	// read. Without it, later entries may well be agreed upon: members write down late that they are.
-	Settled bool
-	// Conflicts are the members that contradict the one that is used.
+	// SourceMember is the index in Members of the member that the store's values come from: the one
+	// with the most up-to-date log. If the members belong to several clusters, the cluster with the
+	// most data is chosen first.
+	Used int `json:"Used"`
+	// CommitIndex is the highest log index known to be committed, because a member recorded it as
+	// committed, a snapshot includes it, or a majority of the voters has the entry.
+	Committed uint64 `json:"Committed"`
+	// CommitIndexExact is set if enough voters' directories were read to show that no later entry
+	// is on a majority. Otherwise later entries may be committed too, because members persist their
+	// commit index with a delay.
+	Settled bool `json:"Settled"`
+	// Conflicts lists the members that diverge from the source member.
 	Conflicts []Conflict
 }
 
-// Sound reports whether all members that are referred to are there.
+// HasValidMemberIndexes reports whether SourceMember and the Member of every conflict are valid
+// indexes into Members.
 func (r *Raft) Sound() bool {
 	known := func(member int) bool { return member >= 0 && member < len(r.Members) }
 	return known(r.Used) && !slices.ContainsFunc(r.Conflicts, func(c Conflict) bool { return !known(c.Member) })
 }
 
-// A Position is a place in a raft log.
+// An EntryID identifies an entry of a Raft log by its index and term.
 type Position struct{ Index, Term uint64 }
 
-// A Member is one metadata server, as its directory tells.
+// A Member is the state of one replicated metadata server according to its directory.
 type Member struct {
-	// Directory is relative to the capture, with forward slashes.
+	// Directory is the slash-separated path of the database, relative to the capture.
 	Directory string
-	// NodeName is that of the node which the directory belongs to; empty where it does not say.
+	// NodeName is the name of the node that owns the directory; empty if unknown.
 	NodeName string
-	// NodeID is the node's own id, where the directory says so; 0 otherwise.
+	// NodeID is the id of the node that owns the directory; 0 if unknown.
 	NodeID uint32
-	// Cluster and Fingerprint are those of the cluster by the member's own nodes_config; empty and 0 where it has none.
-	Cluster     string
+	// ClusterName and Fingerprint identify the cluster according to the member's own nodes_config.
+	// They are zero if the member has none.
+	Cluster     string `json:"Cluster"`
 	Fingerprint uint64
-	// Size is that of the directory, in bytes.
+	// Size is the total size of the directory's files, in bytes.
 	Size int64
-	// Standby says that the server has not joined the others, or not any more.
+	// Standby is set if the server has not joined the Raft group, or has left it.
 	Standby bool
-	// Commit is the index up to which the member had written down that entries are agreed upon. It lags behind.
-	Commit uint64
-	// Voters are the node ids of those who decide, as the member knew them.
+	// CommitIndex is the commit index in the member's persisted hard state. It lags behind the
+	// actual commit index.
+	Commit uint64 `json:"Commit"`
+	// Voters are the node ids of the voters in the member's Raft configuration.
 	Voters []uint64
-	// Snapshot is the last entry that the member's snapshot includes, and Last the last one that the member has.
-	Snapshot, Last Position
-	// Torn is where the member's write-ahead log ends within a record; nil where it does not. What was being written there
-	// was never acknowledged.
-	Torn *Problem
+	// Snapshot is the last entry included in the member's Raft snapshot.
+	Snapshot Position
+	// LastEntry is the last entry of the member's log.
+	Last Position `json:"Last"`
+	// TornWrite describes the incomplete record at the end of the member's write-ahead log; nil if
+	// there is none. The torn write was never acknowledged.
+	Torn *Problem `json:"Torn"`
 }
 
-// A Conflict is a place at which a member contradicts the used one.
+// A Conflict describes how a member diverges from RaftState.SourceMember.
 type Conflict struct {
-	// Member is which one.
+	// Member is the index in RaftState.Members of the diverging member.
 	Member int
-	// Index is the first place at which they differ; Terms are those of the two entries, of the used member first.
+	// Index is the first log index at which the two members differ.
 	Index uint64
+	// Terms are the terms of the two entries at Index, the source member's first.
 	Terms [2]uint64
-	// Foreign says that the member is of another cluster, by its nodes_config. Nothing else is compared then.
-	Foreign bool
-	// Agreed says that both places were known to be agreed upon, which Raft rules out: the directories are of two clusters,
-	// or one of them was damaged or restored.
-	Agreed bool
+	// OtherCluster is set if the member's nodes_config belongs to a different cluster. The logs are
+	// then not compared, and Index and Terms are zero.
+	Foreign bool `json:"Foreign"`
+	// SafetyViolation is set if the differing entries have the same term or are both committed.
+	// Raft rules this out, so the directories come from two clusters, or one was corrupted or
+	// restored from a backup.
+	Agreed bool `json:"Agreed"`
 }
 
-// Compare says which of two logs is more advanced, by their last entries.
+// Compare orders two entries by term, then by index, and returns -1, 0 or +1. Applied to the last
+// entries of two logs, it determines which log is more up to date.
 func (p Position) Compare(q Position) int {
 	return cmp.Or(cmp.Compare(p.Term, q.Term), cmp.Compare(p.Index, q.Index))
 }

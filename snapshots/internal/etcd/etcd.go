@@ -1,8 +1,10 @@
-// Package etcd reads Restate's metadata from etcd: from a database file, as `etcdctl snapshot save` writes it or as it
-// lies in a member's data directory (member/snap/db), and from what `etcdctl get --prefix "" -w json` prints.
+// Package etcd reads Restate's metadata from an etcd backend, for package storescan. It accepts a
+// bbolt database file, either written by `etcdctl snapshot save` or copied from a member's data
+// directory (member/snap/db), and the output of `etcdctl get --prefix "" -w json`.
 //
-// Every metadata key has two keys in etcd, both written in one transaction: <key> with the value, and since Restate 1.2
-// <key>::version with its version, a 32-bit little-endian number. Without the second one Restate takes the key for missing.
+// Restate stores each metadata key as two etcd keys, written in one transaction: <key> holds the
+// value and, since Restate 1.2, <key>::version holds its version as a little-endian uint32. Restate
+// treats a key without the version key as missing.
 package etcd
 
 import (
@@ -19,37 +21,41 @@ import (
 	"restate-lint/snapshots/stores"
 )
 
-// SniffSize is how much of a file's head tells whether it is a database of etcd's.
-const SniffSize = 16<<10 + pageHeader + metaSize
+// SniffSize is the number of leading bytes of a file that IsDatabase needs.
+const SniffSize = 16<<10 + pageHeaderSize + metaSize
 
-// IsDatabase reports whether a file with this head is a bbolt database, be it a damaged one.
+// IsDatabase reports whether head, the start of a file, contains a bbolt meta page. The database
+// may still be corrupt.
 func IsDatabase(head []byte) bool {
 	isMeta := func(at int64) bool {
-		return int64(len(head)) >= at+pageHeader+metaSize && readMeta(head[at+pageHeader:]).recognised && binary.LittleEndian.Uint16(head[at+8:]) == metaPage
+		return int64(len(head)) >= at+pageHeaderSize+metaSize && parseMeta(head[at+pageHeaderSize:]).hasMagic &&
+			binary.LittleEndian.Uint16(head[at+8:]) == metaPageFlag
 	}
-	return isMeta(0) || slices.ContainsFunc(pageSizes, isMeta)
+	return isMeta(0) || slices.ContainsFunc(candidatePageSizes, isMeta)
 }
 
-// maxProblems bounds what is said about one file.
+// maxProblems is the maximum number of parse problems recorded for one file.
 const maxProblems = 100
 
-// ReadDatabase reads a database file of the given size. The error says why nothing of it could be read.
+// ReadDatabase reads the metadata from an etcd database file of size bytes. name identifies the
+// file in the result. Partial corruption is reported in Store.Problems; an error means that nothing
+// could be read.
 func ReadDatabase(name string, r io.ReaderAt, size int64) (*stores.Store, error) {
 	s := &stores.Store{Kind: stores.EtcdSnapshot, Name: name, Size: size}
-	h := newHistory(s)
-	f, err := openFile(r, size, h.problem)
+	replay := newReplayer(s)
+	f, err := openBoltFile(r, size, replay.addProblem)
 	if err != nil {
 		return nil, err
 	}
 	s.Unsure = size%512 != sha256.Size
 	if !s.Unsure {
-		if err := checkSum(r, size-sha256.Size); err != nil {
-			h.problem(size-sha256.Size, err.Error())
+		if err := verifySnapshotHash(r, size-sha256.Size); err != nil {
+			replay.addProblem(size-sha256.Size, err.Error())
 		}
 	}
 	buckets := make(map[string][]byte)
-	f.each(f.root, 0, func(key, value []byte, flags uint32) {
-		if name := string(key); flags&bucketLeaf != 0 && (name == "key" || name == "meta") {
+	f.walkTree(f.rootPage, 0, func(key, value []byte, flags uint32) {
+		if name := string(key); flags&bucketLeafFlag != 0 && (name == "key" || name == "meta") {
 			buckets[name] = value
 		}
 	})
@@ -62,23 +68,24 @@ func ReadDatabase(name string, r io.ReaderAt, size int64) (*stores.Store, error)
 	}
 	storage := ""
 	if meta != nil {
-		f.bucket(meta, func(key, value []byte, _ uint32) {
+		f.walkBucket(meta, func(key, value []byte, _ uint32) {
 			if string(key) == "storageVersion" && len(value) < 32 {
 				storage = fmt.Sprintf(", etcd storage version %s", value)
 			}
 		})
 	}
-	f.bucket(keys, h.write)
-	h.settle()
-	s.Format = fmt.Sprintf("bbolt, page size %d, revision %d%s", f.pageSize, h.revision, storage)
-	if s.Unsure { // a killed member has them in its write-ahead log
+	f.walkBucket(keys, replay.applyBucketEntry)
+	replay.finalize()
+	s.Format = fmt.Sprintf("bbolt, page size %d, revision %d%s", f.pageSize, replay.revision, storage)
+	if s.Unsure { // a killed member may have its last writes only in its WAL
 		s.Format += ", may lack the last writes"
 	}
 	return s, nil
 }
 
-// checkSum compares the hash that `etcdctl snapshot save` appends.
-func checkSum(r io.ReaderAt, size int64) error {
+// verifySnapshotHash checks the first size bytes of r against the SHA-256 hash that follows them,
+// which `etcdctl snapshot save` appends.
+func verifySnapshotHash(r io.ReaderAt, size int64) error {
 	hash, want := sha256.New(), make([]byte, sha256.Size)
 	if _, err := io.Copy(hash, io.NewSectionReader(r, 0, size)); err != nil {
 		return err
@@ -92,118 +99,121 @@ func checkSum(r io.ReaderAt, size int64) error {
 	return nil
 }
 
-// A history follows the writes of a store in their order.
-type history struct {
-	store    *stores.Store
-	states   map[string]*state // of the metadata keys
-	others   map[string]bool
-	revision uint64
+// A replayer applies etcd writes in revision order to compute the contents of a stores.Store.
+type replayer struct {
+	store         *stores.Store
+	keys          map[string]*keyState // by metadata key
+	unrelatedKeys map[string]bool
+	revision      uint64
 }
 
-func newHistory(s *stores.Store) *history {
-	return &history{store: s, states: make(map[string]*state), others: make(map[string]bool)}
+func newReplayer(s *stores.Store) *replayer {
+	return &replayer{store: s, keys: make(map[string]*keyState), unrelatedKeys: make(map[string]bool)}
 }
 
-func (h *history) problem(offset int64, reason string) {
-	if s := h.store; len(s.Problems) < maxProblems {
+func (replay *replayer) addProblem(offset int64, reason string) {
+	if s := replay.store; len(s.Problems) < maxProblems {
 		s.Problems = append(s.Problems, stores.Problem{Source: s.Name, Offset: offset, Reason: reason})
 	}
 }
 
-// A state is what a metadata key has at some revision.
-type state struct {
-	value     stores.Value // its Payload is nil while the key does not exist
-	count     int64        // etcd's own count of the writes of <key>
-	version   []byte       // of <key>::version
-	versioned uint64       // the revision of <key>::version; 0 while it does not exist
+// A keyState is the state of the two etcd keys of one metadata key, at the revision replayed so
+// far.
+type keyState struct {
+	value           stores.Value // Payload is nil while the key does not exist
+	etcdVersion     int64        // etcd's version of <key>, which counts its writes
+	versionValue    []byte       // value of <key>::version
+	versionRevision uint64       // revision of <key>::version; 0 while that key does not exist
 }
 
-const versionSuffix = "::version"
+const versionKeySuffix = "::version"
 
-// write takes over an entry of the bucket named key: a revision of 8 bytes, '_', its part of the transaction of 8 bytes,
-// and a 't' for a deletion; the value is a KeyValue of etcd's in protobuf.
-func (h *history) write(key, value []byte, _ uint32) {
+// applyBucketEntry applies one entry of etcd's "key" bucket. The entry's key is an 8-byte main
+// revision, '_', an 8-byte sub-revision and, for a tombstone, 't'. Its value is an mvccpb.KeyValue.
+func (replay *replayer) applyBucketEntry(key, value []byte, _ uint32) {
 	if (len(key) != 17 && len(key) != 18) || key[8] != '_' || len(key) == 18 && key[17] != 't' {
-		h.problem(0, fmt.Sprintf("%.40q is no revision of a key", key))
+		replay.addProblem(0, fmt.Sprintf("%.40q is no revision of a key", key))
 		return
 	}
 	revision := binary.BigEndian.Uint64(key)
-	if revision < h.revision {
-		h.problem(0, fmt.Sprintf("revision %d stands behind revision %d", revision, h.revision))
+	if revision < replay.revision {
+		replay.addProblem(0, fmt.Sprintf("revision %d stands behind revision %d", revision, replay.revision))
 		return
 	}
-	m := wire.Protobuf(value) // field 1 is the key, 4 the count of its writes, 5 the value
+	m := wire.Protobuf(value) // field 1 is the key, 4 the etcd version, 5 the value
 	switch {
 	case m.Err() != nil:
-		h.problem(0, fmt.Sprintf("the value of revision %d: %v", revision, m.Err()))
-	case m.Content(1) == nil:
-		h.problem(0, fmt.Sprintf("the value of revision %d: it has no key", revision))
+		replay.addProblem(0, fmt.Sprintf("the value of revision %d: %v", revision, m.Err()))
+	case m.Bytes(1) == nil:
+		replay.addProblem(0, fmt.Sprintf("the value of revision %d: it has no key", revision))
 	case len(key) == 18:
-		h.add(revision, m.Content(1), nil, int64(m.Number(4)))
+		replay.applyWrite(revision, m.Bytes(1), nil, int64(m.Number(4)))
 	default:
-		h.add(revision, m.Content(1), append([]byte{}, m.Content(5)...), int64(m.Number(4)))
+		replay.applyWrite(revision, m.Bytes(1), append([]byte{}, m.Bytes(5)...), int64(m.Number(4)))
 	}
 }
 
-// add takes over a write, which must not be older than those before. The payload is nil for a deletion.
-func (h *history) add(revision uint64, name, payload []byte, count int64) {
-	h.revision = revision
-	key, isVersion := strings.CutSuffix(string(name), versionSuffix)
+// applyWrite applies a write of the etcd key name. Revisions must not decrease between calls. A nil
+// payload is a deletion.
+func (replay *replayer) applyWrite(revision uint64, name, payload []byte, etcdVersion int64) {
+	replay.revision = revision
+	key, isVersion := strings.CutSuffix(string(name), versionKeySuffix)
 	if !stores.Known(key) {
-		if len(h.others) < 1<<16 {
-			h.others[key] = true
+		if len(replay.unrelatedKeys) < 1<<16 {
+			replay.unrelatedKeys[key] = true
 		}
 		return
 	}
-	st := h.states[key]
+	st := replay.keys[key]
 	if st == nil {
-		st = &state{}
-		h.states[key] = st
+		st = &keyState{}
+		replay.keys[key] = st
 	}
 	if isVersion {
-		st.version, st.versioned = payload, revision
+		st.versionValue, st.versionRevision = payload, revision
 		if payload == nil {
-			st.versioned = 0
+			st.versionRevision = 0
 		}
 		return
 	}
-	now := stores.Value{Key: key, Payload: payload, Revision: revision}
-	h.store.Replace(st.value, now)
-	st.value, st.count = now, count
+	next := stores.Value{Key: key, Payload: payload, Revision: revision}
+	replay.store.Replace(st.value, next)
+	st.value, st.etcdVersion = next, etcdVersion
 }
 
-// settle makes the last state of every key a value of the store.
-func (h *history) settle() {
-	s := h.store
-	versioned := false // as since Restate 1.2
-	for _, st := range h.states {
-		versioned = versioned || st.versioned != 0
+// finalize adds the last state of each metadata key to the store, and reports keys whose version
+// key is missing or inconsistent.
+func (replay *replayer) finalize() {
+	s := replay.store
+	hasVersionKeys := false // true for stores written by Restate 1.2 or later
+	for _, st := range replay.keys {
+		hasVersionKeys = hasVersionKeys || st.versionRevision != 0
 	}
-	for _, key := range slices.Sorted(maps.Keys(h.states)) {
-		st := h.states[key]
+	for _, key := range slices.Sorted(maps.Keys(replay.keys)) {
+		st := replay.keys[key]
 		problem := func(format string, arguments ...any) {
 			s.Problems = append(s.Problems, stores.Problem{Key: key, Source: s.Name, Reason: fmt.Sprintf(format, arguments...)})
 		}
 		switch {
 		case st.value.Payload == nil:
-			if st.versioned != 0 {
-				problem("%s%s is there without %s: Restate takes the key for missing", key, versionSuffix, key)
+			if st.versionRevision != 0 {
+				problem("%s%s is there without %s: Restate takes the key for missing", key, versionKeySuffix, key)
 			}
 			continue
-		case st.versioned == 0: // Restate 1.1 took etcd's own count for it
-			st.value.Version = uint32(max(st.count, 0))
-			if versioned {
-				problem("there is no %s%s: Restate from 1.2 on takes the key for missing", key, versionSuffix)
+		case st.versionRevision == 0: // Restate 1.1 used etcd's version as the metadata version
+			st.value.Version = uint32(max(st.etcdVersion, 0))
+			if hasVersionKeys {
+				problem("there is no %s%s: Restate from 1.2 on takes the key for missing", key, versionKeySuffix)
 			}
-		case len(st.version) != 4:
-			problem("%s%s is not a number of 4 bytes", key, versionSuffix)
+		case len(st.versionValue) != 4:
+			problem("%s%s is not a number of 4 bytes", key, versionKeySuffix)
 		default:
-			st.value.Version = binary.LittleEndian.Uint32(st.version)
-			if st.versioned != st.value.Revision {
-				problem("%s was written at revision %d and %s%s at revision %d: Restate writes both in one transaction", key, st.value.Revision, key, versionSuffix, st.versioned)
+			st.value.Version = binary.LittleEndian.Uint32(st.versionValue)
+			if st.versionRevision != st.value.Revision {
+				problem("%s was written at revision %d and %s%s at revision %d: Restate writes both in one transaction", key, st.value.Revision, key, versionKeySuffix, st.versionRevision)
 			}
 		}
 		s.Values = append(s.Values, st.value)
 	}
-	s.Others = len(h.others)
+	s.Others = len(replay.unrelatedKeys)
 }

@@ -22,7 +22,7 @@ import (
 	"restate-lint/snapshots/stores"
 )
 
-func captured(t testing.TB, name string) []byte {
+func loadFixture(t testing.TB, name string) []byte {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("testdata/capture", name))
 	if err != nil {
@@ -40,7 +40,7 @@ func captured(t testing.TB, name string) []byte {
 	return text
 }
 
-func read(t testing.TB, database []byte) *stores.Store {
+func mustReadDatabase(t testing.TB, database []byte) *stores.Store {
 	t.Helper()
 	s, err := ReadDatabase("snapshot.db", bytes.NewReader(database), int64(len(database)))
 	if err != nil {
@@ -49,14 +49,15 @@ func read(t testing.TB, database []byte) *stores.Store {
 	return s
 }
 
-// The capture has the same store twice: as a snapshot, and as etcdctl printed it (etcd 3.4.23, Restate 1.7.12).
-func TestSnapshotAndOutputAgree(t *testing.T) {
-	database, text := captured(t, "snapshot.db.gz"), captured(t, "get-prefix.json")
-	if !IsDatabase(database[:SniffSize]) || IsDatabase(text) || !IsRange(text[:4096]) || IsRange(database[:4096]) {
+// The fixture holds the same store as an etcd snapshot and as `etcdctl get` output (etcd 3.4.23,
+// Restate 1.7.12).
+func TestReadDatabase_MatchesRangeResponse(t *testing.T) {
+	database, text := loadFixture(t, "snapshot.db.gz"), loadFixture(t, "get-prefix.json")
+	if !IsDatabase(database[:SniffSize]) || IsDatabase(text) || !IsRangeResponse(text[:4096]) || IsRangeResponse(database[:4096]) {
 		t.Fatal("not recognised")
 	}
-	snapshot := read(t, database)
-	output, err := ReadRange("get-prefix.json", bytes.NewReader(text), int64(len(text)))
+	snapshot := mustReadDatabase(t, database)
+	output, err := ReadRangeResponse("get-prefix.json", bytes.NewReader(text), int64(len(text)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,8 +65,8 @@ func TestSnapshotAndOutputAgree(t *testing.T) {
 		t.Fatalf("%v\n%v\n%v\n%v", snapshot.Values, output.Values, snapshot.Problems, output.Problems)
 	}
 	var keys []string
-	for line := range strings.Lines(string(captured(t, "keys.txt"))) {
-		if line = strings.TrimSpace(line); line != "" && !strings.HasSuffix(line, versionSuffix) {
+	for line := range strings.Lines(string(loadFixture(t, "keys.txt"))) {
+		if line = strings.TrimSpace(line); line != "" && !strings.HasSuffix(line, versionKeySuffix) {
 			keys = append(keys, line)
 		}
 	}
@@ -79,7 +80,7 @@ func TestSnapshotAndOutputAgree(t *testing.T) {
 	if want := "bbolt, page size 4096, revision 39"; snapshot.Format != want {
 		t.Errorf("format %q", snapshot.Format)
 	}
-	// Nothing was compacted: all writes since the first version are there.
+	// The store was never compacted, so it has every write since version 1.
 	versions := -len(snapshot.Values)
 	for _, v := range snapshot.Values {
 		versions += int(v.Version)
@@ -89,10 +90,11 @@ func TestSnapshotAndOutputAgree(t *testing.T) {
 	}
 }
 
-// etcdctl prints on one line; jq, with other names for the same, does not.
-func TestOutputIsKnownHoweverItIsLaidOut(t *testing.T) {
-	text := captured(t, "get-prefix.json")
-	want, err := ReadRange("x", bytes.NewReader(text), 0)
+// etcdctl prints one line of JSON. Indented output, sorted keys and quoted numbers are accepted
+// too.
+func TestReadRangeResponse_AcceptsReformattedJSON(t *testing.T) {
+	text := loadFixture(t, "get-prefix.json")
+	want, err := ReadRangeResponse("x", bytes.NewReader(text), 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,56 +106,60 @@ func TestOutputIsKnownHoweverItIsLaidOut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	quoted := bytes.ReplaceAll(bytes.ReplaceAll(text, []byte(`"mod_revision":38`), []byte(`"mod_revision":"38"`)), []byte(`"version":1,`), []byte(`"version":"1",`))
+	quoted := bytes.ReplaceAll(bytes.ReplaceAll(text, []byte(`"mod_revision":38`), []byte(`"mod_revision":"38"`)),
+		[]byte(`"version":1,`), []byte(`"version":"1",`))
 	for name, text := range map[string][]byte{"sorted": sorted, "quoted": quoted} {
-		if !IsRange(text[:4096]) {
+		if !IsRangeResponse(text[:4096]) {
 			t.Errorf("%s: not recognised", name)
 		}
-		if got, err := ReadRange("x", bytes.NewReader(text), 0); err != nil || !reflect.DeepEqual(got.Values, want.Values) {
+		if got, err := ReadRangeResponse("x", bytes.NewReader(text), 0); err != nil || !reflect.DeepEqual(got.Values, want.Values) {
 			t.Errorf("%s: %v, %v", name, got, err)
 		}
 	}
 	for _, other := range []string{`{"version":1,"logs":[]}`, `{"count":3}`, `{"header":{"a":1},"kvs":[]}`, `[{"mod_revision":1}]`} {
-		if IsRange([]byte(other)) {
-			t.Errorf("%s is taken for output of etcdctl", other)
+		if IsRangeResponse([]byte(other)) {
+			t.Errorf("%s was misdetected as etcdctl output", other)
 		}
 	}
-	s, err := ReadRange("x", strings.NewReader(`{"header":{"revision":9},"kvs":[{"key":"!","mod_revision":3},{"key":"bm9kZXNfY29uZmln","mod_revision":4,"version":2,"value":"Ag=="},{"key":"eA=="}],"more":true,"count":7}`), 0)
+	s, err := ReadRangeResponse("x", strings.NewReader(`{"header":{"revision":9},"kvs":[{"key":"!","mod_revision":3},{"key":"bm9kZXNfY29uZmln","mod_revision":4,"version":2,"value":"Ag=="},{"key":"eA=="}],"more":true,"count":7}`), 0)
 	if err != nil || len(s.Values) != 1 || s.Values[0].Version != 2 || len(s.Problems) != 3 {
 		t.Errorf("%+v, %v", s, err)
 	}
 }
 
-// Every bit of a snapshot counts: etcdctl puts a checksum behind it.
-func TestDamagedSnapshotsAreNeverSilent(t *testing.T) {
-	database := captured(t, "snapshot.db.gz")
+// etcdctl appends a hash to a snapshot, so every flipped bit and every truncation must be reported.
+func TestReadDatabase_ReportsCorruptSnapshots(t *testing.T) {
+	database := loadFixture(t, "snapshot.db.gz")
 	for i := 0; i < len(database); i += 1 + len(database)/6000 {
 		damaged := bytes.Clone(database)
 		damaged[i] ^= 1 << (i % 8)
 		if s, err := ReadDatabase("x", bytes.NewReader(damaged), int64(len(damaged))); err == nil && len(s.Problems) == 0 {
-			t.Fatalf("byte %d is damaged, and nothing is said", i)
+			t.Fatalf("corruption of byte %d was not reported", i)
 		}
 	}
-	whole := read(t, database)
+	intact := mustReadDatabase(t, database)
 	for n := 0; n < len(database); n += 509 {
 		s, err := ReadDatabase("x", bytes.NewReader(database[:n]), int64(n))
 		if err == nil && len(s.Problems) == 0 && n < len(database)-32 {
-			t.Fatalf("cut at %d of %d, and nothing is said", n, len(database))
+			t.Fatalf("truncation at %d of %d was not reported", n, len(database))
 		}
 		for i := 0; err == nil && i < len(s.Values); i++ {
-			if !slices.ContainsFunc(whole.Values, func(v stores.Value) bool { return v.Key == s.Values[i].Key && v.Version >= s.Values[i].Version }) {
+			if !slices.ContainsFunc(intact.Values, func(v stores.Value) bool {
+				return v.Key == s.Values[i].Key && v.Version >= s.Values[i].Version
+			}) {
 				t.Fatalf("cut at %d: %+v was never written", n, s.Values[i])
 			}
 		}
 	}
-	// What lies in a member's directory has no checksum, and may be longer than what is in use.
-	if s := read(t, append(database[:len(database)-32:len(database)-32], make([]byte, 8192)...)); len(s.Problems) > 0 || len(s.Values) != len(whole.Values) {
+	// The database in a member's data directory has no hash, and may have unused space at the end.
+	if s := mustReadDatabase(t, append(database[:len(database)-32:len(database)-32], make([]byte, 8192)...)); len(s.Problems) > 0 || len(s.Values) != len(intact.Values) {
 		t.Errorf("%v", s.Problems)
 	}
 }
 
-// database returns the file that the library writes.
-func database(t interface {
+// writeBoltFile creates a database with the bbolt library, populates it with fill, and returns the
+// file's contents.
+func writeBoltFile(t interface {
 	Helper()
 	Fatal(...any)
 }, dir string, pageSize int, fill func(tx *bbolt.Tx) error) []byte {
@@ -179,13 +185,14 @@ func database(t interface {
 	return text
 }
 
-// Whatever the library writes, we read the same.
-func TestPagesAreReadLikeTheLibraryDoes(t *testing.T) {
+// boltFile must read back random buckets exactly as the bbolt library wrote them.
+func TestBoltFile_MatchesBboltLibrary(t *testing.T) {
 	dir := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {
-		buckets := rapid.MapOfN(rapid.StringMatching(`[a-z]{1,5}`), rapid.MapOfN(rapid.StringN(1, 30, 60), rapid.SliceOfN(rapid.Byte(), 0, 40), 0, 60), 0, 4).Draw(t, "buckets")
+		buckets := rapid.MapOfN(rapid.StringMatching(`[a-z]{1,5}`),
+			rapid.MapOfN(rapid.StringN(1, 30, 60), rapid.SliceOfN(rapid.Byte(), 0, 40), 0, 60), 0, 4).Draw(t, "buckets")
 		longest := rapid.IntRange(0, 9000).Draw(t, "longest")
-		text := database(t, dir, rapid.SampledFrom([]int{1024, 4096}).Draw(t, "page size"), func(tx *bbolt.Tx) error {
+		text := writeBoltFile(t, dir, rapid.SampledFrom([]int{1024, 4096}).Draw(t, "page size"), func(tx *bbolt.Tx) error {
 			for name, entries := range buckets {
 				b, err := tx.CreateBucket([]byte(name))
 				if err != nil {
@@ -207,17 +214,17 @@ func TestPagesAreReadLikeTheLibraryDoes(t *testing.T) {
 			t.Fatal("not recognised")
 		}
 		problem := func(at int64, reason string) { t.Fatalf("byte %d: %s", at, reason) }
-		f, err := openFile(bytes.NewReader(text), int64(len(text)), problem)
+		f, err := openBoltFile(bytes.NewReader(text), int64(len(text)), problem)
 		if err != nil {
 			t.Fatal(err)
 		}
 		var names []string
-		f.each(f.root, 0, func(name, value []byte, flags uint32) {
+		f.walkTree(f.rootPage, 0, func(name, value []byte, flags uint32) {
 			names = append(names, string(name))
 			got, before := make(map[string][]byte), ""
-			f.bucket(value, func(key, value []byte, flags uint32) {
+			f.walkBucket(value, func(key, value []byte, flags uint32) {
 				if flags != 0 || before != "" && before >= string(key) {
-					t.Fatalf("%q, flags %d, stands behind %q", key, flags, before)
+					t.Fatalf("%q (flags %d) is out of order after %q", key, flags, before)
 				}
 				before = string(key)
 				got[before] = append([]byte{}, value...)
@@ -232,13 +239,13 @@ func TestPagesAreReadLikeTheLibraryDoes(t *testing.T) {
 	})
 }
 
-// A txn is one transaction of a made-up etcd: the values by key, nil for a deletion.
+// A txn is one etcd transaction in a synthetic database: values by key, with nil for a deletion.
 type txn map[string][]byte
 
-func made(t testing.TB, txns ...txn) []byte {
+func buildEtcdDatabase(t testing.TB, txns ...txn) []byte {
 	t.Helper()
 	counts := make(map[string]uint64)
-	return database(t, t.TempDir(), 4096, func(tx *bbolt.Tx) error {
+	return writeBoltFile(t, t.TempDir(), 4096, func(tx *bbolt.Tx) error {
 		b, err := tx.CreateBucket([]byte("key"))
 		if err != nil {
 			return err
@@ -267,11 +274,11 @@ func made(t testing.TB, txns ...txn) []byte {
 	})
 }
 
-func version(n uint32) []byte { return binary.LittleEndian.AppendUint32(nil, n) }
+func encodeVersion(n uint32) []byte { return binary.LittleEndian.AppendUint32(nil, n) }
 
-func TestHistory(t *testing.T) {
+func TestReadDatabase_ReplaysRevisions(t *testing.T) {
 	const nodes = "nodes_config"
-	const versionKey = nodes + versionSuffix
+	const versionKey = nodes + versionKeySuffix
 	for name, c := range map[string]struct {
 		txns     []txn
 		values   []stores.Value
@@ -282,18 +289,19 @@ func TestHistory(t *testing.T) {
 	}{
 		"empty": {},
 		"two versions": {
-			txns:   []txn{{nodes: []byte("a"), versionKey: version(1)}, {nodes: []byte("b"), versionKey: version(2)}},
+			txns:   []txn{{nodes: []byte("a"), versionKey: encodeVersion(1)}, {nodes: []byte("b"), versionKey: encodeVersion(2)}},
 			values: []stores.Value{{Key: nodes, Version: 2, Payload: []byte("b"), Revision: 3}},
 			older:  1,
 		},
 		"deleted and written again": {
-			txns:    []txn{{nodes: []byte("a"), versionKey: version(7)}, {nodes: nil, versionKey: nil}, {nodes: []byte("b"), versionKey: version(1)}},
+			txns: []txn{{nodes: []byte("a"), versionKey: encodeVersion(7)}, {nodes: nil, versionKey: nil},
+				{nodes: []byte("b"), versionKey: encodeVersion(1)}},
 			values:  []stores.Value{{Key: nodes, Version: 1, Payload: []byte("b"), Revision: 4}},
 			older:   1,
 			deleted: []stores.Value{{Key: nodes, Revision: 3}},
 		},
 		"deleted": {
-			txns:    []txn{{nodes: []byte("a"), versionKey: version(7)}, {nodes: nil, versionKey: nil}},
+			txns:    []txn{{nodes: []byte("a"), versionKey: encodeVersion(7)}, {nodes: nil, versionKey: nil}},
 			older:   1,
 			deleted: []stores.Value{{Key: nodes, Revision: 3}},
 		},
@@ -303,29 +311,32 @@ func TestHistory(t *testing.T) {
 			older:  2,
 		},
 		"without a version": {
-			txns:     []txn{{nodes: []byte("a")}, {"pp_epoch_0": []byte("b"), "pp_epoch_0::version": version(9)}},
-			values:   []stores.Value{{Key: nodes, Version: 1, Payload: []byte("a"), Revision: 2}, {Key: "pp_epoch_0", Version: 9, Payload: []byte("b"), Revision: 3}},
+			txns: []txn{{nodes: []byte("a")}, {"pp_epoch_0": []byte("b"), "pp_epoch_0::version": encodeVersion(9)}},
+			values: []stores.Value{{Key: nodes, Version: 1, Payload: []byte("a"), Revision: 2},
+				{Key: "pp_epoch_0", Version: 9, Payload: []byte("b"), Revision: 3}},
 			problems: []string{"there is no nodes_config::version: Restate from 1.2 on takes the key for missing"},
 		},
-		"version alone": {
-			txns:     []txn{{nodes: []byte("a"), versionKey: version(1)}, {versionKey: version(5)}, {"pp_epoch_1::version": version(1)}},
+		"version key written separately": {
+			txns: []txn{{nodes: []byte("a"), versionKey: encodeVersion(1)}, {versionKey: encodeVersion(5)},
+				{"pp_epoch_1::version": encodeVersion(1)}},
 			values:   []stores.Value{{Key: nodes, Version: 5, Payload: []byte("a"), Revision: 2}},
 			problems: []string{"nodes_config was written at revision 2 and nodes_config::version at revision 3: Restate writes both in one transaction", "pp_epoch_1::version is there without pp_epoch_1: Restate takes the key for missing"},
 		},
-		"version that is none": {
+		"malformed version": {
 			txns:     []txn{{nodes: []byte("a"), versionKey: []byte("12")}},
 			values:   []stores.Value{{Key: nodes, Payload: []byte("a"), Revision: 2}},
 			problems: []string{"nodes_config::version is not a number of 4 bytes"},
 		},
 		"other keys": {
-			txns:   []txn{{nodes: []byte{}, versionKey: version(1), "/registry/pods": []byte("x"), "pp_epoch_007": []byte("y")}},
+			txns:   []txn{{nodes: []byte{}, versionKey: encodeVersion(1), "/registry/pods": []byte("x"), "pp_epoch_007": []byte("y")}},
 			values: []stores.Value{{Key: nodes, Version: 1, Payload: []byte{}, Revision: 2}},
 			others: 2,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := read(t, made(t, c.txns...))
-			if fmt.Sprintf("%+v", s.Values) != fmt.Sprintf("%+v", c.values) || fmt.Sprintf("%+v", s.Deleted) != fmt.Sprintf("%+v", c.deleted) || s.Older != c.older || s.Others != c.others {
+			s := mustReadDatabase(t, buildEtcdDatabase(t, c.txns...))
+			if fmt.Sprintf("%+v", s.Values) != fmt.Sprintf("%+v", c.values) ||
+				fmt.Sprintf("%+v", s.Deleted) != fmt.Sprintf("%+v", c.deleted) || s.Older != c.older || s.Others != c.others {
 				t.Errorf("values %+v\n%d older, deleted %+v\n%d others", s.Values, s.Older, s.Deleted, s.Others)
 			}
 			var problems []string
@@ -339,8 +350,8 @@ func TestHistory(t *testing.T) {
 	}
 }
 
-// sum makes the checksum of a meta page right again.
-func sum(page []byte) {
+// fixMetaChecksum recomputes the checksum of a modified meta page.
+func fixMetaChecksum(page []byte) {
 	hash := uint64(14695981039346656037)
 	for _, c := range page[16:72] {
 		hash = (hash ^ uint64(c)) * 1099511628211
@@ -348,15 +359,15 @@ func sum(page []byte) {
 	binary.LittleEndian.PutUint64(page[72:], hash)
 }
 
-func TestHostileDatabases(t *testing.T) {
+func TestReadDatabase_MalformedPages(t *testing.T) {
 	var txns []txn
 	for i := range 200 {
-		txns = append(txns, txn{"nodes_config": bytes.Repeat([]byte{byte(i)}, 100), "nodes_config::version": version(uint32(i) + 1)})
+		txns = append(txns, txn{"nodes_config": bytes.Repeat([]byte{byte(i)}, 100), "nodes_config::version": encodeVersion(uint32(i) + 1)})
 	}
-	whole := made(t, txns...)
+	intact := buildEtcdDatabase(t, txns...)
 	branch := 0
-	for p := 2; p < len(whole)/4096; p++ {
-		if binary.LittleEndian.Uint16(whole[p*4096+8:]) == branchPage {
+	for p := 2; p < len(intact)/4096; p++ {
+		if binary.LittleEndian.Uint16(intact[p*4096+8:]) == branchPageFlag {
 			branch = p * 4096
 		}
 	}
@@ -365,45 +376,54 @@ func TestHostileDatabases(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		damage func(b []byte)
-		want   string // of the error or of a problem
+		want   string // substring of the error or of a problem
 	}{
-		"page that contains itself":  {func(b []byte) { binary.LittleEndian.PutUint64(b[branch+24:], uint64(branch/4096)) }, "stands twice"},
-		"page that stands twice":     {func(b []byte) { copy(b[branch+24:branch+32], b[branch+40:branch+48]) }, "stands twice"},
-		"page behind the file":       {func(b []byte) { binary.LittleEndian.PutUint64(b[branch+24:], 1<<60) }, "is not one of"},
-		"page beside its place":      {func(b []byte) { b[branch]++ }, "says that it is page"},
-		"endless page":               {func(b []byte) { binary.LittleEndian.PutUint32(b[branch+12:], 1<<31) }, "larger than the rest"},
-		"too many elements":          {func(b []byte) { binary.LittleEndian.PutUint16(b[branch+10:], 60000) }, "more than it has room for"},
-		"element behind its page":    {func(b []byte) { binary.LittleEndian.PutUint32(b[branch+16:], 1<<31) }, "outside of its page"},
-		"unknown page":               {func(b []byte) { b[branch+8] = 77 }, "a page of kind 0x4d"},
-		"newer format":               {func(b []byte) { b[20], b[4096+20] = 3, 3 }, "bbolt format version 3, where this program knows version 2"},
-		"page size":                  {func(b []byte) { b[25], b[26], b[4096+24], b[4096+25] = 9, 9, 1, 0; sum(b); sum(b[4096:]) }, "a page size of"},
-		"first meta page":            {func(b []byte) { clear(b[:512]) }, "the other one is used"},
-		"second meta page":           {func(b []byte) { clear(b[4096 : 4096+512]) }, "the other one is used"},
-		"both meta pages":            {func(b []byte) { b[70]++; b[4096+70]++ }, "the checksum of a meta page is wrong"},
-		"root that is no bucket":     {func(b []byte) { b[32], b[4096+32] = 0, 0; sum(b); sum(b[4096:]) }, "page 0 is not one of"},
-		"database of something else": {func(b []byte) { copy(b, bytes.ReplaceAll(b, []byte("key"), []byte("kez"))) }, "that is not etcd's"},
+		"page that contains itself": {func(b []byte) { binary.LittleEndian.PutUint64(b[branch+24:], uint64(branch/4096)) }, "stands twice"},
+		"page referenced twice":     {func(b []byte) { copy(b[branch+24:branch+32], b[branch+40:branch+48]) }, "stands twice"},
+		"page beyond end of file":   {func(b []byte) { binary.LittleEndian.PutUint64(b[branch+24:], 1<<60) }, "is not one of"},
+		"wrong page id":             {func(b []byte) { b[branch]++ }, "says that it is page"},
+		"huge overflow count":       {func(b []byte) { binary.LittleEndian.PutUint32(b[branch+12:], 1<<31) }, "larger than the rest"},
+		"too many elements":         {func(b []byte) { binary.LittleEndian.PutUint16(b[branch+10:], 60000) }, "more than it has room for"},
+		"element outside its page":  {func(b []byte) { binary.LittleEndian.PutUint32(b[branch+16:], 1<<31) }, "outside of its page"},
+		"unknown page":              {func(b []byte) { b[branch+8] = 77 }, "a page of kind 0x4d"},
+		"newer format": {func(b []byte) { b[20], b[4096+20] = 3, 3 },
+			"bbolt format version 3, where this program knows version 2"},
+		"page size": {func(b []byte) {
+			b[25], b[26], b[4096+24], b[4096+25] = 9, 9, 1, 0
+			fixMetaChecksum(b)
+			fixMetaChecksum(b[4096:])
+		}, "a page size of"},
+		"first meta page":  {func(b []byte) { clear(b[:512]) }, "the other one is used"},
+		"second meta page": {func(b []byte) { clear(b[4096 : 4096+512]) }, "the other one is used"},
+		"both meta pages":  {func(b []byte) { b[70]++; b[4096+70]++ }, "the checksum of a meta page is wrong"},
+		"invalid root page": {func(b []byte) {
+			b[32], b[4096+32] = 0, 0
+			fixMetaChecksum(b)
+			fixMetaChecksum(b[4096:])
+		}, "page 0 is not one of"},
+		"not an etcd database": {func(b []byte) { copy(b, bytes.ReplaceAll(b, []byte("key"), []byte("kez"))) }, "that is not etcd's"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			damaged := bytes.Clone(whole)
+			damaged := bytes.Clone(intact)
 			c.damage(damaged)
 			s, err := ReadDatabase("x", bytes.NewReader(damaged), int64(len(damaged)))
-			said := fmt.Sprint(err)
+			messages := fmt.Sprint(err)
 			if s != nil {
-				said += fmt.Sprint(s.Problems)
+				messages += fmt.Sprint(s.Problems)
 			}
-			if !strings.Contains(said, c.want) {
-				t.Errorf("%s", said)
+			if !strings.Contains(messages, c.want) {
+				t.Errorf("%s", messages)
 			}
 		})
 	}
 }
 
 func FuzzReadDatabase(f *testing.F) {
-	text := captured(f, "snapshot.db.gz")
+	text := loadFixture(f, "snapshot.db.gz")
 	f.Add(text)
 	f.Add(text[:len(text)/2])
-	small := made(f, txn{"nodes_config": []byte("a"), "nodes_config::version": version(1)}, txn{"nodes_config": nil})
-	small = small[:readMeta(small[pageHeader:]).highest*4096]
+	small := buildEtcdDatabase(f, txn{"nodes_config": []byte("a"), "nodes_config::version": encodeVersion(1)}, txn{"nodes_config": nil})
+	small = small[:parseMeta(small[pageHeaderSize:]).highWaterMark*4096]
 	f.Add(small)
 	for i := range 8 {
 		damaged := bytes.Clone(small)
@@ -425,17 +445,17 @@ func FuzzReadDatabase(f *testing.F) {
 	})
 }
 
-func FuzzReadRange(f *testing.F) {
-	text := captured(f, "get-prefix.json")
+func FuzzReadRangeResponse(f *testing.F) {
+	text := loadFixture(f, "get-prefix.json")
 	for n := 0; n < len(text); n += 1000 {
 		f.Add(text[:len(text)-n])
 	}
 	f.Add([]byte(`{"header":{"revision":9},"kvs":[{"key":"bm9kZXNfY29uZmln","mod_revision":"4","value":"Ag=="},{"key":1}],"more":true,"count":7}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if s, err := ReadRange("x", bytes.NewReader(text), int64(len(text))); err == nil && s == nil {
+		if s, err := ReadRangeResponse("x", bytes.NewReader(text), int64(len(text))); err == nil && s == nil {
 			t.Error("neither a store nor an error")
 		}
-		IsRange(text)
+		IsRangeResponse(text)
 		IsDatabase(text)
 	})
 }

@@ -14,45 +14,52 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// rangeHead is how the output of etcdctl starts: with a header, or, if its keys were sorted since, with a count.
-var rangeHead = text.LazyRegexp(`\A\s*\{\s*(?:"header"\s*:\s*\{[^{}]*"(?:cluster_id|revision)"[^{}]*\}\s*,\s*"(?:kvs|count|more)"\s*:|"(?:count|kvs)"\s*:)`)
+// rangeStartPattern matches the start of etcdctl's JSON output: "header", or "count" or "kvs" if a
+// tool has sorted the keys.
+var rangeStartPattern = text.LazyRegexp(`\A\s*\{\s*(?:"header"\s*:\s*\{[^{}]*"(?:cluster_id|revision)"[^{}]*\}\s*,\s*"(?:kvs|count|more)"\s*:|"(?:count|kvs)"\s*:)`)
 
-var rangeKey = text.LazyRegexp(`"(?:create_revision|mod_revision)"\s*:`)
+var revisionFieldPattern = text.LazyRegexp(`"(?:create_revision|mod_revision)"\s*:`)
 
-// IsRange reports whether a file with this head is what `etcdctl get -w json` prints.
-func IsRange(head []byte) bool {
-	return bytes.HasPrefix(bytes.TrimSpace(head), []byte("{")) && bytes.Contains(head, []byte("vision\"")) && rangeHead().Match(head) && rangeKey().Match(head)
+// IsRangeResponse reports whether head, the start of a file, looks like the output of `etcdctl get
+// -w json`.
+func IsRangeResponse(head []byte) bool {
+	return bytes.HasPrefix(bytes.TrimSpace(head), []byte("{")) && bytes.Contains(head, []byte("vision\"")) &&
+		rangeStartPattern().Match(head) && revisionFieldPattern().Match(head)
 }
 
-// maxOutput bounds the output of etcdctl, in bytes.
-const maxOutput = 1 << 30
+// maxRangeResponseBytes limits how much etcdctl output is read.
+const maxRangeResponseBytes = 1 << 30
 
-// A keyText is one key as etcdctl prints it. Other clients quote the numbers.
-type keyText struct {
+// A jsonKeyValue is one element of "kvs" in etcdctl's output. The numbers are json.Number because
+// other etcd clients quote them.
+type jsonKeyValue struct {
 	Key, Value  []byte
 	ModRevision json.Number `json:"mod_revision"`
 	Version     json.Number
 }
 
-func (k *keyText) revision() uint64 {
+func (k *jsonKeyValue) revision() uint64 {
 	n, _ := k.ModRevision.Int64()
 	return uint64(max(n, 0))
 }
 
-// ReadRange reads what `etcdctl get --prefix "" -w json` printed. The error says why it cannot be read.
-func ReadRange(name string, r io.Reader, size int64) (*stores.Store, error) {
+// ReadRangeResponse reads the metadata from the output of `etcdctl get --prefix "" -w json`. name
+// and size, in bytes, describe the file in the result. Malformed or omitted keys are reported in
+// Store.Problems; an error means that nothing could be read.
+func ReadRangeResponse(name string, r io.Reader, size int64) (*stores.Store, error) {
 	s := &stores.Store{Kind: stores.EtcdRange, Name: name, Size: size}
-	h := newHistory(s)
+	replay := newReplayer(s)
 	var output struct {
 		Header struct{ Revision json.Number }
 		Count  json.Number
-		Kvs    []keyText
+		Kvs    []jsonKeyValue
 	}
-	err := json.NewDecoder(io.LimitReader(r, maxOutput)).Decode(&output)
+	err := json.NewDecoder(io.LimitReader(r, maxRangeResponseBytes)).Decode(&output)
 	wrongType, notBase64 := (*json.UnmarshalTypeError)(nil), base64.CorruptInputError(0)
 	switch {
-	case errors.As(err, &wrongType), errors.As(err, &notBase64): // everything else was read
-		h.problem(0, "a key that is not as etcdctl prints it")
+	// the decoder still fills in the other fields
+	case errors.As(err, &wrongType), errors.As(err, &notBase64):
+		replay.addProblem(0, "a key that is not as etcdctl prints it")
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return nil, errors.New("the output of etcdctl is damaged: it ends in the middle")
 	case err != nil:
@@ -60,23 +67,23 @@ func ReadRange(name string, r io.Reader, size int64) (*stores.Store, error) {
 	case output.Kvs == nil:
 		return nil, errors.New("the output of etcdctl has no keys")
 	}
-	slices.SortStableFunc(output.Kvs, func(a, b keyText) int { return cmp.Compare(a.revision(), b.revision()) })
+	slices.SortStableFunc(output.Kvs, func(a, b jsonKeyValue) int { return cmp.Compare(a.revision(), b.revision()) })
 	read := int64(0)
 	for _, k := range output.Kvs {
-		if len(k.Key) == 0 { // which was said
+		if len(k.Key) == 0 { // a key that failed to decode is reported above
 			continue
 		}
 		read++
 		if k.revision() == 0 {
-			h.problem(0, fmt.Sprintf("%.40q has no revision", k.Key))
+			replay.addProblem(0, fmt.Sprintf("%.40q has no revision", k.Key))
 			continue
 		}
 		count, _ := k.Version.Int64()
-		h.add(k.revision(), k.Key, append([]byte{}, k.Value...), count)
+		replay.applyWrite(k.revision(), k.Key, append([]byte{}, k.Value...), count)
 	}
-	h.settle()
+	replay.finalize()
 	if count, _ := output.Count.Int64(); count > read {
-		h.problem(0, fmt.Sprintf("etcdctl printed %d of %d keys: print them all, with --prefix and without --limit", read, count))
+		replay.addProblem(0, fmt.Sprintf("etcdctl printed %d of %d keys: print them all, with --prefix and without --limit", read, count))
 	}
 	s.Format = "output of etcdctl, revision " + cmp.Or(output.Header.Revision.String(), "0")
 	return s, nil

@@ -1,8 +1,9 @@
-// Package flexbuffers reads FlexBuffers, the self-describing binary form in which Restate keeps most metadata values.
+// Package flexbuffers decodes FlexBuffers, the schemaless binary format in which Restate stores
+// most metadata values.
 //
-// It holds nothing but the bytes it is given, and trusts none of them: whatever an accessor returns lies within them. What
-// a value contains stands before it, as every writer of the format lays it out, so that no value can contain itself;
-// but values may share their contents, and whoever walks over all of them has to bound the walk.
+// It reads the caller's buffer in place and checks all bounds. A child must precede its container,
+// as it does in the output of every encoder, so values cannot be cyclic. Values can share children,
+// however, so a caller that traverses a whole value must limit its work.
 package flexbuffers
 
 import (
@@ -13,10 +14,11 @@ import (
 	"math"
 )
 
-// A Kind is what a value is.
+// A Kind is the type of a Value, independent of how the value is encoded.
 type Kind uint8
 
-// The kinds of values. String stands for keys as well, Vector for vectors of every element type.
+// The kinds of values. String includes map keys, and Vector includes typed and fixed-length
+// vectors.
 const (
 	Null Kind = iota
 	Int
@@ -29,8 +31,8 @@ const (
 	Vector
 )
 
-// The types of the format. From typeVectorInt on come vectors of one type, and from typeVectorInt2 on those of two to four
-// numbers.
+// The type codes of the FlexBuffers format. Typed vectors start at typeVectorInt, and fixed-length
+// vectors of two to four numbers at typeVectorInt2.
 const (
 	typeInt         = 1
 	typeUint        = 2
@@ -49,108 +51,113 @@ const (
 	typeVectorBool  = 36
 )
 
-// A Value is one value of a buffer, with everything checked that its accessors rely on. It shares the buffer's memory.
+// A Value is a view of one value in a buffer. The bounds that its accessors rely on are already
+// checked. The zero Value has kind Null.
 type Value struct {
-	data  []byte // the whole buffer
-	kind  Kind
-	bits  uint64 // of a number or a Bool
-	at    int    // the first byte of a text, or the first slot of a Map or Vector
-	n     int    // the bytes of a text, the elements of a Map or Vector
-	start int    // the first byte that belongs to a Map or Vector, its header included
-	width int    // of a slot, in bytes
-	one   byte   // the type of all elements; 0 where each has its own
-	keys  int    // the first slot of the keys of a Map
-	keyW  int    // the width of such a slot
+	data         []byte // the whole buffer
+	kind         Kind
+	bits         uint64 // content of an Int, Uint, Float or Bool
+	offset       int    // first byte of a String or Blob, or first slot of a Map or Vector
+	count        int    // bytes of a String or Blob, or elements of a Map or Vector
+	headerOffset int    // first byte of a Map or Vector, including its header
+	slotWidth    int    // width of an element slot, in bytes
+	elementType  byte   // element type of a typed vector; 0 if each element has its own type
+	keysOffset   int    // first slot of the key vector of a Map
+	keyWidth     int    // width of a slot in the key vector, in bytes
 }
 
 var (
-	errShort  = errors.New("flexbuffers: too short")
-	errBounds = errors.New("flexbuffers: a value lies outside of the buffer, or not before what contains it")
-	errWidth  = errors.New("flexbuffers: a width that no value has")
+	errTooShort     = errors.New("flexbuffers: too short")
+	errOutOfBounds  = errors.New("flexbuffers: a value lies outside of the buffer, or not before what contains it")
+	errInvalidWidth = errors.New("flexbuffers: a width that no value has")
 )
 
-func isWidth(n uint64) bool { return n == 1 || n == 2 || n == 4 || n == 8 }
+func isValidWidth(n uint64) bool { return n == 1 || n == 2 || n == 4 || n == 8 }
 
-// Root returns the value that a buffer holds.
+// Root returns the root value of a FlexBuffers buffer, or an error if that value is malformed.
+// Children are validated when they are accessed.
 func Root(data []byte) (Value, error) {
 	if len(data) < 3 {
-		return Value{}, errShort
+		return Value{}, errTooShort
 	}
 	width, packed := int(data[len(data)-1]), data[len(data)-2]
 	slot := len(data) - 2 - width
-	if !isWidth(uint64(width)) {
-		return Value{}, errWidth
+	if !isValidWidth(uint64(width)) {
+		return Value{}, errInvalidWidth
 	}
 	if slot < 0 {
-		return Value{}, errShort
+		return Value{}, errTooShort
 	}
-	return read(data, slot, width, packed, slot)
+	return decodeSlot(data, slot, width, packed, slot)
 }
 
-// read returns the value whose slot is given. What does not fit into the slot stands
-// before the given limit, which is where that begins which the slot belongs to.
-func read(data []byte, slot, width int, packed byte, limit int) (Value, error) {
+// decodeSlot decodes the value in the slot of width bytes at offset slot. packed is the slot's
+// packed type byte. limit is the start of the slot's container: a value stored out of line must not
+// begin after limit.
+func decodeSlot(data []byte, slot, width int, packed byte, limit int) (Value, error) {
 	v := Value{data: data}
-	typ, own := packed>>2, 1<<(packed&3) // own is the width of what the slot points to
+	// childWidth is the byte width of the value that the slot points to
+	typ, childWidth := packed>>2, 1<<(packed&3)
 	if typ <= typeFloat || typ == typeBool {
-		return v, v.number(typ, slot, width)
+		return v, v.decodeScalar(typ, slot, width)
 	}
 	var err error
-	if v.at, err = target(data, slot, width, limit); err != nil {
+	if v.offset, err = followOffset(data, slot, width, limit); err != nil {
 		return v, err
 	}
 	switch {
 	case typ == typeKey:
 		v.kind = String
-		v.n, err = keyLength(data, v.at)
+		v.count, err = keyLength(data, v.offset)
 		return v, err
 	case typ == typeString, typ == typeBlob:
 		v.kind = String
 		if typ == typeBlob {
 			v.kind = Blob
 		}
-		return v, v.length(own, 1)
+		return v, v.decodeLength(childWidth, 1)
 	case typ >= typeIndirectInt && typ < typeMap:
-		if own > len(data)-v.at {
-			return v, errBounds
+		if childWidth > len(data)-v.offset {
+			return v, errOutOfBounds
 		}
-		return v, v.number(typ-typeIndirectInt+typeInt, v.at, own)
+		return v, v.decodeScalar(typ-typeIndirectInt+typeInt, v.offset, childWidth)
 	case typ == typeMap:
 		v.kind = Map
-		v.width = own
-		v.start = v.at - 3*own
-		if err = v.length(own, own+1); err == nil {
-			err = v.readKeys()
+		v.slotWidth = childWidth
+		v.headerOffset = v.offset - 3*childWidth
+		if err = v.decodeLength(childWidth, childWidth+1); err == nil {
+			err = v.locateKeys()
 		}
 		return v, err
 	}
 	v.kind = Vector
-	v.width = own
-	v.start = v.at - own
+	v.slotWidth = childWidth
+	v.headerOffset = v.offset - childWidth
 	switch {
 	case typ == typeVector:
-		return v, v.length(own, own+1)
+		return v, v.decodeLength(childWidth, childWidth+1)
 	case typ >= typeVectorInt && typ <= typeVectorKey:
-		v.one = typ - typeVectorInt + typeInt
+		v.elementType = typ - typeVectorInt + typeInt
 	case typ == typeVectorBool:
-		v.one = typeBool
+		v.elementType = typeBool
 	case typ >= typeVectorInt2 && typ <= typeVectorEnd:
-		v.one = (typ-typeVectorInt2)%3 + typeInt
-		v.n = int(typ-typeVectorInt2)/3 + 2
-		v.start = v.at
-		if v.n*own > len(data)-v.at {
-			return v, errBounds
+		v.elementType = (typ-typeVectorInt2)%3 + typeInt
+		v.count = int(typ-typeVectorInt2)/3 + 2
+		v.headerOffset = v.offset
+		if v.count*childWidth > len(data)-v.offset {
+			return v, errOutOfBounds
 		}
 		return v, nil
 	default:
 		return v, fmt.Errorf("flexbuffers: type %d is not known", typ)
 	}
-	return v, v.length(own, own)
+	return v, v.decodeLength(childWidth, childWidth)
 }
 
-// number reads what stands in a slot.
-func (v *Value) number(typ byte, at, width int) error {
-	v.bits = unsigned(v.data, at, width)
+// decodeScalar sets v to the null, number or boolean of type typ that occupies width bytes at
+// offset.
+func (v *Value) decodeScalar(typ byte, offset, width int) error {
+	v.bits = readUint(v.data, offset, width)
 	switch typ {
 	case typeInt:
 		shift := 64 - 8*width
@@ -162,7 +169,7 @@ func (v *Value) number(typ byte, at, width int) error {
 	case typeFloat:
 		v.kind = Float
 		if width < 4 {
-			return errWidth
+			return errInvalidWidth
 		} else if width == 4 {
 			v.bits = math.Float64bits(float64(math.Float32frombits(uint32(v.bits))))
 		}
@@ -170,105 +177,109 @@ func (v *Value) number(typ byte, at, width int) error {
 	return nil
 }
 
-// length reads how many elements there are, which stands before the first one, and checks that they are there. Each takes the
-// given number of bytes.
-func (v *Value) length(width, each int) error {
-	if v.at < width || v.start < 0 {
-		return errBounds
+// decodeLength reads the length prefix of width bytes that precedes v's first element, and checks
+// that so many elements of elementSize bytes fit in the buffer.
+func (v *Value) decodeLength(width, elementSize int) error {
+	if v.offset < width || v.headerOffset < 0 {
+		return errOutOfBounds
 	}
-	n := unsigned(v.data, v.at-width, width)
-	if n > uint64((len(v.data)-v.at)/each) {
-		return errBounds
+	n := readUint(v.data, v.offset-width, width)
+	if n > uint64((len(v.data)-v.offset)/elementSize) {
+		return errOutOfBounds
 	}
-	v.n = int(n)
+	v.count = int(n)
 	return nil
 }
 
-// readKeys finds the keys of a Map, whose place and width stand before it.
-func (v *Value) readKeys() (err error) {
-	keyWidth := unsigned(v.data, v.at-2*v.width, v.width)
-	if !isWidth(keyWidth) {
-		return errWidth
+// locateKeys reads the offset and slot width of a Map's key vector from the Map's header.
+func (v *Value) locateKeys() (err error) {
+	keyWidth := readUint(v.data, v.offset-2*v.slotWidth, v.slotWidth)
+	if !isValidWidth(keyWidth) {
+		return errInvalidWidth
 	}
-	v.keyW = int(keyWidth)
-	if v.keys, err = target(v.data, v.start, v.width, v.start); err == nil && v.n > (v.start-v.keys)/v.keyW {
-		err = errBounds
+	v.keyWidth = int(keyWidth)
+	if v.keysOffset, err = followOffset(v.data, v.headerOffset, v.slotWidth, v.headerOffset); err == nil &&
+		v.count > (v.headerOffset-v.keysOffset)/v.keyWidth {
+		err = errOutOfBounds
 	}
 	return err
 }
 
-// target follows the offset in a slot, which leads backwards, to before the limit; what is empty may stand at the limit.
-func target(data []byte, slot, width, limit int) (int, error) {
-	offset := unsigned(data, slot, width)
+// followOffset returns the position that the backward offset in a slot points to. The position must
+// not exceed limit; an empty value can start exactly at limit.
+func followOffset(data []byte, slot, width, limit int) (int, error) {
+	offset := readUint(data, slot, width)
 	if offset > uint64(slot) || slot-int(offset) > limit {
-		return 0, errBounds
+		return 0, errOutOfBounds
 	}
 	return slot - int(offset), nil
 }
 
-func keyLength(data []byte, at int) (int, error) {
-	n := bytes.IndexByte(data[at:], 0)
+func keyLength(data []byte, offset int) (int, error) {
+	n := bytes.IndexByte(data[offset:], 0)
 	if n < 0 {
 		return 0, errors.New("flexbuffers: a key has no end")
 	}
 	return n, nil
 }
 
-func unsigned(data []byte, at, width int) uint64 {
+func readUint(data []byte, offset, width int) uint64 {
 	var number [8]byte
-	copy(number[:], data[at:at+width])
+	copy(number[:], data[offset:offset+width])
 	return binary.LittleEndian.Uint64(number[:])
 }
 
-// Kind is what the value is.
+// Kind returns the kind of v.
 func (v Value) Kind() Kind { return v.kind }
 
-// Int is the number of a value of kind Int.
+// Int returns the number in a value of kind Int.
 func (v Value) Int() int64 { return int64(v.bits) }
 
-// Uint is the number of a value of kind Uint.
+// Uint returns the number in a value of kind Uint.
 func (v Value) Uint() uint64 { return v.bits }
 
-// Float is the number of a value of kind Float.
+// Float returns the number in a value of kind Float.
 func (v Value) Float() float64 { return math.Float64frombits(v.bits) }
 
-// Bool is the value of a value of kind Bool.
+// Bool returns the boolean in a value of kind Bool.
 func (v Value) Bool() bool { return v.bits != 0 }
 
-// Bytes are those of a String or Blob. Nothing says that a String is UTF-8.
+// Bytes returns the content of a String or Blob, and nil for other kinds. A String is not checked
+// for valid UTF-8.
 func (v Value) Bytes() []byte {
 	if v.kind != String && v.kind != Blob {
 		return nil
 	}
-	return v.data[v.at : v.at+v.n]
+	return v.data[v.offset : v.offset+v.count]
 }
 
-// Len is the number of elements of a Map or Vector, and of bytes of a String or Blob.
-func (v Value) Len() int { return v.n }
+// Len returns the number of elements in a Map or Vector, or the number of bytes in a String or
+// Blob.
+func (v Value) Len() int { return v.count }
 
-// Element returns the i-th element of a Map or Vector, from 0 to Len()-1.
+// Element returns element i of a Map or Vector. i must be less than Len().
 func (v Value) Element(i int) (Value, error) {
-	packed := v.one << 2
-	if v.one == 0 {
-		packed = v.data[v.at+v.n*v.width+i]
+	packed := v.elementType << 2
+	if v.elementType == 0 {
+		packed = v.data[v.offset+v.count*v.slotWidth+i]
 	}
-	return read(v.data, v.at+i*v.width, v.width, packed, v.start)
+	return decodeSlot(v.data, v.offset+i*v.slotWidth, v.slotWidth, packed, v.headerOffset)
 }
 
-// Key returns the i-th key of a Map, from 0 to Len()-1. Writers of the format sort the keys by their bytes; nothing says
-// that this one did.
+// Key returns key i of a Map. i must be less than Len(). Encoders sort keys bytewise, but the order
+// is not verified.
 func (v Value) Key(i int) ([]byte, error) {
-	at, err := target(v.data, v.keys+i*v.keyW, v.keyW, v.keys)
+	offset, err := followOffset(v.data, v.keysOffset+i*v.keyWidth, v.keyWidth, v.keysOffset)
 	if err != nil {
 		return nil, err
 	}
-	n, err := keyLength(v.data, at)
-	return v.data[at : at+n], err
+	n, err := keyLength(v.data, offset)
+	return v.data[offset : offset+n], err
 }
 
-// Find returns the place of a key in a Map, or -1.
-func (v Value) Find(key string) int {
-	for i := 0; v.kind == Map && i < v.n; i++ {
+// IndexOf returns the index of key in a Map, or -1 if key is absent or v is not a Map.
+func (v Value) IndexOf(key string) int {
+	for i := 0; v.kind == Map && i < v.count; i++ {
 		if found, err := v.Key(i); err == nil && string(found) == key {
 			return i
 		}
@@ -276,9 +287,10 @@ func (v Value) Find(key string) int {
 	return -1
 }
 
-// Field returns the value of a key in a Map; Null where there is none that can be read.
+// Field returns the value of key in a Map, or a Null value if key is absent. Decoding errors are
+// ignored.
 func (v Value) Field(key string) Value {
-	if i := v.Find(key); i >= 0 {
+	if i := v.IndexOf(key); i >= 0 {
 		field, _ := v.Element(i)
 		return field
 	}

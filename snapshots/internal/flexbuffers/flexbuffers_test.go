@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// decode is the whole value, as the writer of the tests takes it.
+// decode converts v recursively to the Go types that encode accepts.
 func decode(v Value, depth int) (any, error) {
 	if depth > 100 {
 		return nil, fmt.Errorf("deeper than %d", depth)
@@ -63,7 +63,7 @@ func decode(v Value, depth int) (any, error) {
 	return nil, nil
 }
 
-func values() *rapid.Generator[any] {
+func valueGenerator() *rapid.Generator[any] {
 	scalar := rapid.OneOf(
 		rapid.Just[any](nil), rapid.Bool().AsAny(), rapid.Int64().AsAny(), rapid.Uint64().AsAny(), rapid.Float64().AsAny(),
 		rapid.String().AsAny(), rapid.Map(rapid.SliceOf(rapid.Byte()), func(b []byte) []byte { return append([]byte{}, b...) }).AsAny(),
@@ -77,9 +77,9 @@ func values() *rapid.Generator[any] {
 	return any
 }
 
-func TestWhatIsWrittenIsRead(t *testing.T) {
+func TestRoot_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		value, width := values().Draw(t, "value"), rapid.SampledFrom([]int{1, 2, 4, 8}).Draw(t, "width")
+		value, width := valueGenerator().Draw(t, "value"), rapid.SampledFrom([]int{1, 2, 4, 8}).Draw(t, "width")
 		v, err := Root(encode(value, width))
 		if err != nil {
 			t.Fatal(err)
@@ -90,20 +90,20 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 		}
 		if fields, ok := value.(map[string]any); ok {
 			for key := range fields {
-				found, err := v.Key(v.Find(key))
+				found, err := v.Key(v.IndexOf(key))
 				if err != nil || string(found) != key {
 					t.Fatalf("%q is found at %q, %v", key, found, err)
 				}
 			}
-			if v.Find("MISSING") >= 0 {
+			if v.IndexOf("MISSING") >= 0 {
 				t.Fatal("a key was found that is not there")
 			}
 		}
 	})
 }
 
-// These forms are not among what the writer writes.
-func TestRareFormsAreRead(t *testing.T) {
+// These buffers are written by hand, because the test encoder does not produce these encodings.
+func TestRoot_TypedVectorsAndIndirectScalars(t *testing.T) {
 	for name, c := range map[string]struct {
 		buffer []byte
 		want   any
@@ -130,7 +130,7 @@ func TestRareFormsAreRead(t *testing.T) {
 	}
 }
 
-func TestImpossibleBuffersAreRefused(t *testing.T) {
+func TestRoot_RejectsMalformedBuffers(t *testing.T) {
 	for name, buffer := range map[string][]byte{
 		"empty":                       {},
 		"no slot":                     {0, 4},
@@ -138,9 +138,9 @@ func TestImpossibleBuffersAreRefused(t *testing.T) {
 		"offset to before the buffer": {9, typeString << 2, 1},
 		"string beyond the buffer":    {200, 'a', 1, typeString << 2, 1},
 		"vector that contains itself": {1, 0, typeVector << 2, 2, typeVector << 2, 1},
-		"vector of endless length":    {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0, typeVector<<2 | 3, 1},
-		"key without an end":          {1, 1, 1, typeKey << 2, 1},
-		"half a float":                {0, 0, typeFloat << 2, 2},
+		"vector with huge length":     {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0, typeVector<<2 | 3, 1},
+		"unterminated key":            {1, 1, 1, typeKey << 2, 1},
+		"16-bit float":                {0, 0, typeFloat << 2, 2},
 		"unknown type":                {0, 40 << 2, 1},
 		"old vector of strings":       {1, 0, 1, 15 << 2, 1},
 	} {
@@ -154,11 +154,12 @@ func TestImpossibleBuffersAreRefused(t *testing.T) {
 	}
 }
 
-// epoch is a value as Restate 1.7.12 stored it: epoch metadata, behind the codec and the length.
-const epoch = "76657273696f6e006c65616465725f6d6574616461746100706172746974696f6e5f6964006e6f64655f6964000103020b190201020800440865706f63680063757272656e74007265706c69636174696f6e00097b6e6f64653a20317d007265706c6963615f7365740001016d6f6469666965645f617400636f6e746578740000000100050d1a2941890000000000000b000000000000000100000000000000050000000000000024000000000000008e2d0e06a20100004d000000000000006c000000000000000100000000000000240b30140b6e65787400059ca3d509df0501053b03b0000327082400080a2401"
+// epochMetadataHex is a partition's epoch metadata as stored by Restate 1.7.12, without the codec
+// byte and length prefix.
+const epochMetadataHex = "76657273696f6e006c65616465725f6d6574616461746100706172746974696f6e5f6964006e6f64655f6964000103020b190201020800440865706f63680063757272656e74007265706c69636174696f6e00097b6e6f64653a20317d007265706c6963615f7365740001016d6f6469666965645f617400636f6e746578740000000100050d1a2941890000000000000b000000000000000100000000000000050000000000000024000000000000008e2d0e06a20100004d000000000000006c000000000000000100000000000000240b30140b6e65787400059ca3d509df0501053b03b0000327082400080a2401"
 
-func TestRealValue(t *testing.T) {
-	buffer, err := hex.DecodeString(epoch)
+func TestRoot_RealEpochMetadata(t *testing.T) {
+	buffer, err := hex.DecodeString(epochMetadataHex)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -168,8 +169,14 @@ func TestRealValue(t *testing.T) {
 	}
 	got, err := decode(v, 0)
 	want := map[string]any{
-		"current": map[string]any{"context": map[string]any{}, "modified_at": uint64(1795397922190), "replica_set": []any{uint64(1)}, "replication": "{node: 1}", "version": uint64(1)},
-		"epoch":   uint64(3), "leader_metadata": map[string]any{"node_id": []any{uint64(1), uint64(3)}, "partition_id": uint64(0)}, "next": nil, "version": uint64(3),
+		"current": map[string]any{
+			"context":     map[string]any{},
+			"modified_at": uint64(1795397922190),
+			"replica_set": []any{uint64(1)},
+			"replication": "{node: 1}",
+			"version":     uint64(1),
+		},
+		"epoch": uint64(3), "leader_metadata": map[string]any{"node_id": []any{uint64(1), uint64(3)}, "partition_id": uint64(0)}, "next": nil, "version": uint64(3),
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v\n%#v\nwant\n%#v", err, got, want)
@@ -177,7 +184,7 @@ func TestRealValue(t *testing.T) {
 }
 
 func FuzzRoot(f *testing.F) {
-	buffer, err := hex.DecodeString(epoch)
+	buffer, err := hex.DecodeString(epochMetadataHex)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -195,7 +202,8 @@ func FuzzRoot(f *testing.F) {
 	})
 }
 
-// walk visits everything in a value, up to a number of steps, and returns how many are left.
+// walk calls the accessors of v and its descendants for at most the given number of steps, and
+// returns the number of steps left.
 func walk(v Value, steps int) int {
 	_, _, _, _, _ = v.Int(), v.Uint(), v.Float(), v.Bool(), len(v.Bytes())
 	if v.Kind() != Map && v.Kind() != Vector {

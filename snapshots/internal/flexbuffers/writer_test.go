@@ -6,22 +6,23 @@ import (
 	"slices"
 )
 
-// A writer builds buffers as the tests need them, with slots of any width that fits.
+// A writer is a FlexBuffers encoder for tests, with a configurable minimum slot width.
 type writer struct {
-	data []byte
-	keys map[string]int
+	data       []byte
+	keyOffsets map[string]int
 }
 
-// A piece is a value that was written, or fits into a slot.
-type piece struct {
+// A slotValue is the content of a slot: an inline scalar, or a reference to a value that is already
+// written.
+type slotValue struct {
 	typ    byte
-	width  int // of what the slot points to
+	width  int // byte width of the referenced value
 	inline bool
 	bits   uint64
-	at     int
+	offset int
 }
 
-func fits(bits uint64, signed bool, width int) bool {
+func fitsWidth(bits uint64, signed bool, width int) bool {
 	if width == 8 {
 		return true
 	}
@@ -31,43 +32,44 @@ func fits(bits uint64, signed bool, width int) bool {
 	return bits>>(8*width) == 0
 }
 
-func (w *writer) put(bits uint64, width int) {
+func (w *writer) writeUint(bits uint64, width int) {
 	w.data = append(w.data, binary.LittleEndian.AppendUint64(nil, bits)[:width]...)
 }
 
-// slot writes a slot; ok is false if it does not fit.
-func (w *writer) slot(p piece, width int) (ok bool) {
+// writeSlot appends a slot of width bytes, and reports whether p fits into it.
+func (w *writer) writeSlot(p slotValue, width int) (ok bool) {
 	bits := p.bits
 	if !p.inline {
-		bits = uint64(len(w.data) - p.at)
+		bits = uint64(len(w.data) - p.offset)
 	}
-	ok = fits(bits, p.inline && p.typ == typeInt, width) && !(p.inline && p.typ == typeFloat && width < 8)
-	w.put(bits, width)
+	ok = fitsWidth(bits, p.inline && p.typ == typeInt, width) && !(p.inline && p.typ == typeFloat && width < 8)
+	w.writeUint(bits, width)
 	return ok
 }
 
-// list writes a vector, or the values of a map. Its slots have the given width or the next one that all fit into.
-func (w *writer) list(pieces []piece, keys *piece, width int) piece {
+// writeVector appends a vector or, if keys is not nil, the values of a map. It doubles width until
+// all slots fit.
+func (w *writer) writeVector(slots []slotValue, keys *slotValue, width int) slotValue {
 	for ; ; width *= 2 {
 		before, ok := len(w.data), true
 		if keys != nil {
-			ok = w.slot(piece{at: keys.at}, width)
-			w.put(uint64(keys.width), width)
+			ok = w.writeSlot(slotValue{offset: keys.offset}, width)
+			w.writeUint(uint64(keys.width), width)
 		}
-		ok = fits(uint64(len(pieces)), false, width) && ok
-		w.put(uint64(len(pieces)), width)
+		ok = fitsWidth(uint64(len(slots)), false, width) && ok
+		w.writeUint(uint64(len(slots)), width)
 		at := len(w.data)
-		for _, p := range pieces {
-			ok = w.slot(p, width) && ok
+		for _, p := range slots {
+			ok = w.writeSlot(p, width) && ok
 		}
 		if !ok {
 			w.data = w.data[:before]
 			continue
 		}
-		for _, p := range pieces {
+		for _, p := range slots {
 			w.data = append(w.data, p.typ<<2|log2(p.width))
 		}
-		result := piece{typ: typeVector, width: width, at: at}
+		result := slotValue{typ: typeVector, width: width, offset: at}
 		if keys != nil {
 			result.typ = typeMap
 		}
@@ -77,76 +79,76 @@ func (w *writer) list(pieces []piece, keys *piece, width int) piece {
 
 func log2(width int) byte { return byte(slices.Index([]int{1, 2, 4, 8}, max(width, 1))) }
 
-func (w *writer) key(key string) piece {
-	if at, ok := w.keys[key]; ok {
-		return piece{typ: typeKey, width: 1, at: at}
+func (w *writer) writeKey(key string) slotValue {
+	if at, ok := w.keyOffsets[key]; ok {
+		return slotValue{typ: typeKey, width: 1, offset: at}
 	}
-	if w.keys == nil {
-		w.keys = make(map[string]int)
+	if w.keyOffsets == nil {
+		w.keyOffsets = make(map[string]int)
 	}
-	w.keys[key] = len(w.data)
+	w.keyOffsets[key] = len(w.data)
 	w.data = append(append(w.data, key...), 0)
-	return piece{typ: typeKey, width: 1, at: w.keys[key]}
+	return slotValue{typ: typeKey, width: 1, offset: w.keyOffsets[key]}
 }
 
-// write writes a value: nil, bool, int64, uint64, float64, string, []byte, []any or map[string]any.
-func (w *writer) write(value any, width int) piece {
+// write encodes a nil, bool, int64, uint64, float64, string, []byte, []any or map[string]any.
+func (w *writer) write(value any, width int) slotValue {
 	switch v := value.(type) {
 	case bool:
-		p := piece{typ: typeBool, inline: true}
+		p := slotValue{typ: typeBool, inline: true}
 		if v {
 			p.bits = 1
 		}
 		return p
 	case int64:
-		return piece{typ: typeInt, inline: true, bits: uint64(v)}
+		return slotValue{typ: typeInt, inline: true, bits: uint64(v)}
 	case uint64:
-		return piece{typ: typeUint, inline: true, bits: v}
+		return slotValue{typ: typeUint, inline: true, bits: v}
 	case float64:
-		return piece{typ: typeFloat, inline: true, bits: math.Float64bits(v)}
+		return slotValue{typ: typeFloat, inline: true, bits: math.Float64bits(v)}
 	case string:
-		return w.text([]byte(v), typeString, width)
+		return w.writeBytes([]byte(v), typeString, width)
 	case []byte:
-		return w.text(v, typeBlob, width)
+		return w.writeBytes(v, typeBlob, width)
 	case []any:
-		pieces := make([]piece, len(v))
+		slots := make([]slotValue, len(v))
 		for i := range v {
-			pieces[i] = w.write(v[i], width)
+			slots[i] = w.write(v[i], width)
 		}
-		return w.list(pieces, nil, width)
+		return w.writeVector(slots, nil, width)
 	case map[string]any:
 		names := make([]string, 0, len(v))
 		for name := range v {
 			names = append(names, name)
 		}
 		slices.Sort(names)
-		keys, pieces := make([]piece, len(names)), make([]piece, len(names))
+		keys, slots := make([]slotValue, len(names)), make([]slotValue, len(names))
 		for i, name := range names {
-			keys[i], pieces[i] = w.key(name), w.write(v[name], width)
+			keys[i], slots[i] = w.writeKey(name), w.write(v[name], width)
 		}
-		vector := w.list(keys, nil, width)
-		w.data = w.data[:len(w.data)-len(keys)] // a vector of keys has no types
-		return w.list(pieces, &vector, width)
+		vector := w.writeVector(keys, nil, width)
+		w.data = w.data[:len(w.data)-len(keys)] // a key vector has no type bytes
+		return w.writeVector(slots, &vector, width)
 	}
-	return piece{inline: true}
+	return slotValue{inline: true}
 }
 
-func (w *writer) text(text []byte, typ byte, width int) piece {
-	for !fits(uint64(len(text)), false, width) {
+func (w *writer) writeBytes(text []byte, typ byte, width int) slotValue {
+	for !fitsWidth(uint64(len(text)), false, width) {
 		width *= 2
 	}
-	w.put(uint64(len(text)), width)
+	w.writeUint(uint64(len(text)), width)
 	at := len(w.data)
 	w.data = append(append(w.data, text...), 0)
-	return piece{typ: typ, width: width, at: at}
+	return slotValue{typ: typ, width: width, offset: at}
 }
 
-// encode returns a buffer that holds a value.
+// encode returns a FlexBuffers buffer with value as its root, using slots of at least width bytes.
 func encode(value any, width int) []byte {
 	w := &writer{}
 	root := w.write(value, width)
 	for before := len(w.data); ; width *= 2 {
-		if w.slot(root, width) {
+		if w.writeSlot(root, width) {
 			w.data = append(w.data, root.typ<<2|log2(root.width), byte(width))
 			return w.data
 		}

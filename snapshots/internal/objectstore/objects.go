@@ -1,10 +1,12 @@
-// Package objects reads metadata values that lie in files of their own: the objects of a bucket (Restate 1.2), and bare
-// values as `etcdctl get --print-value-only` prints them.
+// Package objectstore reads metadata values that are stored one per file, for package storescan:
+// objects copied from an object store bucket (Restate 1.2), and raw values as printed by `etcdctl
+// get --print-value-only`.
 //
-// The first byte of an object says whether its key exists ('e') or was deleted ('d', which then is all of it). What follows
-// is an envelope with the version and the value: in CBOR up to Restate 1.5, in Bilrost since. Which one it is, the bucket
-// knows as the object's Content-Encoding; of a copy it can be told from the bytes. The name of the object is the key, behind
-// a prefix; nothing else says it.
+// The first byte of an object is 'e' if its key exists. The object of a deleted key is the single
+// byte 'd'. After 'e' comes an envelope with the version and the value, in CBOR up to Restate 1.5
+// and in Bilrost since. The bucket records the encoding as the object's Content-Encoding, which a
+// copy lacks, so the encoding is detected from the content. The metadata key is stored only as the
+// last element of the object's name.
 package objectstore
 
 import (
@@ -23,39 +25,42 @@ import (
 	"restate-lint/snapshots/stores"
 )
 
-// SniffSize is how much of a file's head tells what it is.
+// SniffSize is the number of leading bytes of a file that DetectEncoding needs.
 const SniffSize = 128
 
-// MaxSize bounds one object, in bytes.
-const MaxSize = 256 << 20
+// maxObjectBytes limits the size of one object.
+const maxObjectBytes = 256 << 20
 
-// A Form is how a value lies in a file.
-type Form uint8
+// An Encoding is the way in which a file stores a metadata value.
+type Encoding uint8
 
-// The forms. NoForm stands for all other files.
+// The encodings. UnknownEncoding means that a file holds no metadata value.
 const (
-	NoForm  Form = iota
-	CBOR         // an object with an envelope in CBOR
-	Bilrost      // an object with an envelope in Bilrost
-	Deleted      // the object of a deleted key
-	Bare         // a value without an envelope
+	UnknownEncoding Encoding = iota
+	CBOR                     // an object with a CBOR envelope
+	Bilrost                  // an object with a Bilrost envelope
+	Tombstone                // the object of a deleted key
+	RawValue                 // a value without an envelope
 )
 
-// String names the form.
-func (f Form) String() string { return [...]string{"", "CBOR", "Bilrost", "deleted", "bare values"}[f] }
+// String returns the name of the encoding for reports. It is empty for UnknownEncoding.
+func (f Encoding) String() string {
+	return [...]string{"", "CBOR", "Bilrost", "deleted", "bare values"}[f]
+}
 
 const (
-	exists  = 'e'
-	deleted = 'd'
+	existsMarker  = 'e'
+	deletedMarker = 'd'
 
-	flexBuffers = 2 // the codec of all values but one
-	lastCodec   = 8
+	codecFlexBuffers = 2 // the storage codec of most metadata values
+	maxCodecID       = 8
 
-	compactSchema = "\x08\x28\xb5\x2f\xfd" // codec 8, and how a frame of Zstandard starts
+	compactSchemaPrefix = "\x08\x28\xb5\x2f\xfd" // codec 8, followed by the Zstandard magic number
 )
 
-// Key is the metadata key that a file is named after, without an extension; empty if it is named after none.
-func Key(file string) string {
+// KeyFromFileName returns the metadata key that file is named after, with or without an extension.
+// It returns "" if the name is not a metadata key.
+func KeyFromFileName(file string) string {
 	name := path.Base(file)
 	for _, key := range []string{name, strings.TrimSuffix(name, path.Ext(name))} {
 		if stores.Known(key) {
@@ -65,66 +70,72 @@ func Key(file string) string {
 	return ""
 }
 
-// FormOf tells from its head, its size and, where these do not tell, its name how a value lies in a file.
-func FormOf(file string, head []byte, size int64) Form {
+// DetectEncoding determines the encoding of a file from its first SniffSize bytes and its size in
+// bytes. It uses the file name only if these are ambiguous.
+func DetectEncoding(file string, head []byte, size int64) Encoding {
 	switch {
 	case len(head) == 0:
-		return NoForm
-	case head[0] == deleted && size == 1 && Key(file) != "":
-		return Deleted
-	case head[0] == exists && isCBOR(head[1:]):
+		return UnknownEncoding
+	case head[0] == deletedMarker && size == 1 && KeyFromFileName(file) != "":
+		return Tombstone
+	case head[0] == existsMarker && isCBOREnvelope(head[1:]):
 		return CBOR
-	case head[0] == exists && isBilrost(head[1:]):
+	case head[0] == existsMarker && isBilrostEnvelope(head[1:]):
 		return Bilrost
-	case bytes.HasPrefix(head, []byte(compactSchema)):
-		return Bare
-	case head[0] == flexBuffers && len(head) > 5:
+	case bytes.HasPrefix(head, []byte(compactSchemaPrefix)):
+		return RawValue
+	case head[0] == codecFlexBuffers && len(head) > 5:
 		length := int64(binary.LittleEndian.Uint32(head[1:]))
-		// etcdctl ends what it prints with a new line. A value that is cut off still has a name.
-		if size-length == 5 || size-length == 6 || length > size-5 && Key(file) != "" && head[4] == 0 {
-			return Bare
+		// etcdctl appends a newline to the value. A truncated value is recognized by its file name.
+		if size-length == 5 || size-length == 6 || length > size-5 && KeyFromFileName(file) != "" && head[4] == 0 {
+			return RawValue
 		}
 	}
-	return NoForm
+	return UnknownEncoding
 }
 
-// isCBOR reports whether an envelope starts like a small map {"version": "V1", …} or {"value": …}.
-func isCBOR(b []byte) bool {
-	return len(b) > 0 && b[0] > 0xa0 && b[0] <= 0xb0 && (bytes.HasPrefix(b[1:], []byte("\x67version")) || bytes.HasPrefix(b[1:], []byte("\x65value")))
+// isCBOREnvelope reports whether b starts like a small CBOR map whose first key is "version" or
+// "value".
+func isCBOREnvelope(b []byte) bool {
+	return len(b) > 0 && b[0] > 0xa0 && b[0] <= 0xb0 &&
+		(bytes.HasPrefix(b[1:], []byte("\x67version")) || bytes.HasPrefix(b[1:], []byte("\x65value")))
 }
 
-// isBilrost reports whether an envelope starts like {1 salt, 2 {1 version, 2 value}}.
-func isBilrost(b []byte) bool {
-	step := func(key byte) bool {
+// isBilrostEnvelope reports whether b starts like the Bilrost message {1: salt, 2: {1: version, 2:
+// value}}.
+func isBilrostEnvelope(b []byte) bool {
+	consumeField := func(key byte) bool {
 		if len(b) == 0 || b[0] != key {
 			return false
 		}
-		_, rest, err := wire.Varint(b[1:])
+		_, rest, err := wire.BilrostVarint(b[1:])
 		b = rest
 		return err == nil
 	}
-	const number, message = 1 << 2, 1<<2 | 1 // the keys of a next field
-	return step(number) && step(message) && step(number) && step(message) && len(b) > 0 && b[0] >= 1 && b[0] <= lastCodec
+	const varintKey, delimitedKey = 1 << 2, 1<<2 | 1 // field keys with a tag delta of 1
+	return consumeField(varintKey) && consumeField(delimitedKey) && consumeField(varintKey) &&
+		consumeField(delimitedKey) && len(b) > 0 && b[0] >= 1 && b[0] <= maxCodecID
 }
 
-// Read reads a file of the given form. The key is left to the caller; the version is 0 where only the value itself has one.
-func Read(form Form, r io.Reader) (stores.Value, error) {
+// Read decodes a file with the given encoding. The caller must set the Key of the result. Version
+// is 0 for a RawValue, and Payload is nil for a Tombstone.
+func Read(encoding Encoding, r io.Reader) (stores.Value, error) {
 	v := stores.Value{}
-	body, err := io.ReadAll(io.LimitReader(r, MaxSize+1))
+	body, err := io.ReadAll(io.LimitReader(r, maxObjectBytes+1))
 	switch {
 	case err != nil:
 		return v, err
-	case len(body) > MaxSize:
-		return v, fmt.Errorf("larger than %d MiB", MaxSize>>20)
+	case len(body) > maxObjectBytes:
+		return v, fmt.Errorf("larger than %d MiB", maxObjectBytes>>20)
 	case len(body) == 0:
 		return v, errors.New("empty")
 	}
-	switch form {
+	switch encoding {
 	case CBOR:
-		v.Version, v.Payload, err = readCBOR(body[1:])
+		v.Version, v.Payload, err = decodeCBOREnvelope(body[1:])
 	case Bilrost:
-		v.Version, v.Payload, err = readBilrost(body[1:])
-	case Bare:
+		v.Version, v.Payload, err = decodeBilrostEnvelope(body[1:])
+	case RawValue:
 		v.Payload = body
 		if length := uint64(len(body)); length > 5 && uint64(binary.LittleEndian.Uint32(body[1:])) == length-6 && body[length-1] == '\n' {
 			v.Payload = body[:length-1]
@@ -133,17 +144,18 @@ func Read(form Form, r io.Reader) (stores.Value, error) {
 	return v, err
 }
 
-// readBilrost reads {1 salt, 2 {1 version, 2 value}}.
-func readBilrost(b []byte) (version uint32, payload []byte, err error) {
+// decodeBilrostEnvelope decodes the Bilrost message {1: salt, 2: {1: version, 2: value}}.
+func decodeBilrostEnvelope(b []byte) (version uint32, payload []byte, err error) {
 	value := wire.Bilrost(b).Message(2)
-	if value.Err() == nil && value.Content(2) == nil {
+	if value.Err() == nil && value.Bytes(2) == nil {
 		return 0, nil, errors.New("the object has no value")
 	}
-	return uint32(min(value.Number(1), math.MaxUint32)), value.Content(2), value.Err()
+	return uint32(min(value.Number(1), math.MaxUint32)), value.Bytes(2), value.Err()
 }
 
-// readCBOR reads {"version": "V1", "value": [{"version": number, "value": bytes}, salt]}.
-func readCBOR(b []byte) (version uint32, payload []byte, err error) {
+// decodeCBOREnvelope decodes the CBOR map {"version": "V1", "value": [{"version": number, "value":
+// bytes}, salt]}.
+func decodeCBOREnvelope(b []byte) (version uint32, payload []byte, err error) {
 	var envelope struct {
 		Version string
 		Value   [1]struct {

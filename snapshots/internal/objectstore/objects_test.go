@@ -14,8 +14,8 @@ import (
 	"restate-lint/snapshots/stores/valuejson"
 )
 
-// bucket has the objects that Restate 1.7.12 wrote, by key.
-func bucket(t testing.TB) map[string][]byte {
+// loadBucketFixture returns the objects that Restate 1.7.12 wrote to a bucket, by metadata key.
+func loadBucketFixture(t testing.TB) map[string][]byte {
 	t.Helper()
 	files, err := filepath.Glob("testdata/bucket/*")
 	if err != nil || len(files) != 8 {
@@ -30,9 +30,9 @@ func bucket(t testing.TB) map[string][]byte {
 	return objects
 }
 
-func head(body []byte) []byte { return body[:min(len(body), SniffSize)] }
+func sniffPrefix(body []byte) []byte { return body[:min(len(body), SniffSize)] }
 
-// The major types of CBOR that an envelope consists of.
+// The CBOR major types that occur in an envelope.
 const (
 	cborUint  = 0
 	cborBytes = 2
@@ -41,8 +41,8 @@ const (
 	cborMap   = 5
 )
 
-// item writes the head of an item of CBOR.
-func item(out []byte, major byte, n uint64) []byte {
+// appendCBORHead appends the head of a CBOR data item with the given major type and argument.
+func appendCBORHead(out []byte, major byte, n uint64) []byte {
 	switch {
 	case n < 24:
 		return append(out, major<<5|byte(n))
@@ -56,21 +56,23 @@ func item(out []byte, major byte, n uint64) []byte {
 	return binary.BigEndian.AppendUint64(append(out, major<<5|27), n)
 }
 
-func text(out []byte, s string) []byte { return append(item(out, cborText, uint64(len(s))), s...) }
-
-// inCBOR is an object as Restate up to 1.5 wrote it.
-func inCBOR(envelope string, version uint64, payload []byte, salt uint64) []byte {
-	b := text(text(item([]byte{exists}, cborMap, 2), "version"), envelope)
-	b = item(text(b, "value"), cborArray, 2)
-	b = item(text(item(b, cborMap, 2), "version"), cborUint, version)
-	b = item(text(b, "value"), cborBytes, uint64(len(payload)))
-	return item(append(b, payload...), cborUint, salt)
+func appendCBORText(out []byte, s string) []byte {
+	return append(appendCBORHead(out, cborText, uint64(len(s))), s...)
 }
 
-func TestRealObjects(t *testing.T) {
-	for key, body := range bucket(t) {
-		if form := FormOf("meta/cluster1/"+key, head(body), int64(len(body))); form != Bilrost {
-			t.Fatalf("%s is taken for %v", key, form)
+// encodeCBORObject returns an object in the format of Restate 1.5 and earlier.
+func encodeCBORObject(envelope string, version uint64, payload []byte, salt uint64) []byte {
+	b := appendCBORText(appendCBORText(appendCBORHead([]byte{existsMarker}, cborMap, 2), "version"), envelope)
+	b = appendCBORHead(appendCBORText(b, "value"), cborArray, 2)
+	b = appendCBORHead(appendCBORText(appendCBORHead(b, cborMap, 2), "version"), cborUint, version)
+	b = appendCBORHead(appendCBORText(b, "value"), cborBytes, uint64(len(payload)))
+	return appendCBORHead(append(b, payload...), cborUint, salt)
+}
+
+func TestRead_RealObjects(t *testing.T) {
+	for key, body := range loadBucketFixture(t) {
+		if encoding := DetectEncoding("meta/cluster1/"+key, sniffPrefix(body), int64(len(body))); encoding != Bilrost {
+			t.Fatalf("%s was detected as %v", key, encoding)
 		}
 		v, err := Read(Bilrost, bytes.NewReader(body))
 		if err != nil {
@@ -80,22 +82,23 @@ func TestRealObjects(t *testing.T) {
 		if err != nil || value.Err != nil || value.Version != v.Version || v.Version == 0 {
 			t.Errorf("%s: %v, %+v, version %d", key, err, value, v.Version)
 		}
-		older := inCBOR("V1", uint64(v.Version), v.Payload, 1<<63)
-		if form := FormOf("x", head(older), int64(len(older))); form != CBOR {
-			t.Fatalf("%s in CBOR is taken for %v", key, form)
+		older := encodeCBORObject("V1", uint64(v.Version), v.Payload, 1<<63)
+		if encoding := DetectEncoding("x", sniffPrefix(older), int64(len(older))); encoding != CBOR {
+			t.Fatalf("%s in CBOR was detected as %v", key, encoding)
 		}
-		if again, err := Read(CBOR, bytes.NewReader(older)); err != nil || again.Version != v.Version || !bytes.Equal(again.Payload, v.Payload) {
+		if again, err := Read(CBOR, bytes.NewReader(older)); err != nil || again.Version != v.Version ||
+			!bytes.Equal(again.Payload, v.Payload) {
 			t.Errorf("%s in CBOR: %v, %v", key, again, err)
 		}
 		for name, bare := range map[string][]byte{"bare": v.Payload, "line": append(bytes.Clone(v.Payload), '\n')} {
-			if form := FormOf("x", head(bare), int64(len(bare))); form != Bare {
-				t.Fatalf("%s, %s, is taken for %v", key, name, form)
+			if encoding := DetectEncoding("x", sniffPrefix(bare), int64(len(bare))); encoding != RawValue {
+				t.Fatalf("%s, %s, was detected as %v", key, name, encoding)
 			}
-			if again, err := Read(Bare, bytes.NewReader(bare)); err != nil || !bytes.Equal(again.Payload, v.Payload) {
+			if again, err := Read(RawValue, bytes.NewReader(bare)); err != nil || !bytes.Equal(again.Payload, v.Payload) {
 				t.Errorf("%s, %s: %v, %v", key, name, again, err)
 			}
 		}
-		for n := 1; n < len(body); n++ { // what is left of an object is never taken for a value
+		for n := 1; n < len(body); n++ { // every truncated object must be rejected
 			if got, err := Read(Bilrost, bytes.NewReader(body[:n])); err == nil {
 				t.Fatalf("%s cut at %d: %v", key, n, got)
 			}
@@ -108,82 +111,89 @@ func TestRealObjects(t *testing.T) {
 	}
 }
 
-func TestWhatCBORHoldsIsRead(t *testing.T) {
+func TestRead_CBORRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		version := rapid.Uint32().Draw(t, "version")
 		payload := rapid.SliceOf(rapid.Byte()).Draw(t, "payload")
-		v, err := Read(CBOR, bytes.NewReader(inCBOR("V1", uint64(version), payload, rapid.Uint64().Draw(t, "salt"))))
+		v, err := Read(CBOR, bytes.NewReader(encodeCBORObject("V1", uint64(version), payload, rapid.Uint64().Draw(t, "salt"))))
 		if err != nil || v.Version != version || !bytes.Equal(v.Payload, payload) {
 			t.Fatalf("%+v, %v", v, err)
 		}
 	})
-	if _, err := Read(CBOR, bytes.NewReader(inCBOR("V2", 1, []byte("x"), 1))); err == nil || !strings.Contains(err.Error(), `of version "V2"`) {
+	if _, err := Read(CBOR, bytes.NewReader(encodeCBORObject("V2", 1, []byte("x"), 1))); err == nil ||
+		!strings.Contains(err.Error(), `of version "V2"`) {
 		t.Errorf("a newer envelope: %v", err)
 	}
-	if _, err := Read(CBOR, bytes.NewReader(inCBOR("V1", 1<<32, []byte("x"), 1))); err == nil {
+	if _, err := Read(CBOR, bytes.NewReader(encodeCBORObject("V1", 1<<32, []byte("x"), 1))); err == nil {
 		t.Error("a version of 33 bits was read")
 	}
-	deep := append(text(item([]byte{exists}, cborMap, 1), "version"), bytes.Repeat([]byte{0x81}, 1000)...)
+	deep := append(appendCBORText(appendCBORHead([]byte{existsMarker}, cborMap, 1), "version"), bytes.Repeat([]byte{0x81}, 1000)...)
 	if _, err := Read(CBOR, bytes.NewReader(deep)); err == nil {
-		t.Error("endless nesting was read")
+		t.Error("deeply nested CBOR was accepted")
 	}
 }
 
-func TestOtherFilesAreNoObjects(t *testing.T) {
+func TestDetectEncoding_AmbiguousFiles(t *testing.T) {
 	for name, c := range map[string]struct {
 		file, body string
-		want       Form
+		want       Encoding
 	}{
-		"deleted":              {"meta/nodes_config", "d", Deleted},
-		"a letter":             {"meta/readme", "d", NoForm},
-		"text":                 {"readme", "everything is fine", NoForm},
-		"text after the key":   {"nodes_config", "elsewhere", NoForm},
-		"JSON":                 {"nodes_config", `{"version":1}`, NoForm},
-		"empty":                {"nodes_config", "", NoForm},
-		"value cut off":        {"nodes_config", "\x02\x00\x01\x00\x00abcdef", Bare},
-		"something in two":     {"x", "\x02\x00\x01\x00\x00abcdef", NoForm},
-		"bilrost of no codec":  {"x", "e\x04\x01\x05\x10\x04\x01\x05\x0a\x00", NoForm},
-		"bilrost of something": {"x", "e\x04\x01\x05", NoForm},
-		"cbor of something":    {"x", "e\xa1\x61x", NoForm},
+		"deleted":                       {"meta/nodes_config", "d", Tombstone},
+		"a letter":                      {"meta/readme", "d", UnknownEncoding},
+		"text":                          {"readme", "everything is fine", UnknownEncoding},
+		"text after the key":            {"nodes_config", "elsewhere", UnknownEncoding},
+		"JSON":                          {"nodes_config", `{"version":1}`, UnknownEncoding},
+		"empty":                         {"nodes_config", "", UnknownEncoding},
+		"truncated value":               {"nodes_config", "\x02\x00\x01\x00\x00abcdef", RawValue},
+		"codec byte without a key name": {"x", "\x02\x00\x01\x00\x00abcdef", UnknownEncoding},
+		"Bilrost with invalid codec":    {"x", "e\x04\x01\x05\x10\x04\x01\x05\x0a\x00", UnknownEncoding},
+		"truncated Bilrost":             {"x", "e\x04\x01\x05", UnknownEncoding},
+		"unrelated CBOR":                {"x", "e\xa1\x61x", UnknownEncoding},
 	} {
-		if form := FormOf(c.file, head([]byte(c.body)), int64(len(c.body))); form != c.want {
-			t.Errorf("%s is taken for %v, not %v", name, form, c.want)
+		if encoding := DetectEncoding(c.file, sniffPrefix([]byte(c.body)), int64(len(c.body))); encoding != c.want {
+			t.Errorf("%s was detected as %v, want %v", name, encoding, c.want)
 		}
 	}
-	for file, want := range map[string]string{"a/nodes_config": "nodes_config", "pp_epoch_12": "pp_epoch_12", "pp_epoch_12.bin": "pp_epoch_12", "pp_epoch_x": "", "etcd_nodes_config.bin": ""} {
-		if got := Key(file); got != want {
+	for file, want := range map[string]string{
+		"a/nodes_config":        "nodes_config",
+		"pp_epoch_12":           "pp_epoch_12",
+		"pp_epoch_12.bin":       "pp_epoch_12",
+		"pp_epoch_x":            "",
+		"etcd_nodes_config.bin": "",
+	} {
+		if got := KeyFromFileName(file); got != want {
 			t.Errorf("the key of %s is %q", file, got)
 		}
 	}
 }
 
-// flipped has one wrong bit in the middle.
-func flipped(b []byte) []byte {
+// flipMiddleBit returns a copy of b with one bit of the middle byte flipped.
+func flipMiddleBit(b []byte) []byte {
 	b = bytes.Clone(b)
 	b[len(b)/2] ^= 4
 	return b
 }
 
 func FuzzRead(f *testing.F) {
-	for key, body := range bucket(f) {
+	for key, body := range loadBucketFixture(f) {
 		f.Add(key, body)
 		f.Add(key, body[:len(body)/2])
-		f.Add(key, flipped(body))
+		f.Add(key, flipMiddleBit(body))
 		v, err := Read(Bilrost, bytes.NewReader(body))
 		if err != nil {
 			f.Fatal(err)
 		}
 		f.Add(key, v.Payload)
-		f.Add(key, inCBOR("V1", 1, v.Payload, 77))
+		f.Add(key, encodeCBORObject("V1", 1, v.Payload, 77))
 	}
 	f.Fuzz(func(t *testing.T, file string, body []byte) {
-		for _, form := range []Form{FormOf(file, head(body), int64(len(body))), CBOR, Bilrost, Bare} {
-			v, err := Read(form, bytes.NewReader(body))
+		for _, encoding := range []Encoding{DetectEncoding(file, sniffPrefix(body), int64(len(body))), CBOR, Bilrost, RawValue} {
+			v, err := Read(encoding, bytes.NewReader(body))
 			if err == nil && len(v.Payload) > len(body) {
 				t.Error("a value is larger than its object")
 			}
-			if err == nil && v.Payload == nil && form != NoForm && form != Deleted {
-				t.Errorf("%v: %+v", form, stores.Value{})
+			if err == nil && v.Payload == nil && encoding != UnknownEncoding && encoding != Tombstone {
+				t.Errorf("%v: %+v", encoding, stores.Value{})
 			}
 		}
 	})

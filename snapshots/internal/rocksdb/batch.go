@@ -8,60 +8,65 @@ import (
 	"fmt"
 )
 
-// An operation is what was done to a key.
-type operation byte
+// A valueType is the kind of a write (put, delete, merge, ...), numbered as RocksDB's ValueType.
+type valueType byte
 
-// The operations, by the numbers that tables and write batches give them. In a batch, numbers of their own say that the
-// family is named.
+// The value types that SST files and write batches share. A write batch uses separate numbers for
+// writes to a column family other than the default; see columnFamilyValueTypes.
 const (
-	opDelete       operation = 0x0
-	opPut          operation = 0x1
-	opMerge        operation = 0x2
-	opLogData      operation = 0x3
-	opSingleDelete operation = 0x7
-	opNothing      operation = 0xd
-	opDeleteRange  operation = 0xf
+	opDelete       valueType = 0x0
+	opPut          valueType = 0x1
+	opMerge        valueType = 0x2
+	opLogData      valueType = 0x3
+	opSingleDelete valueType = 0x7
+	opNoop         valueType = 0xd
+	opDeleteRange  valueType = 0xf
 )
 
-var familyOperations = map[operation]operation{
+// columnFamilyValueTypes maps the write batch tags that are followed by a column family id to the
+// equivalent value type.
+var columnFamilyValueTypes = map[valueType]valueType{
 	0x4: opDelete, 0x5: opPut, 0x6: opMerge, 0x8: opSingleDelete, 0xe: opDeleteRange,
 }
 
-// A version is what was done to a key at one time. The value of a range deletion is the end of the range.
-type version struct {
+// A keyVersion is one write to a user key, with its sequence number. For a range tombstone, key is
+// the start of the range and value its exclusive end.
+type keyVersion struct {
 	key, value []byte
 	sequence   uint64
-	op         operation
+	op         valueType
 }
 
-// compareVersions orders by key, and the versions of a key from the newest to the oldest.
-func compareVersions(a, b version) int {
+// compareKeyVersions orders writes as RocksDB orders internal keys: by ascending user key, then
+// from the newest to the oldest.
+func compareKeyVersions(a, b keyVersion) int {
 	return cmp.Or(bytes.Compare(a.key, b.key), cmp.Compare(b.sequence, a.sequence), cmp.Compare(b.op, a.op))
 }
 
-var errBatch = errors.New("a write batch that ends early")
+var errTruncatedBatch = errors.New("a write batch that ends early")
 
-// batch calls each for the writes of a batch in their order, with the family that they are of. It calls each for none of
-// them where the batch is malformed.
-func batch(record []byte, each func(family uint32, v version)) error {
-	err := walkBatch(record, func(uint32, version) {})
+// decodeWriteBatch calls visit for each write of the WriteBatch in record, in order, with the id of
+// its column family. If the batch is malformed, it returns an error without calling visit.
+func decodeWriteBatch(record []byte, visit func(family uint32, v keyVersion)) error {
+	err := walkWriteBatch(record, func(uint32, keyVersion) {})
 	if err == nil {
-		err = walkBatch(record, each)
+		err = walkWriteBatch(record, visit)
 	}
 	return err
 }
 
-func walkBatch(record []byte, each func(family uint32, v version)) error {
+// walkWriteBatch is like decodeWriteBatch, but visits the writes that precede an error.
+func walkWriteBatch(record []byte, visit func(family uint32, v keyVersion)) error {
 	if len(record) < 12 {
-		return errBatch
+		return errTruncatedBatch
 	}
 	first, count := binary.LittleEndian.Uint64(record), binary.LittleEndian.Uint32(record[8:])
 	sequence := first
 	r := cursor{rest: record[12:]}
 	for len(r.rest) > 0 && !r.failed {
-		v, family := version{op: operation(r.take(1)[0]), sequence: sequence}, uint32(0)
-		if plain, ok := familyOperations[v.op]; ok {
-			v.op, family = plain, r.uint32()
+		v, family := keyVersion{op: valueType(r.take(1)[0]), sequence: sequence}, uint32(0)
+		if baseType, ok := columnFamilyValueTypes[v.op]; ok {
+			v.op, family = baseType, r.uint32()
 		}
 		switch v.op {
 		case opPut, opMerge, opDeleteRange:
@@ -71,18 +76,18 @@ func walkBatch(record []byte, each func(family uint32, v version)) error {
 		case opLogData:
 			r.bytes()
 			continue
-		case opNothing:
+		case opNoop:
 			continue
 		default:
 			return fmt.Errorf("a write batch has an operation of unknown kind 0x%x", byte(v.op))
 		}
 		if !r.failed {
-			each(family, v)
+			visit(family, v)
 			sequence++
 		}
 	}
 	if r.failed || sequence-first != uint64(count) {
-		return errBatch
+		return errTruncatedBatch
 	}
 	return nil
 }

@@ -23,8 +23,8 @@ import (
 	"restate-lint/snapshots/stores"
 )
 
-// load reads a directory of testdata into memory.
-func load(t testing.TB, dir string) fstest.MapFS {
+// loadFixture copies a directory of testdata into an in-memory file system, under "db/".
+func loadFixture(t testing.TB, dir string) fstest.MapFS {
 	t.Helper()
 	files := fstest.MapFS{}
 	entries, err := os.ReadDir(filepath.Join("testdata", dir))
@@ -41,8 +41,9 @@ func load(t testing.TB, dir string) fstest.MapFS {
 	return files
 }
 
-// with returns the files with one of them replaced, or left out if its content is nil.
-func with(files fstest.MapFS, name string, content []byte) fstest.MapFS {
+// withFile returns a copy of files in which the named file has the given content. Nil content
+// removes the file.
+func withFile(files fstest.MapFS, name string, content []byte) fstest.MapFS {
 	files = maps.Clone(files)
 	delete(files, "db/"+name)
 	if content != nil {
@@ -51,28 +52,29 @@ func with(files fstest.MapFS, name string, content []byte) fstest.MapFS {
 	return files
 }
 
-// dump reads everything of a database, and says what it is and what is wrong.
-func dump(t testing.TB, files fs.FS) (content string, problems []stores.Problem) {
+// dumpDB opens the database in "db" and returns a text dump of all column families, and the
+// problems reported while reading them.
+func dumpDB(t testing.TB, files fs.FS) (content string, problems []stores.Problem) {
 	t.Helper()
-	db, err := Open(files, "db", Family{1, "data"}, Family{2, "metadata"})
+	db, err := Open(files, "db", ColumnFamily{1, "data"}, ColumnFamily{2, "metadata"})
 	if err != nil {
 		return err.Error(), []stores.Problem{{Reason: err.Error()}}
 	}
 	var b strings.Builder
-	for _, family := range db.Families() {
+	for _, family := range db.ColumnFamilies() {
 		for e := range db.Scan(family) {
-			fmt.Fprintf(&b, "%s %s", family, print([]Entry{e}))
+			fmt.Fprintf(&b, "%s %s", family, formatEntries([]Entry{e}))
 		}
-		for key := range db.Highest(family, 9) {
+		for key := range db.MaxKeyPerPrefix(family, 9) {
 			fmt.Fprintf(&b, "%s %x\n", family, key)
 		}
 	}
 	return b.String(), db.Problems()
 }
 
-// What servers of Restate 1.7.12 wrote, stopped or killed, is read as a whole: how many keys there are is known from
-// another reader.
-func TestRealDatabases(t *testing.T) {
+// The fixtures were written by Restate 1.7.12 servers that were shut down or killed. The expected
+// key counts come from an independent RocksDB reader.
+func TestScan_RealDatabases(t *testing.T) {
 	for dir, want := range map[string]struct {
 		data, metadata int
 		problems       string
@@ -92,7 +94,7 @@ func TestRealDatabases(t *testing.T) {
 				for e := range db.Scan(name) {
 					n++
 					if bytes.Compare(last, e.Key) >= 0 {
-						t.Errorf("%q comes behind %q", e.Key, last)
+						t.Errorf("%q is out of order after %q", e.Key, last)
 					}
 					last = e.Key
 				}
@@ -107,89 +109,97 @@ func TestRealDatabases(t *testing.T) {
 			if got := strings.Join(problems, "; "); got != want.problems {
 				t.Errorf("problems: %s", got)
 			}
-			if got := db.Formats(); !slices.Equal(got, []uint32{6}) {
+			if got := db.FormatVersions(); !slices.Equal(got, []uint32{6}) {
 				t.Errorf("formats %v", got)
 			}
 		})
 	}
 }
 
-// A log that ends anywhere is read up to there, and the place is told unless it is the end of a record.
-func TestLogTruncatedAtEveryByte(t *testing.T) {
-	files := load(t, "raft-crash")
+// A WAL truncated at any byte is replayed up to the last complete record. Unless the WAL ends on a
+// record boundary, the offset of the torn record is reported.
+func TestReplayWALs_TruncatedAtEveryByte(t *testing.T) {
+	files := loadFixture(t, "raft-crash")
 	const name = "000032.log"
 	log := files["db/"+name].Data
-	var ends []int // of the records
-	whole := read(log, func(end int64) { ends = append(ends, int(end)) })
-	if len(whole) != 13 || ends[len(ends)-1] != len(log) {
-		t.Fatalf("%d records, ending at %v", len(whole), ends)
+	var ends []int // end offset of each record
+	allWrites := readWAL(log, func(end int64) { ends = append(ends, int(end)) })
+	if len(allWrites) != 13 || ends[len(ends)-1] != len(log) {
+		t.Fatalf("%d records, ending at %v", len(allWrites), ends)
 	}
 	for cut := range log {
-		db, err := Open(with(fstest.MapFS{}, name, log[:cut]), "db")
+		db, err := Open(withFile(fstest.MapFS{}, name, log[:cut]), "db")
 		if err != nil {
 			t.Fatal(err)
 		}
 		n := 0
 		for id := range uint32(3) {
-			db.eachWrite(&family{id: id}, func(v version) bool {
+			db.replayWALs(&familyState{id: id}, func(v keyVersion) bool {
 				n++
-				return slices.ContainsFunc(whole, func(w version) bool { return compareVersions(v, w) == 0 && bytes.Equal(v.value, w.value) })
+				return slices.ContainsFunc(allWrites, func(w keyVersion) bool {
+					return compareKeyVersions(v, w) == 0 && bytes.Equal(v.value, w.value)
+				})
 			})
 		}
-		before := 0
-		for before < len(ends) && ends[before] <= cut {
-			before++
+		completeRecords := 0
+		for completeRecords < len(ends) && ends[completeRecords] <= cut {
+			completeRecords++
 		}
-		if want := max(before-1, 0); n != want { // the first record says how the others are compressed
+		// the first record sets the compression type and holds no write
+		if want := max(completeRecords-1, 0); n != want {
 			t.Fatalf("cut at %d: %d writes, want %d", cut, n, want)
 		}
 		start := 0
-		if before > 0 {
-			start = ends[before-1]
+		if completeRecords > 0 {
+			start = ends[completeRecords-1]
 		}
-		told := slices.ContainsFunc(db.Problems(), func(p stores.Problem) bool { return p.Torn && p.Source == "db/"+name && p.Offset == int64(start) })
-		if told != (start != cut) {
+		reported := slices.ContainsFunc(db.Problems(), func(p stores.Problem) bool {
+			return p.Torn && p.Source == "db/"+name && p.Offset == int64(start)
+		})
+		if reported != (start != cut) {
 			t.Fatalf("cut at %d, in the record at %d: problems %v", cut, start, db.Problems())
 		}
 	}
 }
 
-// read returns the writes of a log, and tells where its records end.
-func read(log []byte, end func(int64)) (writes []version) {
+// readWAL returns the writes in a compressed WAL, and calls onRecordEnd with the end offset of each
+// record.
+func readWAL(log []byte, onRecordEnd func(int64)) (writes []keyVersion) {
 	l := newLogReader(bytes.NewReader(log), 0)
 	for {
-		kind, payload, err := l.fragment()
+		kind, payload, err := l.readFragment()
 		if err != nil {
 			return writes
 		}
-		end(l.offset)
-		if kind == recordCompression {
+		onRecordEnd(l.offset)
+		if kind == recordSetCompression {
 			continue
 		}
-		plain, _ := expand(nil, payload)
-		_ = batch(plain, func(_ uint32, v version) { writes = append(writes, v) })
+		plain, _ := decompressRecord(nil, payload)
+		_ = decodeWriteBatch(plain, func(_ uint32, v keyVersion) { writes = append(writes, v) })
 	}
 }
 
-// One wrong bit anywhere is noticed, or does not matter; what the other files hold is read all the same.
-func TestBitFlips(t *testing.T) {
+// A single flipped bit is either reported or does not change the result, and the data in the
+// undamaged files is still read.
+func TestDB_DetectsBitFlips(t *testing.T) {
 	for dir, names := range map[string][]string{
 		"raft-crash":        {"MANIFEST-000033", "CURRENT", "000028.sst", "000032.log"},
 		"log-server-killed": {"000040.sst"},
 	} {
-		files := load(t, dir)
-		want, problems := dump(t, files)
+		files := loadFixture(t, dir)
+		want, problems := dumpDB(t, files)
 		if len(problems) > 0 {
 			t.Fatal(problems)
 		}
 		for _, name := range names {
 			content := files["db/"+name].Data
-			for i := 0; i < len(content); i += 7 { // at every byte it takes long, and does hold
+			for i := 0; i < len(content); i += 7 { // testing every byte passes too, but is slow
 				flipped := bytes.Clone(content)
 				flipped[i] ^= 1 << (i % 8)
-				got, problems := dump(t, with(files, name, flipped))
+				got, problems := dumpDB(t, withFile(files, name, flipped))
 				if got != want && len(problems) == 0 {
-					t.Fatalf("%s/%s: nobody noticed bit %d of byte %d", dir, name, i%8, i)
+					t.Fatalf("%s/%s: flipping bit %d of byte %d was not reported", dir, name, i%8, i)
 				}
 				if len(got) < len(want)/8 && name != "CURRENT" {
 					t.Fatalf("%s/%s, byte %d: only %d of %d bytes are left: %v", dir, name, i, len(got), len(want), problems)
@@ -199,12 +209,13 @@ func TestBitFlips(t *testing.T) {
 	}
 }
 
-const noLog = "no write-ahead log from number 28 on: the newest writes are missing"
+const missingWALReason = "no write-ahead log from number 28 on: the newest writes are missing"
 
-// Every file may be missing or end early. It is said which one, and the rest is read.
-func TestMissingAndTruncatedFiles(t *testing.T) {
-	files := load(t, "raft-crash")
-	want, _ := dump(t, files)
+// If any one file is missing or truncated, a problem names that file and the other files are still
+// read.
+func TestDB_ReportsMissingAndTruncatedFiles(t *testing.T) {
+	files := loadFixture(t, "raft-crash")
+	want, _ := dumpDB(t, files)
 	for path, file := range files {
 		name := strings.TrimPrefix(path, "db/")
 		for _, size := range []int{-1, 0, 1, len(file.Data) / 2, len(file.Data) - 1} {
@@ -212,14 +223,18 @@ func TestMissingAndTruncatedFiles(t *testing.T) {
 			if size >= 0 {
 				content = append([]byte{}, file.Data[:size]...)
 			}
-			got, problems := dump(t, with(files, name, content))
-			named := slices.ContainsFunc(problems, func(p stores.Problem) bool { return p.Source == "db/"+name || size < 0 && p.Reason == noLog })
-			sameAnyway := got == want && name == "CURRENT" && size == len(file.Data)-1 // without the end of its line
-			emptyLog := name == "000032.log" && size == 0                              // as after a restart
-			if !named && !sameAnyway && !emptyLog {
+			got, problems := dumpDB(t, withFile(files, name, content))
+			named := slices.ContainsFunc(problems, func(p stores.Problem) bool {
+				return p.Source == "db/"+name || size < 0 && p.Reason == missingWALReason
+			})
+			// only the trailing newline is missing
+			harmless := got == want && name == "CURRENT" && size == len(file.Data)-1
+			// an empty WAL is normal after a restart
+			emptyLog := name == "000032.log" && size == 0
+			if !named && !harmless && !emptyLog {
 				t.Errorf("%s with %d bytes: %v", name, size, problems)
 			}
-			if len(problems) == 0 && !sameAnyway && !emptyLog {
+			if len(problems) == 0 && !harmless && !emptyLog {
 				t.Errorf("%s with %d bytes: no problem", name, size)
 			}
 			lines := strings.Count(got, "\n")
@@ -229,24 +244,25 @@ func TestMissingAndTruncatedFiles(t *testing.T) {
 		}
 	}
 	if _, err := Open(fstest.MapFS{"db/README": {}}, "db"); err == nil {
-		t.Error("a directory without a database is opened")
+		t.Error("Open accepted a directory without a database")
 	}
 	if _, err := Open(fstest.MapFS{}, "db"); err == nil {
-		t.Error("a directory that does not exist is opened")
+		t.Error("Open accepted a missing directory")
 	}
 }
 
-// A table that was never written, and that the manifest does not name, is no damage.
-func TestAnEmptyTableBehindTheManifestIsNothing(t *testing.T) {
-	files := load(t, "raft-crash")
-	want, before := dump(t, files)
-	if got, problems := dump(t, with(files, "999999.sst", []byte{})); got != want || len(problems) != len(before) {
+// An empty SST file that the manifest does not list is not reported as corruption.
+func TestOpen_IgnoresEmptyUnlistedTable(t *testing.T) {
+	files := loadFixture(t, "raft-crash")
+	want, before := dumpDB(t, files)
+	if got, problems := dumpDB(t, withFile(files, "999999.sst", []byte{})); got != want || len(problems) != len(before) {
 		t.Errorf("problems: %v", problems)
 	}
 }
 
-// What a newer or another database wrote is named.
-func TestUnknownFormsAreNamed(t *testing.T) {
+// Format features of newer RocksDB releases or of other databases are reported as problems that
+// name the feature.
+func TestDB_ReportsUnsupportedFormats(t *testing.T) {
 	version := []testrocksdb.Version{{Key: "k", Sequence: 1, Op: testrocksdb.Put}}
 	families := []testrocksdb.Family{{}, {ID: 1, Name: "f", Tables: []uint64{20}}}
 	withTable := func(table testrocksdb.Table) fstest.MapFS {
@@ -257,23 +273,30 @@ func TestUnknownFormsAreNamed(t *testing.T) {
 		return testrocksdb.Database("db", map[uint64][]byte{9: log}, nil, families[:1]...)
 	}
 	withManifest := func(record []byte) fstest.MapFS {
-		return fstest.MapFS{"db/CURRENT": {Data: []byte("MANIFEST-7\n")}, "db/MANIFEST-7": {Data: testrocksdb.Log{}.Encode(record)}, "db/000009.log": {}}
+		return fstest.MapFS{
+			"db/CURRENT":    {Data: []byte("MANIFEST-7\n")},
+			"db/MANIFEST-7": {Data: testrocksdb.Log{}.Encode(record)},
+			"db/000009.log": {},
+		}
 	}
 	unknownChecksum := testrocksdb.Table{Format: 5}.Encode(version, nil)
 	unknownChecksum[len(unknownChecksum)-footerSize] = 3
 	unknownMagic := testrocksdb.Table{Format: 5}.Encode(version, nil)
 	unknownMagic[len(unknownMagic)-1] = 0x77
 	for want, files := range map[string]fs.FS{
-		"000020.sst: a table of format version 7, where versions 5 and 6 are known":  withTable(testrocksdb.Table{Format: 7}),
-		"is no block-based table, or is truncated (magic number 0x77e241b785f4cff7)": testrocksdb.Database("db", map[uint64][]byte{9: nil}, map[uint64][]byte{20: unknownMagic}, families...),
-		"its checksums are of an unknown kind (3)":                                   testrocksdb.Database("db", map[uint64][]byte{9: nil}, map[uint64][]byte{20: unknownChecksum}, families...),
-		"is compressed in an unknown way (04000000)":                                 withLog(record(9, []byte{4, 0, 0, 0})),
-		"a record of unknown type 77":                                                withLog(record(77, nil)),
-		"a write batch has an operation of unknown kind 0x5f":                        withLog(testrocksdb.Log{}.Encode(append(make([]byte, 12), 0x5f))),
-		"a change of unknown kind 999":                                               withManifest([]byte{0xe7, 0x07}),
-		"a table outside the directory":                                              withManifest([]byte{103, 0, 5, 9, 0, 0, 0, 0, 65, 1, 3, 1}),
+		"000020.sst: a table of format version 7, where versions 5 and 6 are known": withTable(testrocksdb.Table{Format: 7}),
+		"is no block-based table, or is truncated (magic number 0x77e241b785f4cff7)": testrocksdb.Database("db",
+			map[uint64][]byte{9: nil}, map[uint64][]byte{20: unknownMagic}, families...),
+		"its checksums are of an unknown kind (3)": testrocksdb.Database("db",
+			map[uint64][]byte{9: nil}, map[uint64][]byte{20: unknownChecksum}, families...),
+		"is compressed in an unknown way (04000000)":          withLog(encodeLogRecord(9, []byte{4, 0, 0, 0})),
+		"a record of unknown type 77":                         withLog(encodeLogRecord(77, nil)),
+		"a write batch has an operation of unknown kind 0x5f": withLog(testrocksdb.Log{}.Encode(append(make([]byte, 12), 0x5f))),
+		"a change of unknown kind 999":                        withManifest([]byte{0xe7, 0x07}),
+		"a table outside the directory": withManifest([]byte{103, 0, 5, 9,
+			0, 0, 0, 0, 65, 1, 3, 1}),
 	} {
-		_, problems := dump(t, files)
+		_, problems := dumpDB(t, files)
 		var got []string
 		for _, p := range problems {
 			got = append(got, p.Error())
@@ -287,24 +310,26 @@ func TestUnknownFormsAreNamed(t *testing.T) {
 	}
 }
 
-// record is one record of a log, with its checksum.
-func record(kind byte, payload []byte) []byte {
+// encodeLogRecord returns one physical log record with a valid checksum.
+func encodeLogRecord(kind byte, payload []byte) []byte {
 	b := make([]byte, 6)
 	binary.LittleEndian.PutUint16(b[4:], uint16(len(payload)))
 	b = append(append(b, kind), payload...)
-	binary.LittleEndian.PutUint32(b, mask(crc32.Checksum(b[6:], castagnoli()))) // that it is the right one, real files show
+	// the real fixtures verify maskCRC independently
+	binary.LittleEndian.PutUint32(b, maskCRC(crc32.Checksum(b[6:], crc32cTable())))
 	return b
 }
 
-// bombs are inputs of about 1 KB that claim to hold far more, or lead in circles.
-func bombs(t testing.TB) map[string]fs.FS {
+// decompressionBombs returns, by description, small databases that decompress to, or declare, far
+// more data than their size.
+func decompressionBombs(t testing.TB) map[string]fs.FS {
 	zeros := make([]byte, 4<<20)
 	encoder, err := zstd.NewWriter(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	bomb := encoder.EncodeAll(zeros, nil)
-	streamed := func() []byte { // with no size in its header
+	streamed := func() []byte { // a streamed frame has no content size in its header
 		var b bytes.Buffer
 		w, _ := zstd.NewWriter(&b)
 		_, _ = w.Write(zeros[:1<<20])
@@ -326,7 +351,9 @@ func bombs(t testing.TB) map[string]fs.FS {
 		table.Family, table.FamilyName = 1, "data"
 		return fstest.MapFS{"db/000020.sst": {Data: table.Encode(versions, nil)}}
 	}
-	logOf := func(payload []byte) []byte { return append(record(9, []byte{7, 0, 0, 0}), record(1, payload)...) }
+	logOf := func(payload []byte) []byte {
+		return append(encodeLogRecord(9, []byte{7, 0, 0, 0}), encodeLogRecord(1, payload)...)
+	}
 	return map[string]fs.FS{
 		"a block of zeros":         table(testrocksdb.Table{Format: 5, Compression: 7}, version),
 		"a block of zeros, LZ4":    table(testrocksdb.Table{Format: 6, Compression: 4}, version),
@@ -336,12 +363,12 @@ func bombs(t testing.TB) map[string]fs.FS {
 		"a log of many writes":     fstest.MapFS{"db/000009.log": {Data: testrocksdb.Log{Compressed: true}.Encode(testrocksdb.Batch(1, writes...))}},
 		"a manifest of zeros":      fstest.MapFS{"db/CURRENT": {Data: []byte("MANIFEST-7\n")}, "db/MANIFEST-7": {Data: logOf(bomb)}},
 		"a large name":             fstest.MapFS{"db/CURRENT": {Data: []byte("MANIFEST-" + strings.Repeat("7", 900))}, "db/MANIFEST-7": {}},
-		"huge sizes":               fstest.MapFS{"db/000020.sst": {Data: hugeSizes()}},
+		"huge sizes":               fstest.MapFS{"db/000020.sst": {Data: tableWithHugeBlockHandles()}},
 	}
 }
 
-// hugeSizes is a table whose every block claims to be as large as numbers get.
-func hugeSizes() []byte {
+// tableWithHugeBlockHandles returns an SST footer whose block handles declare a size of 2^63 bytes.
+func tableWithHugeBlockHandles() []byte {
 	footer := make([]byte, footerSize)
 	at := 1
 	for range 2 {
@@ -353,12 +380,13 @@ func hugeSizes() []byte {
 	return footer
 }
 
-// About 1 KB never makes the reader allocate more than 1 MB, whatever is asked for.
-func TestAllocationIsBounded(t *testing.T) {
-	if _, err := expand(nil, testrocksdb.Compress(make([]byte, 1<<20))); !errors.Is(err, errExpands) { // the decoder is allocated once for everybody
+// Open, Scan and MaxKeyPerPrefix each allocate at most 1 MiB per KiB of input.
+func TestDB_BoundsAllocation(t *testing.T) {
+	// allocates the shared zstd decoder before the measurements
+	if _, err := decompressRecord(nil, testrocksdb.Compress(make([]byte, 1<<20))); !errors.Is(err, errCompressionRatio) {
 		t.Fatal(err)
 	}
-	for name, files := range bombs(t) {
+	for name, files := range decompressionBombs(t) {
 		size := 0
 		_ = fs.WalkDir(files, ".", func(_ string, entry fs.DirEntry, _ error) error {
 			if info, err := entry.Info(); err == nil {
@@ -377,10 +405,10 @@ func TestAllocationIsBounded(t *testing.T) {
 			}
 		}
 		var db *DB
-		bounded("opened", func() { db, _ = Open(files, "db", Family{1, "data"}) })
+		bounded("opened", func() { db, _ = Open(files, "db", ColumnFamily{1, "data"}) })
 		if db != nil {
 			bounded("scanned", func() { count(db.Scan("data")) })
-			bounded("searched", func() { count(db.Highest("data", 9)) })
+			bounded("searched", func() { count(db.MaxKeyPerPrefix("data", 9)) })
 		}
 	}
 }
@@ -392,8 +420,8 @@ func count[T any](all iter.Seq[T]) (n int) {
 	return n
 }
 
-// Nothing is written, and no file needs to be writable.
-func TestFilesStayAsTheyAre(t *testing.T) {
+// A database can be read from a read-only directory, and reading leaves its files unchanged.
+func TestDB_DoesNotModifyFiles(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS("testdata/raft-crash")); err != nil {
 		t.Fatal(err)
@@ -408,7 +436,7 @@ func TestFilesStayAsTheyAre(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range db.Families() {
+	for _, name := range db.ColumnFamilies() {
 		count(db.Scan(name))
 	}
 	if len(db.Problems()) > 0 {
@@ -427,19 +455,19 @@ func TestFilesStayAsTheyAre(t *testing.T) {
 	}
 }
 
-// A file system that reads only from the beginning will do.
-func TestSequentialFiles(t *testing.T) {
-	files := load(t, "raft-crash")
-	want, _ := dump(t, files)
-	if got, problems := dump(t, sequential{files}); got != want {
+// A database can be read from a file system whose files do not implement io.ReaderAt.
+func TestDB_ReadsSequentialFiles(t *testing.T) {
+	files := loadFixture(t, "raft-crash")
+	want, _ := dumpDB(t, files)
+	if got, problems := dumpDB(t, sequentialFS{files}); got != want {
 		t.Errorf("differs: %v", problems)
 	}
 }
 
-// sequential hides that its files can be read anywhere.
-type sequential struct{ fs.FS }
+// sequentialFS wraps a file system so that its regular files support only sequential reads.
+type sequentialFS struct{ fs.FS }
 
-func (s sequential) Open(name string) (fs.File, error) {
+func (s sequentialFS) Open(name string) (fs.File, error) {
 	f, err := s.FS.Open(name)
 	if err != nil {
 		return nil, err
@@ -449,17 +477,18 @@ func (s sequential) Open(name string) (fs.File, error) {
 			return directory, nil
 		}
 	}
-	return onlyFile{f}, nil
+	return sequentialFile{f}, nil
 }
 
-type onlyFile struct{ f fs.File }
+type sequentialFile struct{ f fs.File }
 
-func (o onlyFile) Stat() (fs.FileInfo, error) { return o.f.Stat() }
-func (o onlyFile) Read(b []byte) (int, error) { return o.f.Read(b) }
-func (o onlyFile) Close() error               { return o.f.Close() }
+func (o sequentialFile) Stat() (fs.FileInfo, error) { return o.f.Stat() }
+func (o sequentialFile) Read(b []byte) (int, error) { return o.f.Read(b) }
+func (o sequentialFile) Close() error               { return o.f.Close() }
 
-// RocksDB packs a record without saying how large it is. However well it packs, it is read.
-func TestRecordsThatPackWell(t *testing.T) {
+// RocksDB compresses WAL records as zstd frames without a content size. Such records must be read
+// even if their compression ratio is high.
+func TestDecompressRecord_HighCompressionRatio(t *testing.T) {
 	var text strings.Builder
 	for i := range 20_000 {
 		fmt.Fprintf(&text, "%s%d", strings.Repeat("-", 200), i)
@@ -473,7 +502,7 @@ func TestRecordsThatPackWell(t *testing.T) {
 		_, _ = w.Write([]byte(text))
 		_ = w.Flush()
 		_ = w.Close()
-		if got, err := expand(nil, packed.Bytes()); err != nil || string(got) != text {
+		if got, err := decompressRecord(nil, packed.Bytes()); err != nil || string(got) != text {
 			t.Errorf("%d bytes, %d packed: %d, %v", len(text), packed.Len(), len(got), err)
 		}
 	}

@@ -1,13 +1,16 @@
-// Package rocksdb reads RocksDB directories as a stopped or killed process left them, or as somebody copied them: the
-// manifest, tables and write-ahead logs. It never writes, takes no lock, and needs no file that tells how the database is
-// configured.
+// Package rocksdb is a read-only parser for RocksDB directories: the manifest, SST files and
+// write-ahead logs (WALs), as left by a stopped or killed process or by a file copy. Package
+// datadir uses it to read the data directories of Restate nodes. It takes no lock and does not need
+// the OPTIONS file.
 //
-// Every checksum is verified. What is damaged, torn off, missing or of an unknown form is a problem, and everything else
-// is read all the same. All bytes are hostile: nothing is allocated on the word of a length, and data that expands more
-// than 255 times is refused. Blocks are read one at a time; of a write-ahead log, only what was asked for is held.
+// Every checksum is verified. Corrupt, truncated, missing and unsupported parts are reported by
+// DB.Problems, and the rest of the database is still read. All input is untrusted: lengths are
+// checked before allocation, and data that decompresses to more than 255 times its size is
+// rejected. Blocks are read one at a time, and only the requested writes of a WAL are kept in
+// memory.
 //
-// It knows what Restate makes RocksDB write: tables of format versions 5 and 6 with XXH3 checksums and one level of index,
-// in which blocks are plain, LZ4 or ZSTD.
+// The package supports the features that Restate uses: block-based tables of format versions 5 and
+// 6 with XXH3 checksums and a single-level index, with uncompressed, LZ4 or ZSTD blocks.
 package rocksdb
 
 import (
@@ -26,149 +29,163 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Family names a column family.
-type Family struct {
+// A ColumnFamily is the id and name of a RocksDB column family.
+type ColumnFamily struct {
 	ID   uint32
 	Name string
 }
 
-// A DB is a directory with a database. It holds no file open between calls, and is not for concurrent use.
+// A DB is a RocksDB directory opened for reading. It keeps no file open between calls, and is not
+// safe for concurrent use.
 type DB struct {
 	fsys fs.FS
 	dir  string
 	manifest
 
-	size     int64           // of all files
-	logs     []uint64        // the numbers of the write-ahead logs that count, ascending
-	tables   []uint64        // and of the tables that are there
-	formats  map[uint32]bool // of those that were read
-	problems []stores.Problem
-	told     map[stores.Problem]bool
+	size           int64           // total size of the files, in bytes
+	walNumbers     []uint64        // file numbers of the live WALs, ascending
+	tableNumbers   []uint64        // file numbers of the SST files in the directory
+	formatVersions map[uint32]bool // format versions of the SST files opened so far
+	problems       []stores.Problem
+	reported       map[stores.Problem]bool
 }
 
-// fileName matches what RocksDB calls the files of a database. Those with a number are tables and logs.
-var fileName = text.LazyRegexp(`^(?:(?:[0-9]{6}|[1-9][0-9]{6,18})\.(?:sst|log)|MANIFEST-[0-9]+|CURRENT|IDENTITY|LOCK|LOG|LOG\.old\.[0-9]+|OPTIONS-[0-9]+(?:\.dbtmp)?|[0-9]+\.dbtmp)$`)
+// fileNamePattern matches the names that RocksDB gives to the files in a database directory.
+var fileNamePattern = text.LazyRegexp(`^(?:(?:[0-9]{6}|[1-9][0-9]{6,18})\.(?:sst|log)|MANIFEST-[0-9]+|CURRENT|IDENTITY|LOCK|LOG|LOG\.old\.[0-9]+|OPTIONS-[0-9]+(?:\.dbtmp)?|[0-9]+\.dbtmp)$`)
 
-// IsFile reports whether RocksDB calls a file of a database like that. No such name begins with a small letter.
-func IsFile(name string) bool { return name < "a" && fileName().MatchString(name) }
+// IsDBFileName reports whether name is one that RocksDB gives to a file in a database directory. No
+// such name starts with a lower-case letter, which avoids the regexp for most other files.
+func IsDBFileName(name string) bool { return name < "a" && fileNamePattern().MatchString(name) }
 
-func isManifest(name string) bool { return strings.HasPrefix(name, "MANIFEST-") && IsFile(name) }
+func isManifestName(name string) bool {
+	return strings.HasPrefix(name, "MANIFEST-") && IsDBFileName(name)
+}
 
-// ErrNone says that a directory has none of the files of a database.
-var ErrNone = errors.New("no RocksDB database: neither a manifest, nor a table, nor a write-ahead log")
+// ErrNoDatabase is returned by Open for a directory without a manifest, SST file or WAL.
+var ErrNoDatabase = errors.New("no RocksDB database: neither a manifest, nor a table, nor a write-ahead log")
 
-// Open reads CURRENT and the manifest of a directory. What is wrong with them is among the problems; without a manifest,
-// every table and write-ahead log of the directory counts. Assumed are the families that the database is known to have,
-// for where neither the manifest nor a table says so.
-func Open(fsys fs.FS, dir string, assumed ...Family) (*DB, error) {
+// Open reads CURRENT and the manifest of the database in dir. Errors in these files are reported by
+// Problems. Without a readable manifest, every SST file and WAL in dir is treated as live.
+// defaultFamilies supplies the names of column families that neither the manifest nor an SST file
+// names.
+//
+// Open fails only if dir cannot be listed or holds no database (ErrNoDatabase).
+func Open(fsys fs.FS, dir string, defaultFamilies ...ColumnFamily) (*DB, error) {
 	entries, err := fs.ReadDir(fsys, dir)
 	if err != nil && len(entries) == 0 {
 		return nil, text.Underlying(err)
 	}
-	db := &DB{fsys: fsys, dir: dir, formats: make(map[uint32]bool), told: make(map[stores.Problem]bool)}
-	db.families = make(map[uint32]*family)
+	db := &DB{fsys: fsys, dir: dir, formatVersions: make(map[uint32]bool), reported: make(map[stores.Problem]bool)}
+	db.families = make(map[uint32]*familyState)
 	newest := ""
-	for _, entry := range entries { // sorted
+	for _, entry := range entries { // sorted by name
 		if info, err := entry.Info(); err == nil && info.Mode().IsRegular() {
 			db.size += info.Size()
 		}
-		number, ending, _ := strings.Cut(entry.Name(), ".")
-		n, _ := strconv.ParseUint(number, 10, 64) // as many digits as IsFile allows always fit
+		number, extension, _ := strings.Cut(entry.Name(), ".")
+		// cannot overflow: IsDBFileName limits the number of digits
+		n, _ := strconv.ParseUint(number, 10, 64)
 		switch {
-		case !IsFile(entry.Name()):
-		case isManifest(entry.Name()):
+		case !IsDBFileName(entry.Name()):
+		case isManifestName(entry.Name()):
 			newest = entry.Name()
-		case ending == "log":
-			db.logs = append(db.logs, n)
-		case ending == "sst":
-			db.tables = append(db.tables, n)
+		case extension == "log":
+			db.walNumbers = append(db.walNumbers, n)
+		case extension == "sst":
+			db.tableNumbers = append(db.tableNumbers, n)
 		}
 	}
-	if newest == "" && len(db.tables)+len(db.logs) == 0 {
-		return nil, ErrNone
+	if newest == "" && len(db.tableNumbers)+len(db.walNumbers) == 0 {
+		return nil, ErrNoDatabase
 	}
-	slices.Sort(db.logs)
-	whole := db.readManifest(db.current(newest))
-	for _, a := range assumed {
-		if f := db.families[a.ID]; db.find(a.Name) == nil && (f == nil || f.name == "") {
-			db.family(a.ID).name = a.Name
+	slices.Sort(db.walNumbers)
+	manifestComplete := db.loadManifest(db.currentManifest(newest))
+	for _, a := range defaultFamilies {
+		if f := db.families[a.ID]; db.familyByName(a.Name) == nil && (f == nil || f.name == "") {
+			db.ensureFamily(a.ID).name = a.Name
 		}
 	}
-	db.checkLogs(whole)
+	db.selectLiveWALs(manifestComplete)
 	return db, nil
 }
 
-// readManifest reads the manifest that counts, and makes do without one. It reports whether it was read as a whole.
-func (db *DB) readManifest(name string) bool {
+// loadManifest applies the named manifest, adds the SST files that it does not cover, and reports
+// whether the whole manifest was read. An empty name means that there is no manifest.
+func (db *DB) loadManifest(name string) bool {
 	if name == "" {
-		db.problem("", &stores.Problem{Reason: "no manifest: every table that is there is read, and what was deleted may seem to be back"})
+		db.addProblem("", &stores.Problem{Reason: "no manifest: every table that is there is read, and what was deleted may seem to be back"})
 	} else {
-		f, _, err := db.open(name)
+		f, _, err := db.openFile(name)
 		if err == nil {
 			defer f.Close()
-			err = db.read(f)
+			err = db.applyEdits(f)
 		}
 		if err != nil {
-			db.problem(name, err)
-			name, db.nextFile = "", 0 // any table may be one that the manifest does not name any more
+			db.addProblem(name, err)
+			// any SST file may be listed in the unread part of the manifest
+			name, db.nextFileNumber = "", 0
 		}
 	}
-	// The manifest of a partial copy may end earlier than the tables do.
-	for _, table := range db.addUnlisted(db.nextFile) {
+	// In a copy of a running database, SST files can be newer than the manifest.
+	for _, table := range db.addUnlistedTables(db.nextFileNumber) {
 		if name != "" {
-			db.problem(table, errors.New("is newer than the manifest, which does not name it: it is read all the same"))
+			db.addProblem(table, errors.New("is newer than the manifest, which does not name it: it is read all the same"))
 		}
 	}
 	return name != ""
 }
 
-// current returns the name of the manifest that counts: the one that CURRENT names, or else the newest.
-func (db *DB) current(newest string) string {
-	f, _, err := db.open("CURRENT")
+// currentManifest returns the manifest file name that CURRENT points to. It falls back to newest if
+// CURRENT is unreadable or invalid, or points to a missing file.
+func (db *DB) currentManifest(newest string) string {
+	f, _, err := db.openFile("CURRENT")
 	if err != nil {
 		if newest != "" {
-			db.problem("CURRENT", err)
+			db.addProblem("CURRENT", err)
 		}
 		return newest
 	}
 	defer f.Close()
 	content, _ := io.ReadAll(io.LimitReader(f, 256))
 	name := strings.TrimSuffix(string(content), "\n")
-	if !isManifest(name) {
-		db.problem("CURRENT", errors.New("does not name a manifest"))
+	if !isManifestName(name) {
+		db.addProblem("CURRENT", errors.New("does not name a manifest"))
 		return newest
 	}
 	if _, err := fs.Stat(db.fsys, path.Join(db.dir, name)); err != nil && newest != "" {
-		db.problem(name, errors.New("is missing: "+newest+" is taken as the manifest"))
+		db.addProblem(name, errors.New("is missing: "+newest+" is taken as the manifest"))
 		return newest
 	}
 	return name
 }
 
-// addUnlisted adds the tables from a number on that the manifest does not list, to the families that they state. It
-// returns their names.
-func (db *DB) addUnlisted(from uint64) (added []string) {
+// addUnlistedTables adds each SST file that the manifest does not list, and whose file number is at
+// least minNumber, to the column family in its table properties. It returns the names of the added
+// files.
+func (db *DB) addUnlistedTables(minNumber uint64) (added []string) {
 	listed := make(map[uint64]bool)
 	for _, f := range db.families {
-		for n := range f.tables {
+		for n := range f.tableSizes {
 			listed[n] = true
 		}
 	}
-	for _, n := range db.tables {
-		if n < from || listed[n] {
+	for _, n := range db.tableNumbers {
+		if n < minNumber || listed[n] {
 			continue
 		}
-		// Restate 1.8.1 may leave an empty one when it is stopped in order: it was about to write the table.
+		// Restate 1.8.1 can leave an empty SST file after a graceful shutdown, if it was about to
+		// write that file.
 		if info, err := fs.Stat(db.fsys, path.Join(db.dir, fmt.Sprintf("%06d.sst", n))); err == nil && info.Size() == 0 {
 			continue
 		}
-		if t := db.table(n, 0); t != nil {
-			_ = t.file.Close()         // nothing was written
-			f := db.find(t.familyName) // an imported table states the number that its family had elsewhere
+		if t := db.openTable(n, 0); t != nil {
+			_ = t.file.Close() // opened read-only
+			// an imported SST file has the column family id of its source database
+			f := db.familyByName(t.familyName)
 			if f == nil || t.familyName == "" {
-				f = db.family(t.family)
+				f = db.ensureFamily(t.familyID)
 			}
-			f.tables[n] = 0
+			f.tableSizes[n] = 0
 			f.name = cmp.Or(f.name, t.familyName)
 			added = append(added, t.name)
 		}
@@ -176,11 +193,12 @@ func (db *DB) addUnlisted(from uint64) (added []string) {
 	return added
 }
 
-// checkLogs leaves the write-ahead logs that still count.
-func (db *DB) checkLogs(whole bool) {
-	if !whole {
-		if len(db.logs) == 0 {
-			db.problem("", errors.New("no write-ahead log: the newest writes may be missing"))
+// selectLiveWALs drops the WALs whose writes have been flushed in all column families, and reports
+// a problem if the newest WAL is missing. All WALs are kept unless manifestComplete is set.
+func (db *DB) selectLiveWALs(manifestComplete bool) {
+	if !manifestComplete {
+		if len(db.walNumbers) == 0 {
+			db.addProblem("", errors.New("no write-ahead log: the newest writes may be missing"))
 		}
 		return
 	}
@@ -188,14 +206,15 @@ func (db *DB) checkLogs(whole bool) {
 	for _, f := range db.families {
 		first, current = min(first, f.logNumber), max(current, f.logNumber)
 	}
-	db.logs = slices.DeleteFunc(db.logs, func(n uint64) bool { return n < first })
-	if n := len(db.logs); n == 0 || db.logs[n-1] < current {
-		db.problem("", fmt.Errorf("no write-ahead log from number %d on: the newest writes are missing", current))
+	db.walNumbers = slices.DeleteFunc(db.walNumbers, func(n uint64) bool { return n < first })
+	if n := len(db.walNumbers); n == 0 || db.walNumbers[n-1] < current {
+		db.addProblem("", fmt.Errorf("no write-ahead log from number %d on: the newest writes are missing", current))
 	}
 }
 
-// Families returns the names of the column families, sorted. Those that have none are left out.
-func (db *DB) Families() (names []string) {
+// ColumnFamilies returns the sorted names of the column families, omitting those whose name is
+// unknown.
+func (db *DB) ColumnFamilies() (names []string) {
 	for _, f := range db.families {
 		if f.name != "" {
 			names = append(names, f.name)
@@ -205,80 +224,82 @@ func (db *DB) Families() (names []string) {
 	return slices.Compact(names)
 }
 
-// Size is that of all files in the directory, in bytes.
+// Size returns the total size of the regular files in the directory, in bytes.
 func (db *DB) Size() int64 { return db.size }
 
-// Formats are the format versions of the tables that were read so far, ascending.
-func (db *DB) Formats() []uint32 { return slices.Sorted(maps.Keys(db.formats)) }
+// FormatVersions returns the format versions of the SST files opened so far, in ascending order.
+func (db *DB) FormatVersions() []uint32 { return slices.Sorted(maps.Keys(db.formatVersions)) }
 
-// Problems are what came to light so far, each once.
+// Problems returns the problems found so far, without duplicates. Reading data can add more.
 func (db *DB) Problems() []stores.Problem { return db.problems }
 
-// maxProblems bounds what is said about one database.
+// maxProblems is the maximum number of problems recorded for one database.
 const maxProblems = 1000
 
-// problem adds what is wrong with a file, or with the database if the name is empty.
-func (db *DB) problem(file string, err error) {
+// addProblem records err as a problem of the named file, or of the whole database if file is empty.
+func (db *DB) addProblem(file string, err error) {
 	p := stores.Problem{Reason: text.Underlying(err).Error()}
-	if of := (*stores.Problem)(nil); errors.As(err, &of) {
-		p = *of
+	if wrapped := (*stores.Problem)(nil); errors.As(err, &wrapped) {
+		p = *wrapped
 	}
 	p.Source = path.Join(db.dir, file)
-	if !db.told[p] && len(db.problems) < maxProblems {
-		db.told[p] = true
+	if !db.reported[p] && len(db.problems) < maxProblems {
+		db.reported[p] = true
 		db.problems = append(db.problems, p)
 	}
 }
 
-func (db *DB) open(name string) (fs.File, int64, error) {
+func (db *DB) openFile(name string) (fs.File, int64, error) {
 	return stores.Open(db.fsys, path.Join(db.dir, name))
 }
 
-// table opens a table, or returns nil where it cannot be read; the size is what the manifest says, or 0.
-func (db *DB) table(number, listed uint64) *table {
+// readTable opens the SST file with the given file number. If that fails, it records a problem and
+// returns nil. listedSize is the size in bytes according to the manifest, or 0 if unknown.
+func (db *DB) openTable(number, listedSize uint64) *table {
 	name := fmt.Sprintf("%06d.sst", number)
 	f, size, err := stores.OpenAt(db.fsys, path.Join(db.dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
 		err = errors.New("is missing, though the manifest names it: what it holds is not known")
 	}
 	if err != nil {
-		db.problem(name, err)
+		db.addProblem(name, err)
 		return nil
 	}
-	if listed != 0 && listed != uint64(size) {
-		db.problem(name, fmt.Errorf("has %d bytes, and the manifest says %d", size, listed))
+	if listedSize != 0 && listedSize != uint64(size) {
+		db.addProblem(name, fmt.Errorf("has %d bytes, and the manifest says %d", size, listedSize))
 	}
-	t, err := openTable(name, f, size)
+	t, err := readTable(name, f, size)
 	if err != nil {
-		_ = f.Close() // nothing was written
-		db.problem(name, err)
+		_ = f.Close() // opened read-only
+		db.addProblem(name, err)
 		return nil
 	}
-	db.formats[t.format] = true
+	db.formatVersions[t.formatVersion] = true
 	return t
 }
 
-// eachStored calls visit for what the tables of a family hold; see table.versions. One that was imported states the number that the family had where it
-// was written.
-func (db *DB) eachStored(f *family, prefix int, wanted func(after, last []byte) bool, visit func(version)) {
-	for _, n := range slices.Sorted(maps.Keys(f.tables)) {
-		t := db.table(n, f.tables[n])
+// visitTables calls visit for the writes in the SST files of column family f. See
+// table.visitVersions for prefixLen and wantBlock. An imported SST file has the column family id of
+// its source database, so a matching column family name is accepted too.
+func (db *DB) visitTables(f *familyState, prefixLen int, wantBlock func(after, last []byte) bool, visit func(keyVersion)) {
+	for _, n := range slices.Sorted(maps.Keys(f.tableSizes)) {
+		t := db.openTable(n, f.tableSizes[n])
 		if t == nil {
 			continue
 		}
-		if t.family == f.id || !t.stated || t.familyName != "" && t.familyName == f.name {
-			for _, err := range t.versions(prefix, wanted, visit) {
-				db.problem(t.name, err)
+		if t.familyID == f.id || !t.hasFamilyID || t.familyName != "" && t.familyName == f.name {
+			for _, err := range t.visitVersions(prefixLen, wantBlock, visit) {
+				db.addProblem(t.name, err)
 			}
 		} else {
-			db.problem(t.name, fmt.Errorf("is of column family %d, and the manifest says %d", t.family, f.id))
+			db.addProblem(t.name, fmt.Errorf("is of column family %d, and the manifest says %d", t.familyID, f.id))
 		}
-		_ = t.file.Close() // nothing was written
+		_ = t.file.Close() // opened read-only
 	}
 }
 
-// find returns the family of a name, or nil.
-func (db *DB) find(name string) *family {
+// familyByName returns the column family with the given name, or nil if there is none.
+func (db *DB) familyByName(name string) *familyState {
 	for _, id := range slices.Sorted(maps.Keys(db.families)) {
 		if db.families[id].name == name {
 			return db.families[id]
@@ -287,28 +308,35 @@ func (db *DB) find(name string) *family {
 	return nil
 }
 
-// eachWrite calls each for what the write-ahead logs hold of a family, oldest first, until it returns false. It stops where a
-// log is damaged: what follows there may build upon what is missing.
-func (db *DB) eachWrite(family *family, each func(version) bool) {
+// replayWALs calls visit for the unflushed writes of a column family, oldest first, until visit
+// returns false. It stops at the first corrupt record, because later writes may depend on the lost
+// ones.
+func (db *DB) replayWALs(family *familyState, visit func(keyVersion) bool) {
 	more := true
-	for i, number := range db.logs {
+	for i, number := range db.walNumbers {
 		name := fmt.Sprintf("%06d.log", number)
-		f, _, err := db.open(name)
+		f, _, err := db.openFile(name)
 		if err == nil {
 			records := newLogReader(f, number)
 			var record []byte
 			for more && err == nil {
 				if record, err = records.next(); err == nil {
-					err = batch(record, func(of uint32, v version) { more = more && (of != family.id || number < family.logNumber || each(v)) })
+					err = decodeWriteBatch(record, func(familyID uint32, v keyVersion) {
+						more = more && (familyID != family.id || number < family.logNumber || visit(v))
+					})
 				}
 				if err != nil && !errors.Is(err, io.EOF) {
-					err = &stores.Problem{Offset: records.start, Torn: errors.Is(err, errTorn) && i == len(db.logs)-1, Reason: err.Error() + ": nothing is read from here on"}
+					err = &stores.Problem{
+						Offset: records.recordOffset,
+						Torn:   errors.Is(err, errTornRecord) && i == len(db.walNumbers)-1,
+						Reason: err.Error() + ": nothing is read from here on",
+					}
 				}
 			}
-			_ = f.Close() // nothing was written
+			_ = f.Close() // opened read-only
 		}
 		if err != nil && !errors.Is(err, io.EOF) {
-			db.problem(name, err)
+			db.addProblem(name, err)
 			return
 		}
 	}

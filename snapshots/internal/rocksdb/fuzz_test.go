@@ -13,8 +13,9 @@ import (
 	"restate-lint/internal/testing/testrocksdb"
 )
 
-// seed adds the real files that a pattern names, their halves, and one with a wrong bit in each.
-func seed(f *testing.F, pattern string) {
+// addSeedFiles adds three seeds for each fixture file that matches pattern: the file, its first
+// half, and a copy with one flipped bit.
+func addSeedFiles(f *testing.F, pattern string) {
 	names, err := filepath.Glob(filepath.Join("testdata", "*", pattern))
 	if err != nil || len(names) == 0 {
 		f.Fatal(pattern, err)
@@ -34,22 +35,24 @@ func seed(f *testing.F, pattern string) {
 	}
 }
 
-// checked reads a database of one hostile file, and checks that it took neither long nor much.
-func checked(t *testing.T, files fs.FS, size int) {
+// checkBoundedRead reads the database in "db" and fails the test if that takes too long, allocates
+// too much for an input of size bytes, or reports a malformed problem.
+func checkBoundedRead(t *testing.T, files fs.FS, size int) {
 	t.Helper()
 	var before, after runtime.MemStats
 	start := time.Now()
 	runtime.ReadMemStats(&before)
-	db, err := Open(files, "db", Family{1, "data"}, Family{2, "metadata"})
+	db, err := Open(files, "db", ColumnFamily{1, "data"}, ColumnFamily{2, "metadata"})
 	if err != nil {
 		return
 	}
-	for _, name := range db.Families() {
+	for _, name := range db.ColumnFamilies() {
 		count(db.Scan(name))
-		count(db.Highest(name, 9))
+		count(db.MaxKeyPerPrefix(name, 9))
 	}
 	runtime.ReadMemStats(&after)
-	if got, limit := after.TotalAlloc-before.TotalAlloc, uint64(max(size, 1<<10))<<12; got > limit { // it is read several times
+	// the limit allows for reading the file several times
+	if got, limit := after.TotalAlloc-before.TotalAlloc, uint64(max(size, 1<<10))<<12; got > limit {
 		t.Errorf("%d bytes allocated for %d", got, size)
 	}
 	if took := time.Since(start); took > 20*time.Second {
@@ -63,46 +66,50 @@ func checked(t *testing.T, files fs.FS, size int) {
 }
 
 func FuzzTable(f *testing.F) {
-	seed(f, "*.sst")
+	addSeedFiles(f, "*.sst")
 	for _, table := range []testrocksdb.Table{
 		{Format: 5, BlockEntries: 2}, {Format: 6, Compression: 4, BlockEntries: 1}, {Format: 6, Compression: 7},
 	} {
-		versions := []testrocksdb.Version{{Key: "a", Sequence: 3, Op: testrocksdb.Merge}, {Key: "a", Sequence: 1, Op: testrocksdb.Put}, {Key: "ab", Op: testrocksdb.Delete}, {Key: "b"}}
+		versions := []testrocksdb.Version{{Key: "a", Sequence: 3, Op: testrocksdb.Merge},
+			{Key: "a", Sequence: 1, Op: testrocksdb.Put}, {Key: "ab", Op: testrocksdb.Delete}, {Key: "b"}}
 		f.Add(table.Encode(versions, []testrocksdb.Version{{Key: "a", Op: testrocksdb.DeleteRange, Value: "c"}}))
 	}
 	f.Fuzz(func(t *testing.T, content []byte) {
-		checked(t, fstest.MapFS{"db/000001.sst": {Data: content}}, len(content))
+		checkBoundedRead(t, fstest.MapFS{"db/000001.sst": {Data: content}}, len(content))
 	})
 }
 
 func FuzzLog(f *testing.F) {
-	seed(f, "*.log")
+	addSeedFiles(f, "*.log")
 	for _, log := range []testrocksdb.Log{{}, {Number: 1}, {Compressed: true}} {
 		var writes []testrocksdb.Write
-		for _, op := range []byte{testrocksdb.Put, testrocksdb.Delete, testrocksdb.Merge, testrocksdb.SingleDelete, testrocksdb.DeleteRange} {
+		for _, op := range []byte{testrocksdb.Put, testrocksdb.Delete, testrocksdb.Merge, testrocksdb.SingleDelete,
+			testrocksdb.DeleteRange} {
 			writes = append(writes, testrocksdb.Write{Family: uint32(op) % 3, Op: op, Key: "k", Value: "value"})
 		}
 		f.Add(log.Encode(testrocksdb.Batch(1, writes...), testrocksdb.Batch(9, writes...)))
 	}
 	f.Fuzz(func(t *testing.T, content []byte) {
-		checked(t, fstest.MapFS{"db/000001.log": {Data: content}}, len(content))
+		checkBoundedRead(t, fstest.MapFS{"db/000001.log": {Data: content}}, len(content))
 	})
 }
 
 func FuzzManifest(f *testing.F) {
-	seed(f, "MANIFEST-*")
+	addSeedFiles(f, "MANIFEST-*")
 	table, err := os.ReadFile("testdata/log-store-clean/000010.sst")
 	if err != nil {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, content []byte) {
-		checked(t, fstest.MapFS{
-			"db/CURRENT": {Data: []byte("MANIFEST-000001")}, "db/MANIFEST-000001": {Data: content}, "db/000009.sst": {Data: table}, "db/000010.sst": {Data: table},
+		checkBoundedRead(t, fstest.MapFS{
+			"db/CURRENT": {Data: []byte("MANIFEST-000001")}, "db/MANIFEST-000001": {Data: content},
+			"db/000009.sst": {Data: table}, "db/000010.sst": {Data: table},
 		}, len(content)+len(table))
 	})
 }
 
-// Checksums keep most mutations from the parsers behind them; here they do not.
+// FuzzBlocks calls the block, batch and version edit parsers directly, because checksums keep most
+// mutations of whole files from reaching them.
 func FuzzBlocks(f *testing.F) {
 	for _, dir := range []string{"raft-crash", "log-store-clean"} {
 		names, _ := filepath.Glob(filepath.Join("testdata", dir, "*.sst"))
@@ -112,21 +119,21 @@ func FuzzBlocks(f *testing.F) {
 				f.Fatal(err)
 			}
 			info, _ := file.Stat()
-			table, err := openTable("table", file, info.Size())
+			table, err := readTable("table", file, info.Size())
 			if err != nil {
 				f.Fatal(err)
 			}
-			block, err := table.read(table.index)
+			block, err := table.readBlock(table.indexHandle)
 			if err != nil {
 				f.Fatal(err)
 			}
-			var blocks []handle
+			var blocks []blockHandle
 			f.Add(bytes.Clone(block))
-			if err := eachEntry(block, 0, true, func(e *entry) { blocks = append(blocks, e.at) }); err != nil {
+			if err := decodeBlockEntries(block, 0, true, func(e *blockEntry) { blocks = append(blocks, e.handle) }); err != nil {
 				f.Fatal(err)
 			}
 			for _, at := range blocks {
-				if block, err := table.read(at); err == nil {
+				if block, err := table.readBlock(at); err == nil {
 					f.Add(bytes.Clone(block))
 				}
 			}
@@ -135,21 +142,21 @@ func FuzzBlocks(f *testing.F) {
 	f.Fuzz(func(t *testing.T, block []byte) {
 		for _, index := range []bool{false, true} {
 			steps := 0
-			_ = eachEntry(block, trailerSize, index, func(e *entry) {
+			_ = decodeBlockEntries(block, internalKeyTrailerSize, index, func(e *blockEntry) {
 				if steps++; steps > len(block) || len(e.key) > len(block) || len(e.value) > len(block) {
 					t.Fatalf("step %d: key of %d bytes, value of %d", steps, len(e.key), len(e.value))
 				}
 			})
 		}
 		writes := 0
-		if err := batch(block, func(uint32, version) { writes++ }); err != nil && writes > 0 {
+		if err := decodeWriteBatch(block, func(uint32, keyVersion) { writes++ }); err != nil && writes > 0 {
 			t.Fatal(writes, err)
 		}
-		for how := range byte(9) {
-			if plain, err := decompress(nil, block, how); err == nil && len(plain) > maxExpanded(len(block)) {
-				t.Fatalf("%v: %d bytes of %d", how, len(plain), len(block))
+		for compression := range byte(9) {
+			if plain, err := decompressBlock(nil, block, compression); err == nil && len(plain) > maxDecompressedSize(len(block)) {
+				t.Fatalf("%v: %d bytes of %d", compression, len(plain), len(block))
 			}
 		}
-		_ = (&manifest{families: make(map[uint32]*family)}).edit(block)
+		_ = (&manifest{families: make(map[uint32]*familyState)}).applyEdit(block)
 	})
 }

@@ -11,62 +11,66 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// blockSize is that of the blocks of a log, in bytes; no record fragment crosses the end of one.
-const blockSize = 32 << 10
+// logBlockSize is the block size of RocksDB's log format, in bytes. A record fragment never crosses
+// a block boundary.
+const logBlockSize = 32 << 10
 
-// The types of log records, of which manifests consist as well as write-ahead logs. Recycled files have the others, whose
-// header has the number of the log.
+// The record types of RocksDB's log format, which both WALs and manifests use. Recycled log files
+// use the recyclable types, whose header also holds the log number.
 const (
-	recordFull        = 1
-	recordFirst       = 2
-	recordMiddle      = 3
-	recordLast        = 4
-	recordRecycled    = 4 // is added to the type
-	recordCompression = 9
+	recordFull           = 1
+	recordFirst          = 2
+	recordMiddle         = 3
+	recordLast           = 4
+	recyclableTypeOffset = 4 // added to a type to get its recyclable variant
+	recordSetCompression = 9
 )
 
-const headerSize = 7 // checksum, length, type
+const recordHeaderSize = 7 // checksum, length, type
 
-// A logReader puts the records of a log together.
+// A logReader reassembles the logical records of a WAL or manifest from their fragments.
 type logReader struct {
-	source *bufio.Reader
-	number uint64 // of the log
-	offset int64  // of what is read next
-	start  int64  // of the record that was read last, or could not be
+	source       *bufio.Reader
+	logNumber    uint64 // file number of the log; 0 accepts recyclable records of any log
+	offset       int64  // file offset of the next read
+	recordOffset int64  // file offset of the record that next last returned or failed on
 
-	compressed bool
-	buffer     [blockSize]byte
-	fragments  []byte // of the record under work
-	plain      []byte // the record, decompressed
+	compressed   bool
+	buffer       [logBlockSize]byte
+	fragments    []byte // payload of the record being assembled
+	decompressed []byte // buffer for the decompressed record
 }
 
 func newLogReader(source io.Reader, number uint64) *logReader {
-	return &logReader{source: bufio.NewReader(source), number: number}
+	return &logReader{source: bufio.NewReader(source), logNumber: number}
 }
 
-// errTorn says that a log ends within a record: the process, or the machine, was stopped while it was written.
-var errTorn = errors.New("ends within a record")
+// errTornRecord means that a log ends in the middle of a record, as it does if the process or
+// machine stopped during the write.
+var errTornRecord = errors.New("ends within a record")
 
-// next returns the next record, which is valid until the next call. The error is io.EOF at the end of the log.
+// next returns the next logical record, which is valid until the next call. It returns io.EOF at
+// the end of the log.
 func (l *logReader) next() ([]byte, error) {
 	l.fragments = l.fragments[:0]
-	for within := false; ; {
-		if room := blockSize - int(l.offset%blockSize); room < headerSize {
-			_, _ = l.source.Discard(room) // where there is less, nothing follows
-			l.offset += int64(room)
+	for inRecord := false; ; {
+		if blockRemaining := logBlockSize - int(l.offset%logBlockSize); blockRemaining < recordHeaderSize {
+			// if the padding is incomplete, the next read returns io.EOF
+			_, _ = l.source.Discard(blockRemaining)
+			l.offset += int64(blockRemaining)
 		}
-		at := l.offset
-		kind, payload, err := l.fragment()
-		if !within {
-			l.start = at
+		fragmentOffset := l.offset
+		kind, payload, err := l.readFragment()
+		if !inRecord {
+			l.recordOffset = fragmentOffset
 		} else if errors.Is(err, io.EOF) {
-			err = errTorn
+			err = errTornRecord
 		}
-		begins := kind == recordFull || kind == recordFirst
+		startsRecord := kind == recordFull || kind == recordFirst
 		switch {
 		case err != nil:
 			return nil, err
-		case kind == recordCompression:
+		case kind == recordSetCompression:
 			if len(payload) != 4 || payload[0] != compressionZstd {
 				return nil, fmt.Errorf("is compressed in an unknown way (%x)", payload)
 			}
@@ -74,10 +78,10 @@ func (l *logReader) next() ([]byte, error) {
 			continue
 		case kind > recordLast || kind == 0:
 			return nil, fmt.Errorf("a record of unknown type %d", kind)
-		case begins == within:
+		case startsRecord == inRecord:
 			return nil, errors.New("a record without its beginning or its end")
 		}
-		within = true
+		inRecord = true
 		l.fragments = append(l.fragments, payload...)
 		if kind == recordFirst || kind == recordMiddle {
 			continue
@@ -85,72 +89,76 @@ func (l *logReader) next() ([]byte, error) {
 		if !l.compressed {
 			return l.fragments, nil
 		}
-		l.plain, err = expand(l.plain[:0], l.fragments)
-		return l.plain, err
+		l.decompressed, err = decompressRecord(l.decompressed[:0], l.fragments)
+		return l.decompressed, err
 	}
 }
 
-// fragment returns the next record as it lies in the file. Its payload is valid until the next call.
-func (l *logReader) fragment() (kind byte, payload []byte, err error) {
-	room := blockSize - int(l.offset%blockSize)
-	if err := l.read(l.buffer[:headerSize]); err != nil {
+// readFragment returns the type and payload of the next physical record. The payload is valid until
+// the next call.
+func (l *logReader) readFragment() (kind byte, payload []byte, err error) {
+	blockRemaining := logBlockSize - int(l.offset%logBlockSize)
+	if err := l.readFull(l.buffer[:recordHeaderSize]); err != nil {
 		return 0, nil, err
 	}
-	size, header := headerSize+int(binary.LittleEndian.Uint16(l.buffer[4:])), headerSize
+	size, header := recordHeaderSize+int(binary.LittleEndian.Uint16(l.buffer[4:])), recordHeaderSize
 	kind = l.buffer[6]
-	if kind > recordLast && kind <= recordLast+recordRecycled {
-		kind, header = kind-recordRecycled, headerSize+4
+	if kind > recordLast && kind <= recordLast+recyclableTypeOffset {
+		kind, header = kind-recyclableTypeOffset, recordHeaderSize+4
 		size += 4
 	}
-	if size > room {
+	if size > blockRemaining {
 		return kind, nil, errors.New("a record is longer than its block")
 	}
-	if err := l.read(l.buffer[headerSize:size]); errors.Is(err, io.EOF) {
-		return kind, nil, errTorn
+	if err := l.readFull(l.buffer[recordHeaderSize:size]); errors.Is(err, io.EOF) {
+		return kind, nil, errTornRecord
 	} else if err != nil {
 		return kind, nil, err
 	}
-	if mask(crc32.Checksum(l.buffer[6:size], castagnoli())) != binary.LittleEndian.Uint32(l.buffer[:]) {
-		if _, err := l.source.Peek(1); err != nil { // it may have been on its way to the disk
-			return kind, nil, fmt.Errorf("the checksum of the last record is wrong: the log %w", errTorn)
+	if maskCRC(crc32.Checksum(l.buffer[6:size], crc32cTable())) != binary.LittleEndian.Uint32(l.buffer[:]) {
+		// a bad checksum in the last record suggests a partial write
+		if _, err := l.source.Peek(1); err != nil {
+			return kind, nil, fmt.Errorf("the checksum of the last record is wrong: the log %w", errTornRecord)
 		}
 		return kind, nil, errors.New("the checksum of a record is wrong")
 	}
-	if header > headerSize && l.number != 0 && binary.LittleEndian.Uint32(l.buffer[headerSize:]) != uint32(l.number) {
-		return kind, nil, io.EOF // the file was used before, for an older log, and this is still of that one
+	if header > recordHeaderSize && l.logNumber != 0 && binary.LittleEndian.Uint32(l.buffer[recordHeaderSize:]) != uint32(l.logNumber) {
+		return kind, nil, io.EOF // stale record from the previous use of a recycled file
 	}
 	return kind, l.buffer[header:size], nil
 }
 
-// read fills some bytes. The error is io.EOF where there are none.
-func (l *logReader) read(b []byte) error {
+// readFull fills b. It returns io.EOF if no bytes are left, and errTornRecord if too few are left.
+func (l *logReader) readFull(b []byte) error {
 	n, err := io.ReadFull(l.source, b)
 	l.offset += int64(n)
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		err = errTorn
+		err = errTornRecord
 	}
 	return err
 }
 
-// maxFrameBlock is how large one block of a zstd frame gets, in bytes.
-const maxFrameBlock = 128 << 10
+// maxZstdBlockSize is the maximum size of one block in a zstd frame, in bytes.
+const maxZstdBlockSize = 128 << 10
 
-// expand decompresses zstd frames whose size is not known before, in dst if that is large enough.
-func expand(dst, compressed []byte) ([]byte, error) {
-	limit := maxExpanded(len(compressed))
+// decompressRecord decompresses zstd frames of unknown content size, reusing dst if it is large
+// enough.
+func decompressRecord(dst, compressed []byte) ([]byte, error) {
+	limit := maxDecompressedSize(len(compressed))
 	var plain []byte
 	var err error
-	for _, size := range []int{min(16*len(compressed), limit), limit} { // most records need no more than the first
+	// the smaller buffer is enough for most records
+	for _, size := range []int{min(16*len(compressed), limit), limit} {
 		if cap(dst) < size {
 			dst = make([]byte, 0, size)
 		}
-		// The error is of many kinds where there is no room.
+		// A buffer that is too small causes various errors, so retry after any error.
 		if plain, err = zstdDecoder().DecodeAll(compressed, dst[:0:size]); err == nil {
 			return plain, nil
 		}
 	}
-	if errors.Is(err, zstd.ErrDecoderSizeExceeded) || len(plain)+maxFrameBlock >= limit {
-		err = errExpands
+	if errors.Is(err, zstd.ErrDecoderSizeExceeded) || len(plain)+maxZstdBlockSize >= limit {
+		err = errCompressionRatio
 	}
 	return dst, fmt.Errorf("a compressed record: %w", err)
 }

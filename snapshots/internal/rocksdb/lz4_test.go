@@ -9,8 +9,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Whatever a block holds, it comes back: long runs, short repetitions, and what nobody can compress.
-func TestBlocksInLZ4(t *testing.T) {
+// LZ4 blocks round-trip through decompressBlock, with long runs, short repetitions and
+// incompressible data.
+func TestDecompressBlock_LZ4RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var content []byte
 		for _, part := range rapid.SliceOfN(rapid.SliceOfN(rapid.Byte(), 1, 40), 1, 20).Draw(t, "parts") {
@@ -19,10 +20,10 @@ func TestBlocksInLZ4(t *testing.T) {
 		block := make([]byte, lz4.CompressBlockBound(len(content)))
 		n, err := lz4.CompressBlock(content, block, nil)
 		if err != nil || n == 0 {
-			t.Skip("it does not compress")
+			t.Skip("incompressible input")
 		}
 		stored := append(binary.AppendUvarint(nil, uint64(len(content))), block[:n]...)
-		if got, err := decompress(nil, stored, compressionLZ4); err != nil || !bytes.Equal(got, content) {
+		if got, err := decompressBlock(nil, stored, compressionLZ4); err != nil || !bytes.Equal(got, content) {
 			t.Fatalf("%v: %x became %x", err, content, got)
 		}
 	})

@@ -9,30 +9,31 @@ import (
 	"restate-lint/snapshots/stores"
 )
 
-// A family is a column family.
-type family struct {
-	id        uint32
-	name      string
-	logNumber uint64            // writes of logs with a lower number are in tables
-	tables    map[uint64]uint64 // the sizes by file number; 0 where nobody states one
+// A familyState is the state of one column family according to the manifest.
+type familyState struct {
+	id         uint32
+	name       string
+	logNumber  uint64            // WALs with a lower number have been flushed to SST files
+	tableSizes map[uint64]uint64 // SST file size in bytes by file number; 0 if unknown
 }
 
-// A manifest is what the edits of a MANIFEST file come to.
+// A manifest is the result of applying the version edits of a MANIFEST file.
 type manifest struct {
-	families map[uint32]*family
-	// nextFile is higher than the numbers of all files that the manifest knows of.
-	nextFile uint64
+	families map[uint32]*familyState
+	// nextFileNumber is greater than every file number that the manifest mentions.
+	nextFileNumber uint64
 }
 
-// family returns that of a number. One that nobody added has no name, and can still be read.
-func (m *manifest) family(id uint32) *family {
+// ensureFamily returns the column family with the given id, creating an unnamed one if no version
+// edit has added it.
+func (m *manifest) ensureFamily(id uint32) *familyState {
 	if m.families[id] == nil {
-		m.families[id] = &family{id: id, tables: make(map[uint64]uint64)}
+		m.families[id] = &familyState{id: id, tableSizes: make(map[uint64]uint64)}
 	}
 	return m.families[id]
 }
 
-// The tags of a version edit.
+// The field tags of a RocksDB VersionEdit.
 const (
 	tagComparator         = 1
 	tagLogNumber          = 2
@@ -48,19 +49,20 @@ const (
 	tagColumnFamilyDrop   = 202
 	tagMaxColumnFamily    = 203
 	tagInAtomicGroup      = 300
-	tagIgnorable          = 1 << 13 // tags with this bit carry a length, and may be passed over
+	tagIgnorable          = 1 << 13 // tags with this bit are length-prefixed and safe to skip
 )
 
-// The tags of what a new file may have besides.
+// The tags of the optional fields in a new-file entry of a VersionEdit.
 const (
 	fileTagEnd          = 1
 	fileTagNotIgnorable = 1 << 6
 	fileTagPath         = 65
 )
 
-// read applies all edits of a manifest. What was read before the error counts.
-func (m *manifest) read(r io.Reader) error {
-	m.family(0).name = "default"
+// applyEdits applies all version edits of the MANIFEST file in r. Edits that precede an error
+// remain applied.
+func (m *manifest) applyEdits(r io.Reader) error {
+	m.ensureFamily(0).name = "default"
 	records := newLogReader(r, 0)
 	for empty := true; ; empty = false {
 		record, err := records.next()
@@ -70,23 +72,23 @@ func (m *manifest) read(r io.Reader) error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err == nil:
-			err = m.edit(record)
+			err = m.applyEdit(record)
 		}
 		if err != nil {
-			return &stores.Problem{Offset: records.start, Reason: err.Error()}
+			return &stores.Problem{Offset: records.recordOffset, Reason: err.Error()}
 		}
 	}
 }
 
-// edit applies one record.
-func (m *manifest) edit(record []byte) error {
+// applyEdit applies one encoded VersionEdit.
+func (m *manifest) applyEdit(record []byte) error {
 	var (
 		id        uint32
 		name      string
 		add, drop bool
 		logNumber uint64
 		deleted   []uint64
-		files     [][2]uint64 // numbers and sizes
+		files     [][2]uint64 // file number and size of each new SST file
 	)
 	r := cursor{rest: record}
 	for len(r.rest) > 0 && !r.failed {
@@ -94,7 +96,7 @@ func (m *manifest) edit(record []byte) error {
 		case tagLogNumber:
 			logNumber = r.uint64()
 		case tagNextFileNumber:
-			m.nextFile = max(m.nextFile, r.uint64())
+			m.nextFileNumber = max(m.nextFileNumber, r.uint64())
 		case tagLastSequence, tagPrevLogNumber, tagMaxColumnFamily, tagMinLogNumberToKeep, tagInAtomicGroup:
 			r.uint64()
 		case tagCompactCursor:
@@ -131,26 +133,27 @@ func (m *manifest) edit(record []byte) error {
 	if drop {
 		return nil
 	}
-	f := m.family(id)
+	f := m.ensureFamily(id)
 	f.name = cmp.Or(name, f.name)
 	f.logNumber = max(f.logNumber, logNumber)
 	for _, number := range deleted {
-		delete(f.tables, number)
+		delete(f.tableSizes, number)
 	}
 	for _, file := range files {
-		f.tables[file[0]] = file[1]
-		m.nextFile = max(m.nextFile, file[0]+1)
+		f.tableSizes[file[0]] = file[1]
+		m.nextFileNumber = max(m.nextFileNumber, file[0]+1)
 	}
 	return nil
 }
 
-// parseNewFile reads the number and the size of a table.
+// parseNewFile parses a new-file entry of a VersionEdit, and returns the file number and size of
+// the SST file.
 func parseNewFile(r *cursor) (f [2]uint64, err error) {
-	r.uint32() // the level: sequence numbers tell more
+	r.uint32() // level; unused, because sequence numbers order the writes
 	f[0], f[1] = r.uint64(), r.uint64()
-	r.bytes() // the smallest and the largest key
+	r.bytes() // smallest and largest key
 	r.bytes()
-	r.uint64() // and so for sequence numbers
+	r.uint64() // smallest and largest sequence number
 	r.uint64()
 	for !r.failed {
 		kind := r.uint32()

@@ -6,30 +6,31 @@ import (
 	"testing/fstest"
 )
 
-// Opening a pipe takes for ever.
-func TestPipesAreNotOpened(t *testing.T) {
-	whole := load(t, "raft-crash")
+// Opening a named pipe blocks forever, so a pipe in place of a database file must be reported
+// without being opened.
+func TestDB_DoesNotOpenPipes(t *testing.T) {
+	whole := loadFixture(t, "raft-crash")
 	for name := range whole {
-		files := notOpened{fstest.MapFS{}, name}
+		files := panicOnOpenFS{fstest.MapFS{}, name}
 		for other, file := range whole {
 			files.MapFS[other] = file
 		}
 		pipe := *whole[name]
 		pipe.Mode = fs.ModeNamedPipe
 		files.MapFS[name] = &pipe
-		if _, problems := dump(t, files); len(problems) == 0 && name != "db/IDENTITY" {
-			t.Errorf("%s: nothing is said", name)
+		if _, problems := dumpDB(t, files); len(problems) == 0 && name != "db/IDENTITY" {
+			t.Errorf("%s: no problem was reported", name)
 		}
 	}
 }
 
-// notOpened panics when a file is opened that must not be.
-type notOpened struct {
+// panicOnOpenFS is a file system that panics when the named file is opened.
+type panicOnOpenFS struct {
 	fstest.MapFS
 	name string
 }
 
-func (n notOpened) Open(name string) (fs.File, error) {
+func (n panicOnOpenFS) Open(name string) (fs.File, error) {
 	if name == n.name {
 		panic(name + " is opened")
 	}

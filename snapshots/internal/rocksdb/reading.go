@@ -11,7 +11,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// A cursor takes values from the front of some bytes. What is not there reads as zero, and is told by failed.
+// A cursor decodes varints and byte strings from the front of a buffer. A read of missing or
+// malformed data sets failed, so callers check once after several reads.
 type cursor struct {
 	rest   []byte
 	failed bool
@@ -40,38 +41,40 @@ func (r *cursor) take(n uint64) []byte {
 	return b
 }
 
-// bytes reads some bytes behind their length.
+// bytes reads a byte string that is prefixed by its length as a varint.
 func (r *cursor) bytes() []byte { return r.take(r.uint64()) }
 
-// castagnoli is the table of the checksums. It is made when it is asked for first.
-func castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) }
+// crc32cTable returns the CRC-32C table, which package crc32 builds on first use.
+func crc32cTable() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) }
 
-// mask hides a checksum that is stored among the data that it is of.
-func mask(sum uint32) uint32 { return (sum>>15 | sum<<17) + 0xa282ead8 }
+// maskCRC applies the mask with which RocksDB stores a CRC next to the data that it covers.
+func maskCRC(sum uint32) uint32 { return (sum>>15 | sum<<17) + 0xa282ead8 }
 
-// How data is compressed, by the number that blocks and logs state.
+// The supported values of RocksDB's CompressionType, as stored in block trailers and WALs.
 const (
 	compressionNone = 0
 	compressionLZ4  = 4
 	compressionZstd = 7
 )
 
-// maxExpanded is how large the data may be that was compressed to the given size, both in bytes. LZ4 cannot do better;
-// metadata is far from it.
-func maxExpanded(size int) int { return 255*size + 4<<10 }
+// maxDecompressedSize returns the limit on the decompressed size of size compressed bytes. LZ4
+// cannot exceed a ratio of 255, and Restate's metadata stays far below it.
+func maxDecompressedSize(size int) int { return 255*size + 4<<10 }
 
-var errExpands = errors.New("expands more than 255 times")
+var errCompressionRatio = errors.New("expands more than 255 times")
 
-// zstdDecoder is one decoder for everybody, with all that it allocates.
+// zstdDecoder returns the shared zstd decoder, so that its buffers are allocated only once.
 var zstdDecoder = sync.OnceValue(func() *zstd.Decoder {
 	decoder, _ := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
-		zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxMemory(1<<30)) // no option can be wrong
+		// the options are constant and valid
+		zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxMemory(1<<30))
 	return decoder
 })
 
-// decompress returns the content of a block, whose size stands before it, in dst if that is large enough.
-func decompress(dst, block []byte, how byte) ([]byte, error) {
-	if how == compressionNone {
+// decompressBlock returns the contents of an SST block, reusing dst if it is large enough. A
+// compressed block starts with its decompressed size as a varint.
+func decompressBlock(dst, block []byte, compression byte) ([]byte, error) {
+	if compression == compressionNone {
 		return block, nil
 	}
 	r := cursor{rest: block}
@@ -79,17 +82,18 @@ func decompress(dst, block []byte, how byte) ([]byte, error) {
 	switch {
 	case r.failed || size == 0:
 		return nil, errors.New("has no size")
-	case size > maxExpanded(len(r.rest)):
-		return nil, errExpands
+	case size > maxDecompressedSize(len(r.rest)):
+		return nil, errCompressionRatio
 	case size > cap(dst):
 		dst = make([]byte, size)
 	}
 	dst = dst[:size:size]
 	var n int
 	var err error
-	switch how {
+	switch compression {
 	case compressionLZ4:
-		// The library decodes S2 only, and makes that of LZ4. A module for LZ4 alone would double what a first run downloads.
+		// The compress module cannot decode LZ4, but it can convert LZ4 to S2 and decode that. A
+		// separate LZ4 module would double the download size of a first build.
 		block := binary.AppendUvarint(make([]byte, 0, 2*len(r.rest)+64), uint64(size))
 		if block, n, err = new(s2.LZ4Converter).ConvertBlock(block, r.rest); err == nil && n == size {
 			_, err = s2.Decode(dst, block)
@@ -99,7 +103,7 @@ func decompress(dst, block []byte, how byte) ([]byte, error) {
 		plain, err = zstdDecoder().DecodeAll(r.rest, dst[:0])
 		n = len(plain)
 	default:
-		return nil, fmt.Errorf("is compressed in a way that Restate does not use (type %d)", how)
+		return nil, fmt.Errorf("is compressed in a way that Restate does not use (type %d)", compression)
 	}
 	if err == nil && n != size {
 		err = fmt.Errorf("has %d bytes where %d were promised", n, size)

@@ -8,28 +8,30 @@ import (
 	"slices"
 )
 
-// An Entry is what a key has come to. Its bytes belong to whoever gets it.
+// An Entry is the current state of one key in a column family. The caller owns the byte slices of
+// entries from Scan.
 type Entry struct {
 	Key []byte
-	// Value is what was put last; nil where nothing was, or where it was deleted.
+	// Value is the value of the latest put; nil if there was none, or if it was deleted.
 	Value []byte
-	// Operands were merged into the value since, oldest first. What that means is known to who wrote them.
+	// Operands are the merge operands written after Value, oldest first. The caller must apply the
+	// merge operator.
 	Operands [][]byte
-	// Sequence is that of the newest write of the key; 0 where RocksDB did not keep it.
+	// Sequence is the sequence number of the newest write to the key; 0 if RocksDB discarded it.
 	Sequence uint64
 }
 
-// Scan yields the keys of a column family in ascending order, but for those that were deleted. For a family that the
-// database does not have it yields nothing.
+// Scan yields the live keys of the named column family in ascending order. It yields nothing if the
+// database has no such column family.
 func (db *DB) Scan(name string) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
-		versions, deletions := db.versions(name)
+		versions, tombstones := db.loadVersions(name)
 		for len(versions) > 0 {
 			key, n := versions[0].key, 1
 			for n < len(versions) && bytes.Equal(versions[n].key, key) {
 				n++
 			}
-			entry, ok := db.entry(versions[:n], deletions.at(key))
+			entry, ok := db.resolveEntry(versions[:n], tombstones.maxCoveringSequence(key))
 			versions = versions[n:]
 			if ok && !yield(entry) {
 				return
@@ -39,69 +41,76 @@ func (db *DB) Scan(name string) iter.Seq[Entry] {
 }
 
 const (
-	// maxMemory bounds what is held of a family, in bytes.
-	maxMemory = 1 << 30
-	// versionSize is about what a version takes besides its bytes.
-	versionSize = 160
+	// maxScanBytes limits the memory that one scan of a column family retains.
+	maxScanBytes = 1 << 30
+	// keyVersionOverhead is the approximate memory use of a keyVersion in bytes, excluding its key
+	// and value.
+	keyVersionOverhead = 160
 )
 
-// room returns what takes some bytes of the memory that there is for an answer, and reports whether they were left.
-func (db *DB) room() func(bytes int) bool {
-	room := min(maxExpanded(int(min(db.size, maxMemory))), maxMemory)
+// newMemoryBudget returns a function that charges one keyVersion of the given size to the memory
+// budget of a scan. Once the budget is exhausted, the function records a problem and returns false.
+func (db *DB) newMemoryBudget() func(bytes int) bool {
+	remaining := min(maxDecompressedSize(int(min(db.size, maxScanBytes))), maxScanBytes)
 	return func(bytes int) bool {
-		room -= bytes + versionSize
-		if room < 0 {
-			db.problem("", errors.New("the database holds more than is read"))
+		remaining -= bytes + keyVersionOverhead
+		if remaining < 0 {
+			db.addProblem("", errors.New("the database holds more than is read"))
 		}
-		return room >= 0
+		return remaining >= 0
 	}
 }
 
-// each calls tell for what write-ahead logs and tables hold of a family, until it returns false. Of the tables it reads the blocks that table.versions does.
-func (db *DB) each(name string, prefix int, wanted func(after, last []byte) bool, tell func(version) bool) {
-	f, more := db.find(name), true
+// visitFamily calls visit for the writes of the named column family, first from the WALs and then
+// from the SST files, until visit returns false. See table.visitVersions for prefixLen and
+// wantBlock; a nil wantBlock selects all blocks.
+func (db *DB) visitFamily(name string, prefixLen int, wantBlock func(after, last []byte) bool, visit func(keyVersion) bool) {
+	f, more := db.familyByName(name), true
 	if f == nil {
 		return
 	}
-	visit := func(v version) { more = more && tell(v) }
-	db.eachWrite(f, func(v version) bool { visit(v); return more })
-	db.eachStored(f, prefix, func(after, last []byte) bool { return more && (wanted == nil || wanted(after, last)) }, visit)
+	forward := func(v keyVersion) { more = more && visit(v) }
+	db.replayWALs(f, func(v keyVersion) bool { forward(v); return more })
+	db.visitTables(f, prefixLen, func(after, last []byte) bool { return more && (wantBlock == nil || wantBlock(after, last)) }, forward)
 }
 
-// versions returns all that tables and write-ahead logs hold of a family, in order.
-func (db *DB) versions(name string) (versions []version, deletions rangeTombstones) {
-	room := db.room()
-	db.each(name, 0, nil, func(v version) bool {
-		if !room(len(v.key) + len(v.value)) {
+// loadVersions returns all point writes and range tombstones of the named column family, sorted by
+// compareKeyVersions.
+func (db *DB) loadVersions(name string) (versions []keyVersion, tombstones rangeTombstones) {
+	reserve := db.newMemoryBudget()
+	db.visitFamily(name, 0, nil, func(v keyVersion) bool {
+		if !reserve(len(v.key) + len(v.value)) {
 			return false
 		}
 		v.key, v.value = bytes.Clone(v.key), append([]byte{}, v.value...)
 		if v.op == opDeleteRange {
-			deletions.ahead = append(deletions.ahead, v)
+			tombstones.pending = append(tombstones.pending, v)
 		} else {
 			versions = append(versions, v)
 		}
 		return true
 	})
-	slices.SortFunc(versions, compareVersions)
-	slices.SortFunc(deletions.ahead, compareVersions)
-	return versions, deletions
+	slices.SortFunc(versions, compareKeyVersions)
+	slices.SortFunc(tombstones.pending, compareKeyVersions)
+	return versions, tombstones
 }
 
-// entry is what the versions of a key, newest first, come to. Those before a sequence number were deleted.
-func (db *DB) entry(versions []version, deleted uint64) (e Entry, ok bool) {
+// resolveEntry computes the current state of a key from its versions, newest first. Versions with a
+// sequence number below tombstoneSeq are deleted by a range tombstone. ok is false if the key is
+// not live.
+func (db *DB) resolveEntry(versions []keyVersion, tombstoneSeq uint64) (e Entry, ok bool) {
 	e = Entry{Key: versions[0].key, Sequence: versions[0].sequence}
 	for _, v := range versions {
-		if v.op == opMerge && v.sequence >= deleted {
+		if v.op == opMerge && v.sequence >= tombstoneSeq {
 			e.Operands = append(e.Operands, v.value)
 			continue
 		}
 		switch {
-		case v.sequence < deleted, v.op == opDelete, v.op == opSingleDelete:
+		case v.sequence < tombstoneSeq, v.op == opDelete, v.op == opSingleDelete:
 		case v.op == opPut:
 			e.Value = v.value
 		default:
-			db.problem("", errors.New("some values are of a kind that is not supported, and were left out"))
+			db.addProblem("", errors.New("some values are of a kind that is not supported, and were left out"))
 		}
 		break
 	}
@@ -109,47 +118,52 @@ func (db *DB) entry(versions []version, deleted uint64) (e Entry, ok bool) {
 	return e, e.Value != nil || len(e.Operands) > 0
 }
 
-// A rangeTombstones answers which range deletions cover a key, for ascending keys.
-type rangeTombstones struct{ ahead, active []version }
+// rangeTombstones finds the range tombstones that cover a key. Keys must be queried in ascending
+// order.
+type rangeTombstones struct{ pending, active []keyVersion }
 
-// at returns the highest sequence number of the deletions that cover a key; 0 where there is none.
-func (c *rangeTombstones) at(key []byte) (sequence uint64) {
-	for len(c.ahead) > 0 && bytes.Compare(c.ahead[0].key, key) <= 0 {
-		c.active = append(c.active, c.ahead[0])
-		c.ahead = c.ahead[1:]
+// maxCoveringSequence returns the highest sequence number of the range tombstones that cover key,
+// or 0 if none does.
+func (c *rangeTombstones) maxCoveringSequence(key []byte) (sequence uint64) {
+	for len(c.pending) > 0 && bytes.Compare(c.pending[0].key, key) <= 0 {
+		c.active = append(c.active, c.pending[0])
+		c.pending = c.pending[1:]
 	}
-	c.active = slices.DeleteFunc(c.active, func(v version) bool { return bytes.Compare(v.value, key) <= 0 })
+	c.active = slices.DeleteFunc(c.active, func(v keyVersion) bool { return bytes.Compare(v.value, key) <= 0 })
 	for _, v := range c.active {
 		sequence = max(sequence, v.sequence)
 	}
 	return sequence
 }
 
-// Highest yields the highest key of each prefix of the given length, in bytes, among the keys of a column family, in
-// ascending order. Keys that were deleted count, and shorter ones do not. It reads little more than the indexes of tables.
-func (db *DB) Highest(name string, prefix int) iter.Seq[[]byte] {
-	room, highest := db.room(), make(map[string][]byte)
-	db.each(name, prefix, nil, func(v version) bool {
-		if len(v.key) < prefix || v.op == opDeleteRange {
+// MaxKeyPerPrefix groups the keys of the named column family by their first prefixLen bytes, and
+// yields the greatest key of each group in ascending order. It includes deleted keys and ignores
+// keys shorter than prefixLen. Of the SST files it reads little more than the index blocks.
+func (db *DB) MaxKeyPerPrefix(name string, prefixLen int) iter.Seq[[]byte] {
+	reserve, highest := db.newMemoryBudget(), make(map[string][]byte)
+	db.visitFamily(name, prefixLen, nil, func(v keyVersion) bool {
+		if len(v.key) < prefixLen || v.op == opDeleteRange {
 			return true
 		}
-		before, ok := highest[string(v.key[:prefix])]
-		if !ok && !room(len(v.key)+prefix) {
+		before, ok := highest[string(v.key[:prefixLen])]
+		if !ok && !reserve(len(v.key)+prefixLen) {
 			return false
 		}
 		if bytes.Compare(v.key, before) > 0 {
-			highest[string(v.key[:prefix])] = append(before[:0], v.key...)
+			highest[string(v.key[:prefixLen])] = append(before[:0], v.key...)
 		}
 		return true
 	})
 	return slices.Values(slices.SortedFunc(maps.Values(highest), bytes.Compare))
 }
 
-// Writes yields what tables and write-ahead logs hold of a column family, in no order: each write for itself, and those that were replaced or deleted since as
-// well. Of the tables it reads only the blocks that are wanted: they have keys behind the first of the two, up to the last. An entry is valid until the next one.
-func (db *DB) Writes(name string, wanted func(after, last []byte) bool) iter.Seq[Entry] {
+// Puts yields every put in the WALs and SST files of the named column family, in no particular
+// order, including puts that were later overwritten or deleted. It reads an SST data block only if
+// wantBlock returns true for the block's key range (after, last]. An entry is valid only until the
+// next one is yielded.
+func (db *DB) Puts(name string, wantBlock func(after, last []byte) bool) iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
-		db.each(name, 0, wanted, func(v version) bool {
+		db.visitFamily(name, 0, wantBlock, func(v keyVersion) bool {
 			return v.op != opPut || yield(Entry{Key: v.key, Value: v.value, Sequence: v.sequence})
 		})
 	}

@@ -16,8 +16,9 @@ import (
 	"restate-lint/snapshots/stores"
 )
 
-// What a random history of writes, spread over tables of every form and logs, comes to is what a map makes of it.
-func TestScanIsWhatWasWritten(t *testing.T) {
+// Random writes, spread over a WAL and SST files of every supported format, must produce the same
+// state as applying them to a map.
+func TestScan_MatchesMapModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		model := make(map[string]*Entry)
 		highest := make(map[string]string)
@@ -29,7 +30,8 @@ func TestScanIsWhatWasWritten(t *testing.T) {
 		for sequence := range uint64(rapid.IntRange(1, 60).Draw(t, "writes")) {
 			sequence++
 			v := testrocksdb.Version{Key: keys.Draw(t, "key"), Sequence: sequence}
-			v.Op = rapid.SampledFrom([]byte{testrocksdb.Put, testrocksdb.Put, testrocksdb.Merge, testrocksdb.Delete, testrocksdb.SingleDelete, testrocksdb.DeleteRange}).Draw(t, "op")
+			v.Op = rapid.SampledFrom([]byte{testrocksdb.Put, testrocksdb.Put, testrocksdb.Merge, testrocksdb.Delete,
+				testrocksdb.SingleDelete, testrocksdb.DeleteRange}).Draw(t, "op")
 			switch v.Op {
 			case testrocksdb.Put, testrocksdb.Merge:
 				v.Value = values.Draw(t, "value")
@@ -39,7 +41,7 @@ func TestScanIsWhatWasWritten(t *testing.T) {
 			if v.Op != testrocksdb.DeleteRange && len(v.Key) > 0 {
 				highest[v.Key[:1]] = max(highest[v.Key[:1]], v.Key)
 			}
-			play(model, v)
+			applyToModel(model, v)
 			part := rapid.IntRange(0, parts).Draw(t, "part")
 			switch {
 			case part == parts:
@@ -56,12 +58,17 @@ func TestScanIsWhatWasWritten(t *testing.T) {
 			number := uint64(i) + 20
 			family.Tables = append(family.Tables, number)
 			slices.SortFunc(versions[i], func(a, b testrocksdb.Version) int {
-				return compareVersions(version{key: []byte(a.Key), sequence: a.Sequence}, version{key: []byte(b.Key), sequence: b.Sequence})
+				return compareKeyVersions(keyVersion{key: []byte(a.Key), sequence: a.Sequence},
+					keyVersion{key: []byte(b.Key), sequence: b.Sequence})
 			})
 			tables[number] = drawTable(t).Encode(versions[i], ranges[i])
 		}
-		log := testrocksdb.Log{Number: rapid.SampledFrom([]uint32{0, 9}).Draw(t, "recycled"), Compressed: rapid.Bool().Draw(t, "compressed")}
-		db, err := Open(testrocksdb.Database("db", map[uint64][]byte{9: log.Encode(batches...)}, tables, testrocksdb.Family{}, family), "db")
+		log := testrocksdb.Log{
+			Number:     rapid.SampledFrom([]uint32{0, 9}).Draw(t, "recycled"),
+			Compressed: rapid.Bool().Draw(t, "compressed"),
+		}
+		db, err := Open(testrocksdb.Database("db", map[uint64][]byte{9: log.Encode(batches...)}, tables,
+			testrocksdb.Family{}, family), "db")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -75,16 +82,17 @@ func TestScanIsWhatWasWritten(t *testing.T) {
 		if len(db.Problems()) > 0 {
 			t.Fatal(db.Problems())
 		}
-		if print(got) != print(want) {
-			t.Fatalf("got\n%swant\n%s", print(got), print(want))
+		if formatEntries(got) != formatEntries(want) {
+			t.Fatalf("got\n%swant\n%s", formatEntries(got), formatEntries(want))
 		}
-		var tops []string
-		for key := range db.Highest("f", 1) {
-			tops = append(tops, string(key))
+		var maxKeys []string
+		for key := range db.MaxKeyPerPrefix("f", 1) {
+			maxKeys = append(maxKeys, string(key))
 		}
-		for key, e := range model { // the blocks of one key have its newest value
+		// reading only the blocks that cover a key finds its newest value
+		for key, e := range model {
 			var newest Entry
-			for write := range db.Writes("f", func(after, last []byte) bool { return string(after) <= key && key <= string(last) }) {
+			for write := range db.Puts("f", func(after, last []byte) bool { return string(after) <= key && key <= string(last) }) {
 				if string(write.Key) == key && write.Sequence >= newest.Sequence {
 					newest = Entry{Value: bytes.Clone(write.Value), Sequence: write.Sequence}
 				}
@@ -93,13 +101,13 @@ func TestScanIsWhatWasWritten(t *testing.T) {
 				t.Fatalf("%q: got %q, want %q", key, newest.Value, e.Value)
 			}
 		}
-		if wanted := slices.Sorted(maps.Values(highest)); !slices.Equal(tops, wanted) {
-			t.Fatalf("highest keys: got %q, want %q", tops, wanted)
+		if wanted := slices.Sorted(maps.Values(highest)); !slices.Equal(maxKeys, wanted) {
+			t.Fatalf("highest keys: got %q, want %q", maxKeys, wanted)
 		}
 	})
 }
 
-func print(entries []Entry) string {
+func formatEntries(entries []Entry) string {
 	var b strings.Builder
 	for _, e := range entries {
 		fmt.Fprintf(&b, "%q %d: %q %t + %q\n", e.Key, e.Sequence, e.Value, e.Value == nil, e.Operands)
@@ -107,8 +115,8 @@ func print(entries []Entry) string {
 	return b.String()
 }
 
-// play applies a write to a map.
-func play(model map[string]*Entry, v testrocksdb.Version) {
+// applyToModel applies one write to the map that models the database.
+func applyToModel(model map[string]*Entry, v testrocksdb.Version) {
 	if v.Op == testrocksdb.DeleteRange {
 		for key := range model {
 			if v.Key <= key && key < v.Value {
@@ -142,37 +150,43 @@ func drawTable(t *rapid.T) testrocksdb.Table {
 	}
 }
 
-// Highest passes over the blocks of data in whose midst no prefix ends.
-func TestHighestReadsFewBlocks(t *testing.T) {
+// MaxKeyPerPrefix skips the data blocks that contain no prefix boundary.
+func TestMaxKeyPerPrefix_SkipsBlocks(t *testing.T) {
 	var versions []testrocksdb.Version
 	for i := range 3000 {
-		versions = append(versions, testrocksdb.Version{Key: fmt.Sprintf("%d-%06d", i/1000, i), Sequence: 1, Op: testrocksdb.Put, Value: strings.Repeat("x", 100)})
+		versions = append(versions, testrocksdb.Version{
+			Key:      fmt.Sprintf("%d-%06d", i/1000, i),
+			Sequence: 1,
+			Op:       testrocksdb.Put,
+			Value:    strings.Repeat("x", 100),
+		})
 	}
 	table := testrocksdb.Table{Format: 6, BlockEntries: 4, Family: 1, FamilyName: "f"}.Encode(versions, nil)
-	files := &countingFS{FS: testrocksdb.Database("db", map[uint64][]byte{9: nil}, map[uint64][]byte{20: table}, testrocksdb.Family{ID: 1, Name: "f", Tables: []uint64{20}})}
+	files := &countingFS{FS: testrocksdb.Database("db", map[uint64][]byte{9: nil}, map[uint64][]byte{20: table},
+		testrocksdb.Family{ID: 1, Name: "f", Tables: []uint64{20}})}
 	db, err := Open(files, "db")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var got []string
-	for key := range db.Highest("f", 1) {
+	for key := range db.MaxKeyPerPrefix("f", 1) {
 		got = append(got, string(key))
 	}
 	if want := []string{"0-000999", "1-001999", "2-002999"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if files.read > len(table)/4 {
-		t.Errorf("read %d bytes of %d", files.read, len(table))
+	if files.bytesRead > len(table)/4 {
+		t.Errorf("read %d bytes of %d", files.bytesRead, len(table))
 	}
 	if len(db.Problems()) > 0 {
 		t.Error(db.Problems())
 	}
 }
 
-// countingFS counts the bytes that are read at a place.
+// countingFS counts the bytes that are read from its files with ReadAt.
 type countingFS struct {
 	fs.FS
-	read int
+	bytesRead int
 }
 
 type countingFile struct {
@@ -190,12 +204,13 @@ func (c *countingFS) Open(name string) (fs.File, error) {
 
 func (f countingFile) ReadAt(b []byte, offset int64) (int, error) {
 	n, err := f.File.ReadAt(b, offset)
-	f.fsys.read += n
+	f.fsys.bytesRead += n
 	return n, err
 }
 
-// What follows behind a damaged log may build upon what is missing, and is not read.
-func TestLogsBehindADamagedOne(t *testing.T) {
+// WALs that follow a truncated WAL are not replayed, because their writes may depend on the lost
+// ones.
+func TestScan_StopsAtTruncatedWAL(t *testing.T) {
 	put := func(key string) testrocksdb.Write { return testrocksdb.Write{Op: testrocksdb.Put, Key: key} }
 	first := testrocksdb.Log{}.Encode(testrocksdb.Batch(1, put("a")), testrocksdb.Batch(2, put("b")))
 	for cut, want := range map[int]string{0: "a b c", 3: "a"} {
@@ -213,14 +228,15 @@ func TestLogsBehindADamagedOne(t *testing.T) {
 		}
 		for _, p := range db.Problems() {
 			if p.Torn {
-				t.Errorf("not the newest log: %v", p)
+				t.Errorf("torn write reported for a WAL that is not the newest: %v", p)
 			}
 		}
 	}
 }
 
-// What earlier logs hold is in the tables already, for a family whose log number says so.
-func TestLogsBeforeTheLogNumberDoNotCount(t *testing.T) {
+// WALs older than the log number of a column family have been flushed, and are not replayed for
+// that column family.
+func TestScan_SkipsFlushedWALs(t *testing.T) {
 	put := func(family uint32, key string) testrocksdb.Write {
 		return testrocksdb.Write{Family: family, Op: testrocksdb.Put, Key: key}
 	}
@@ -247,8 +263,8 @@ func TestLogsBeforeTheLogNumberDoNotCount(t *testing.T) {
 	}
 }
 
-// Records that are longer than a block are put together again, be they compressed or not.
-func TestRecordsSpanBlocks(t *testing.T) {
+// WAL records that span several blocks are reassembled, with and without compression.
+func TestScan_WALRecordsSpanBlocks(t *testing.T) {
 	big := make([]byte, 100_000)
 	for i := range big {
 		big[i] = byte(i * i >> 7)
@@ -256,7 +272,8 @@ func TestRecordsSpanBlocks(t *testing.T) {
 	for _, log := range []testrocksdb.Log{{}, {Number: 9}, {Compressed: true}} {
 		writes := [][]byte{
 			testrocksdb.Batch(1, testrocksdb.Write{Op: testrocksdb.Put, Key: "a", Value: string(big)}),
-			testrocksdb.Batch(2, testrocksdb.Write{Op: testrocksdb.Put, Key: "b", Value: string(big[:32<<10-7-7-20])}), // up to about the end of a block
+			// ends near a block boundary
+			testrocksdb.Batch(2, testrocksdb.Write{Op: testrocksdb.Put, Key: "b", Value: string(big[:32<<10-7-7-20])}),
 			testrocksdb.Batch(3, testrocksdb.Write{Op: testrocksdb.Put, Key: "c", Value: string(big[:70_000])}),
 		}
 		db, err := Open(testrocksdb.Database("db", map[uint64][]byte{9: log.Encode(writes...)}, nil, testrocksdb.Family{}), "db")
@@ -279,8 +296,10 @@ func TestRecordsSpanBlocks(t *testing.T) {
 	}
 }
 
-// A node that began with a snapshot keeps its tables, and writes more under another number of the same family. Its next snapshot has both, and no manifest.
-func TestImportedTablesBelongToTheFamilyOfTheirName(t *testing.T) {
+// A node that was bootstrapped from a partition snapshot keeps the imported SST files, and writes
+// new ones with a different column family id but the same name. Its next snapshot contains both
+// kinds of file and no manifest.
+func TestOpen_AssignsImportedTablesByFamilyName(t *testing.T) {
 	table := func(family uint32, sequence uint64) *fstest.MapFile {
 		written := []testrocksdb.Version{{Key: "applied", Sequence: sequence, Op: testrocksdb.Put, Value: "x"}}
 		return &fstest.MapFile{Data: testrocksdb.Table{Format: 6, Family: family, FamilyName: "data-2"}.Encode(written, nil)}
@@ -289,7 +308,7 @@ func TestImportedTablesBelongToTheFamilyOfTheirName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if writes := slices.Collect(db.Writes("data-2", func(_, _ []byte) bool { return true })); len(writes) != 2 {
+	if writes := slices.Collect(db.Puts("data-2", func(_, _ []byte) bool { return true })); len(writes) != 2 {
 		t.Errorf("the family has the writes %v, and the problems are %v", writes, db.Problems())
 	}
 }

@@ -14,264 +14,275 @@ import (
 )
 
 const (
-	footerSize       = 53
-	blockBasedMagic  = 0x88e241b785f4cff7
-	checksumXXH3     = 4
-	blockTrailerSize = 5 // the type of compression and the checksum behind each block
-	trailerSize      = 8 // what a key has behind the user's key: sequence number and operation
+	footerSize             = 53
+	blockBasedMagic        = 0x88e241b785f4cff7
+	checksumXXH3           = 4
+	blockTrailerSize       = 5 // compression type and checksum that follow each block
+	internalKeyTrailerSize = 8 // sequence number and value type that follow the user key
 )
 
-// A handle is where a block lies, without its trailer.
-type handle struct{ offset, size uint64 }
+// A blockHandle is the offset and size of a block in an SST file. The size excludes the block
+// trailer.
+type blockHandle struct{ offset, size uint64 }
 
-func (h handle) end() uint64 { return h.offset + h.size + blockTrailerSize }
+func (h blockHandle) end() uint64 { return h.offset + h.size + blockTrailerSize }
 
-func (r *cursor) handle() handle { return handle{r.uint64(), r.uint64()} }
+func (r *cursor) blockHandle() blockHandle { return blockHandle{r.uint64(), r.uint64()} }
 
-// A table is a sorted file of keys, open for reading.
+// A table is an SST file in RocksDB's block-based table format, opened for reading.
 type table struct {
 	name string
 	file stores.File
 	size uint64
 
-	format      uint32
-	contextBase uint32
-	index       handle
-	deletions   handle // of ranges; the zero handle where there are none
-	userKeys    bool   // keys of the index lack their trailers
+	formatVersion       uint32
+	baseContextChecksum uint32
+	indexHandle         blockHandle
+	rangeDelHandle      blockHandle // zero if the file has no range tombstones
+	indexHasUserKeys    bool        // index keys are user keys, without the internal key trailer
 
-	stated     bool // which family the table is of
-	family     uint32
-	familyName string
+	hasFamilyID bool // the table properties include the column family id
+	familyID    uint32
+	familyName  string
 
-	raw, plain []byte // the block that was read last
+	rawBlock, decompressedBlock []byte // buffers for the most recently read block
 }
 
-// openTable reads all of a table but its index and data.
-func openTable(name string, file stores.File, size int64) (*table, error) {
+// readTable reads the footer, metaindex and properties of an SST file, but not its index or data
+// blocks.
+func readTable(name string, file stores.File, size int64) (*table, error) {
 	t := &table{name: name, file: file, size: uint64(size)}
 	metaIndex, err := t.readFooter()
 	if err != nil {
 		return nil, err
 	}
-	properties := handle{}
-	err = t.each(metaIndex, 0, func(e *entry) {
+	properties := blockHandle{}
+	err = t.visitBlock(metaIndex, 0, func(e *blockEntry) {
 		r := cursor{rest: e.value}
 		switch string(e.key) {
 		case "rocksdb.index":
-			t.index = r.handle()
+			t.indexHandle = r.blockHandle()
 		case "rocksdb.properties":
-			properties = r.handle()
+			properties = r.blockHandle()
 		case "rocksdb.range_del":
-			t.deletions = r.handle()
+			t.rangeDelHandle = r.blockHandle()
 		}
 	})
-	if err != nil || properties == (handle{}) {
+	if err != nil || properties == (blockHandle{}) {
 		return t, err
 	}
-	return t, t.each(properties, 0, func(e *entry) {
+	return t, t.visitBlock(properties, 0, func(e *blockEntry) {
 		r := cursor{rest: e.value}
 		switch string(e.key) {
 		case "rocksdb.column.family.id":
-			t.family, t.stated = r.uint32(), true
+			t.familyID, t.hasFamilyID = r.uint32(), true
 		case "rocksdb.column.family.name":
 			t.familyName = string(e.value)
 		case "rocksdb.index.key.is.user.key":
-			t.userKeys = r.uint32() != 0
+			t.indexHasUserKeys = r.uint32() != 0
 		}
 	})
 }
 
-// readFooter reads the end of the file, and returns where the metaindex is.
-func (t *table) readFooter() (metaIndex handle, err error) {
+// readFooter parses and verifies the footer, and returns the handle of the metaindex block.
+func (t *table) readFooter() (metaIndex blockHandle, err error) {
 	footer := make([]byte, footerSize)
 	if t.size < footerSize {
-		return handle{}, fmt.Errorf("is no table: has %d bytes", t.size)
+		return blockHandle{}, fmt.Errorf("is no table: has %d bytes", t.size)
 	}
-	at := t.size - footerSize
-	if _, err := t.file.ReadAt(footer, int64(at)); err != nil && !errors.Is(err, io.EOF) {
-		return handle{}, err
+	footerOffset := t.size - footerSize
+	if _, err := t.file.ReadAt(footer, int64(footerOffset)); err != nil && !errors.Is(err, io.EOF) {
+		return blockHandle{}, err
 	}
-	fail := func(format string, arguments ...any) (handle, error) {
-		return handle{}, &stores.Problem{Offset: int64(at), Reason: fmt.Sprintf(format, arguments...)}
+	fail := func(format string, arguments ...any) (blockHandle, error) {
+		return blockHandle{}, &stores.Problem{Offset: int64(footerOffset), Reason: fmt.Sprintf(format, arguments...)}
 	}
-	t.format = binary.LittleEndian.Uint32(footer[41:])
+	t.formatVersion = binary.LittleEndian.Uint32(footer[41:])
 	magic := binary.LittleEndian.Uint64(footer[45:])
 	switch {
 	case magic != blockBasedMagic:
 		return fail("is no block-based table, or is truncated (magic number 0x%016x)", magic)
-	case t.format != 5 && t.format != 6:
-		return fail("a table of format version %d, where versions 5 and 6 are known", t.format)
+	case t.formatVersion != 5 && t.formatVersion != 6:
+		return fail("a table of format version %d, where versions 5 and 6 are known", t.formatVersion)
 	case footer[0] != checksumXXH3:
 		return fail("its checksums are of an unknown kind (%d)", footer[0])
-	case t.format == 5:
+	case t.formatVersion == 5:
 		r := cursor{rest: footer[1:41]}
-		metaIndex, t.index = r.handle(), r.handle()
+		metaIndex, t.indexHandle = r.blockHandle(), r.blockHandle()
 		return metaIndex, nil
 	}
 	sum := binary.LittleEndian.Uint32(footer[5:])
-	t.contextBase = binary.LittleEndian.Uint32(footer[9:])
+	t.baseContextChecksum = binary.LittleEndian.Uint32(footer[9:])
 	clear(footer[5:9])
 	size := uint64(binary.LittleEndian.Uint32(footer[13:])) + blockTrailerSize
-	if t.checksum(footer, at) != sum || size > at {
+	if t.checksum(footer, footerOffset) != sum || size > footerOffset {
 		return fail("the checksum of the footer is wrong")
 	}
-	return handle{at - size, size - blockTrailerSize}, nil
+	return blockHandle{footerOffset - size, size - blockTrailerSize}, nil
 }
 
-// checksum is that of what lies at an offset. In format version 6 it also depends on the file and the place, so that no
-// block passes for another.
+// checksum returns the XXH3 checksum of data stored at offset. In format version 6 the checksum
+// also depends on the file and the offset, which detects misplaced blocks.
 func (t *table) checksum(data []byte, offset uint64) uint32 {
 	last := len(data) - 1
 	sum := uint32(xxh3.Hash(data[:last])) ^ uint32(data[last])*0x6b9083d9
-	if t.contextBase != 0 {
-		sum += t.contextBase ^ (uint32(offset) + uint32(offset>>32))
+	if t.baseContextChecksum != 0 {
+		sum += t.baseContextChecksum ^ (uint32(offset) + uint32(offset>>32))
 	}
 	return sum
 }
 
-// read reads and decompresses a block. It is valid until the next call.
-func (t *table) read(h handle) ([]byte, error) {
+// readBlock reads, verifies and decompresses a block. The result is valid until the next call.
+func (t *table) readBlock(h blockHandle) ([]byte, error) {
 	if h.offset > t.size || h.size > t.size || h.end() > t.size {
 		return nil, errors.New("a block beyond the end of the table")
 	}
-	if size := int(h.size + blockTrailerSize); cap(t.raw) < size {
-		t.raw = make([]byte, size)
+	if size := int(h.size + blockTrailerSize); cap(t.rawBlock) < size {
+		t.rawBlock = make([]byte, size)
 	}
-	raw := t.raw[:h.size+blockTrailerSize]
+	raw := t.rawBlock[:h.size+blockTrailerSize]
 	if n, err := t.file.ReadAt(raw, int64(h.offset)); n < len(raw) {
 		return nil, err
 	}
 	if t.checksum(raw[:h.size+1], h.offset) != binary.LittleEndian.Uint32(raw[h.size+1:]) {
 		return nil, errors.New("the checksum of a block is wrong")
 	}
-	plain, err := decompress(t.plain, raw[:h.size], raw[h.size])
+	plain, err := decompressBlock(t.decompressedBlock, raw[:h.size], raw[h.size])
 	if err != nil {
 		return nil, fmt.Errorf("a block %w", err)
 	}
 	if raw[h.size] != compressionNone {
-		t.plain = plain
+		t.decompressedBlock = plain
 	}
 	return plain, nil
 }
 
-// each calls visit for the entries of a block that is no index, whose keys have at least the given size.
-func (t *table) each(h handle, least int, visit func(*entry)) error {
-	block, err := t.read(h)
+// visitBlock calls visit for each entry of the data or meta block h. A key shorter than minKeyLen
+// is an error.
+func (t *table) visitBlock(h blockHandle, minKeyLen int, visit func(*blockEntry)) error {
+	block, err := t.readBlock(h)
 	if err == nil {
-		err = eachEntry(block, least, false, visit)
+		err = decodeBlockEntries(block, minKeyLen, false, visit)
 	}
 	return t.problemAt(h, err)
 }
 
-// problemAt says where in the file something is wrong, if it is.
-func (t *table) problemAt(h handle, err error) error {
+// problemAt wraps err in a stores.Problem with the offset of block h. It returns nil if err is nil.
+func (t *table) problemAt(h blockHandle, err error) error {
 	if err == nil {
 		return nil
 	}
 	return &stores.Problem{Offset: int64(min(h.offset, t.size)), Reason: err.Error()}
 }
 
-// An entry of a block. It is valid until the next one is read.
-type entry struct {
+// A blockEntry is one key-value pair of a block. It is valid until the next entry is decoded.
+type blockEntry struct {
 	key, value []byte
-	at         handle // of another block, in an index
+	handle     blockHandle // in an index block, the data block that the entry points to
 }
 
-var errBlock = errors.New("a block is malformed")
+var errMalformedBlock = errors.New("a block is malformed")
 
-// eachEntry calls visit for the entries of a block, whose keys share prefixes with the ones before, and have at least the
-// given size.
-func eachEntry(block []byte, least int, index bool, visit func(*entry)) error {
-	tail := len(block) - 4 // the entries are followed by the offsets of some of them, and by how many these are
+// decodeBlockEntries calls visit for each entry of a block, undoing the prefix compression of the
+// keys. isIndex selects the encoding of index blocks. A key shorter than minKeyLen is an error.
+func decodeBlockEntries(block []byte, minKeyLen int, isIndex bool, visit func(*blockEntry)) error {
+	tail := len(block) - 4 // a block ends with its restart point offsets and their count
 	if tail < 0 || int64(tail) < 4*int64(binary.LittleEndian.Uint32(block[tail:])) {
-		return errBlock
+		return errMalformedBlock
 	}
-	var e entry
+	var e blockEntry
 	for r := (cursor{rest: block[:tail-4*int(binary.LittleEndian.Uint32(block[tail:]))]}); len(r.rest) > 0; {
 		shared := r.uint64()
-		rest := r.uint64()
+		unshared := r.uint64()
 		size := uint64(0)
-		if !index {
+		if !isIndex {
 			size = r.uint64()
 		}
-		suffix := r.take(rest)
+		suffix := r.take(unshared)
 		if shared > uint64(len(e.key)) {
-			return errBlock
+			return errMalformedBlock
 		}
 		e.key = append(e.key[:shared], suffix...)
 		switch {
-		case !index:
+		case !isIndex:
 			e.value = r.take(size)
-		case shared > 0: // the block lies behind the one before, and the change in size is stated, with its sign as the lowest bit
-			change := r.uint64()
-			e.at = handle{e.at.end(), e.at.size + (change>>1 ^ -(change & 1))}
+		// delta-encoded handle: adjacent to the previous block, with a zigzag size difference
+		case shared > 0:
+			sizeDelta := r.uint64()
+			e.handle = blockHandle{e.handle.end(), e.handle.size + (sizeDelta>>1 ^ -(sizeDelta & 1))}
 		default:
-			e.at = r.handle()
+			e.handle = r.blockHandle()
 		}
-		if r.failed || len(e.key) < least {
-			return errBlock
+		if r.failed || len(e.key) < minKeyLen {
+			return errMalformedBlock
 		}
 		visit(&e)
 	}
 	return nil
 }
 
-// version takes the key of an entry apart, which has a trailer.
-func (e *entry) version() version {
-	at := len(e.key) - trailerSize
-	packed := binary.LittleEndian.Uint64(e.key[at:])
-	return version{key: e.key[:at], value: e.value, sequence: packed >> 8, op: operation(packed)}
+// keyVersion splits the internal key of e into user key, sequence number and value type.
+func (e *blockEntry) keyVersion() keyVersion {
+	userKeyLen := len(e.key) - internalKeyTrailerSize
+	packed := binary.LittleEndian.Uint64(e.key[userKeyLen:])
+	return keyVersion{key: e.key[:userKeyLen], value: e.value, sequence: packed >> 8, op: valueType(packed)}
 }
 
-// versions calls visit for what the table holds: the deletions of ranges, and then all else in the order of keys. Blocks that cannot be read are problems,
-// and passed over. With a prefix of some bytes, so are those in whose midst no prefix of a key ends; and so are those that are not wanted.
-func (t *table) versions(prefix int, wanted func(after, last []byte) bool, visit func(version)) (problems []error) {
-	if t.deletions != (handle{}) {
-		problems = append(problems, t.each(t.deletions, trailerSize, func(e *entry) {
-			v := e.version()
+// visitVersions calls visit for the range tombstones of the table, and then for its point writes in
+// key order. It returns an error for each unreadable block, and continues with the next.
+//
+// It skips data blocks whose key range (after, last] wantBlock rejects. If prefixLen is positive,
+// it also skips blocks whose index key has the same first prefixLen bytes as those of both
+// neighbors.
+func (t *table) visitVersions(prefixLen int, wantBlock func(after, last []byte) bool, visit func(keyVersion)) (problems []error) {
+	if t.rangeDelHandle != (blockHandle{}) {
+		problems = append(problems, t.visitBlock(t.rangeDelHandle, internalKeyTrailerSize, func(e *blockEntry) {
+			v := e.keyVersion()
 			v.op = opDeleteRange
 			visit(v)
 		}))
 	}
-	blocks, err := t.blocks(prefix, wanted)
+	blocks, err := t.selectDataBlocks(prefixLen, wantBlock)
 	for i, b := range blocks {
-		if 0 < i && i+1 < len(blocks) && 0 < prefix && len(b.prefix) == prefix && b.prefix == blocks[i-1].prefix && b.prefix == blocks[i+1].prefix {
+		if 0 < i && i+1 < len(blocks) && 0 < prefixLen && len(b.prefix) == prefixLen &&
+			b.prefix == blocks[i-1].prefix && b.prefix == blocks[i+1].prefix {
 			continue
 		}
-		problems = append(problems, t.each(b.at, trailerSize, func(e *entry) { visit(e.version()) }))
+		problems = append(problems, t.visitBlock(b.handle, internalKeyTrailerSize, func(e *blockEntry) { visit(e.keyVersion()) }))
 	}
-	return slices.DeleteFunc(append(problems, t.problemAt(t.index, err)), func(err error) bool { return err == nil })
+	return slices.DeleteFunc(append(problems, t.problemAt(t.indexHandle, err)), func(err error) bool { return err == nil })
 }
 
-// A place is that of a block, with the prefix of a key that none in the block is higher than.
-type place struct {
+// An indexedBlock is the handle of a data block, with a prefix of its index key. The index key is
+// an upper bound of the keys in the block.
+type indexedBlock struct {
 	prefix string
-	at     handle
+	handle blockHandle
 }
 
-// blocks are those that the index names, and that are wanted.
-func (t *table) blocks(prefix int, wanted func(after, last []byte) bool) (blocks []place, err error) {
-	index, err := t.read(t.index)
+// selectDataBlocks reads the index block and returns the data blocks that wantBlock accepts.
+func (t *table) selectDataBlocks(prefixLen int, wantBlock func(after, last []byte) bool) (blocks []indexedBlock, err error) {
+	index, err := t.readBlock(t.indexHandle)
 	if err != nil {
 		return nil, err
 	}
-	trailer := trailerSize
-	if t.userKeys {
+	trailer := internalKeyTrailerSize
+	if t.indexHasUserKeys {
 		trailer = 0
 	}
 	next := uint64(0)
 	var after []byte
-	err = eachEntry(index, trailer, true, func(e *entry) {
-		if e.at.offset < next || e.at.end() > t.size { // so that there are no more blocks than the file has room for
+	err = decodeBlockEntries(index, trailer, true, func(e *blockEntry) {
+		// rejecting overlaps bounds the number of blocks by the file size
+		if e.handle.offset < next || e.handle.end() > t.size {
 			next = math.MaxUint64
 			return
 		}
 		last := e.key[:len(e.key)-trailer]
-		if wanted(after, last) {
-			blocks = append(blocks, place{string(last[:min(prefix, len(last))]), e.at})
+		if wantBlock(after, last) {
+			blocks = append(blocks, indexedBlock{string(last[:min(prefixLen, len(last))]), e.handle})
 		}
-		after, next = append(after[:0], last...), e.at.end()
+		after, next = append(after[:0], last...), e.handle.end()
 	})
 	if next == math.MaxUint64 {
 		err = errors.New("the index leads back, or beyond the end of the table")

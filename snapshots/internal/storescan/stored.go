@@ -1,4 +1,5 @@
-// Package stored finds the metadata stores among the files of a capture, and reads them.
+// Package storescan detects metadata stores among the files of a capture, and passes them to the
+// matching reader: package etcd, objectstore or datadir.
 package storescan
 
 import (
@@ -21,59 +22,65 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// HeadSize is how many of its first bytes tell whether a file is a store.
+// SniffSize is the number of leading bytes of a file that IsStoreCandidate needs.
 const HeadSize = max(etcd.SniffSize, objectstore.SniffSize)
 
-// Found is what Read made of some files.
-type Found struct {
+// A Result is the classification of the files passed to Read, with the stores read from them.
+type Result struct {
 	Stores []*stores.Store
-	// Unread are the stores of which nothing could be read.
+	// Unreadable has the reasons why other stores could not be read at all.
 	Unread []stores.Problem
-	// Others are the files that belong to no store.
+	// OtherFiles are the names of the files that belong to no store.
 	Others []string
 }
 
-// IsStore reports whether a file can belong to a store, by its name and its first bytes. Read decides.
+// IsStoreCandidate reports whether a file may belong to a store, judging by its name, its first
+// SniffSize bytes and its size in bytes. Read can still reject the file.
 func IsStore(name string, head []byte, size int64) bool {
-	return rocksdb.IsFile(path.Base(name)) || etcd.IsDatabase(head) || etcd.IsRange(head) || isDynamo(head) || objectstore.FormOf(name, head, size) != objectstore.NoForm
+	return rocksdb.IsDBFileName(path.Base(name)) || etcd.IsDatabase(head) || etcd.IsRangeResponse(head) ||
+		isDynamoDBExport(head) || objectstore.DetectEncoding(name, head, size) != objectstore.UnknownEncoding
 }
 
-// Holds reports whether a file is a store, or shows that its directory is one.
+// IsStoreFile reports whether the named file is a store, or identifies its directory as a RocksDB
+// database. Unlike IsStoreCandidate, it opens the file.
 func Holds(fsys fs.FS, name string) bool {
-	if rocksdb.IsFile(path.Base(name)) {
-		return isDatabase(fsys, name)
+	if rocksdb.IsDBFileName(path.Base(name)) {
+		return indicatesRocksDB(fsys, name)
 	}
 	source := text.NewSource(fsys, name)
 	head := source.Head(HeadSize)
 	return IsStore(name, head, source.Size)
 }
 
-// Read reads the stores among some files. The RocksDB databases of metadata servers are one store, and so are the objects
-// in one directory.
-func Read(fsys fs.FS, files ...string) Found {
-	r := &reader{fsys: fsys, forms: make(map[*stores.Store][]objectstore.Form)}
-	if len(files) == 1 && rocksdb.IsFile(path.Base(files[0])) && path.Ext(files[0]) != ".log" && isDatabase(fsys, files[0]) {
-		r.Unread = []stores.Problem{{Source: files[0], Reason: "one file of a RocksDB database: name the directory that all of its files are in"}}
-		return r.Found
+// Read reads the stores among the named files. The RocksDB databases of all metadata servers are
+// combined into one store, and so are the objects in one directory.
+func Read(fsys fs.FS, files ...string) Result {
+	r := &reader{fsys: fsys, encodings: make(map[*stores.Store][]objectstore.Encoding)}
+	if len(files) == 1 && rocksdb.IsDBFileName(path.Base(files[0])) && path.Ext(files[0]) != ".log" && indicatesRocksDB(fsys, files[0]) {
+		r.Unread = []stores.Problem{{
+			Source: files[0],
+			Reason: "one file of a RocksDB database: name the directory that all of its files are in",
+		}}
+		return r.Result
 	}
-	databases := make(map[string]bool) // their directories
+	databases := make(map[string]bool) // directories that hold a RocksDB database
 	for _, file := range files {
-		if rocksdb.IsFile(path.Base(file)) && isDatabase(fsys, file) {
+		if rocksdb.IsDBFileName(path.Base(file)) && indicatesRocksDB(fsys, file) {
 			databases[path.Dir(file)] = true
 		}
 	}
 	var dirs []string
 	for _, file := range files {
 		switch dir := path.Dir(file); {
-		case !databases[dir] || !rocksdb.IsFile(path.Base(file)):
-			r.guard(file, func() { r.file(file) })
+		case !databases[dir] || !rocksdb.IsDBFileName(path.Base(file)):
+			r.catchPanic(file, func() { r.readFile(file) })
 		case !slices.Contains(dirs, dir):
 			dirs = append(dirs, dir)
 		}
 	}
 	if len(dirs) > 0 {
 		slices.Sort(dirs)
-		r.guard(dirs[0], func() {
+		r.catchPanic(dirs[0], func() {
 			found, unread := datadir.Read(fsys, dirs...)
 			r.Stores, r.Unread = append(found, r.Stores...), append(r.Unread, unread...)
 		})
@@ -81,17 +88,17 @@ func Read(fsys fs.FS, files ...string) Found {
 	for _, s := range r.Stores {
 		slices.SortFunc(s.Values, func(a, b stores.Value) int { return cmp.Compare(a.Key, b.Key) })
 	}
-	return r.Found
+	return r.Result
 }
 
 type reader struct {
-	Found
-	fsys  fs.FS
-	forms map[*stores.Store][]objectstore.Form // of the objects in each
+	Result
+	fsys      fs.FS
+	encodings map[*stores.Store][]objectstore.Encoding // encodings of the objects in each store
 }
 
-// guard makes a problem of a crash.
-func (r *reader) guard(name string, read func()) {
+// catchPanic calls read, and records a panic as an unreadable store with the given name.
+func (r *reader) catchPanic(name string, read func()) {
 	defer func() {
 		if crash := recover(); crash != nil {
 			r.Unread = append(r.Unread, stores.Problem{Source: name, Reason: fmt.Sprintf("reading crashed: %v", crash)})
@@ -100,13 +107,14 @@ func (r *reader) guard(name string, read func()) {
 	read()
 }
 
-// How the write-ahead logs of Restate's databases start, behind a checksum: with a record of 4 bytes which says that the
-// others are packed with Zstandard. All that a young server has may be in there.
-const logHead = "\x04\x00\x09\x07\x00\x00\x00"
+// compressedWALPrefix follows the checksum at the start of Restate's WALs. It is a 4-byte record
+// that selects Zstandard compression. Recognizing WALs matters because a new server may have no SST
+// files yet.
+const compressedWALPrefix = "\x04\x00\x09\x07\x00\x00\x00"
 
-// isDatabase reports whether a file with a name of RocksDB's shows that its directory is a database. The tables beside a
-// metadata.json are a snapshot of a partition.
-func isDatabase(fsys fs.FS, file string) bool {
+// indicatesRocksDB reports whether file, which has a RocksDB file name, identifies its directory as
+// a RocksDB database. SST files next to a metadata.json are a partition snapshot instead.
+func indicatesRocksDB(fsys fs.FS, file string) bool {
 	name := path.Base(file)
 	if path.Ext(name) == ".sst" {
 		_, err := fs.Stat(fsys, path.Join(path.Dir(file), "metadata.json"))
@@ -115,40 +123,42 @@ func isDatabase(fsys fs.FS, file string) bool {
 	head := text.NewSource(fsys, file).Head(128)
 	return name == "CURRENT" && bytes.HasPrefix(head, []byte("MANIFEST-")) ||
 		strings.HasPrefix(name, "MANIFEST-") && bytes.Contains(head, []byte("leveldb.BytewiseComparator")) ||
-		path.Ext(name) == ".log" && len(head) > 4 && bytes.HasPrefix(head[4:], []byte(logHead))
+		path.Ext(name) == ".log" && len(head) > 4 && bytes.HasPrefix(head[4:], []byte(compressedWALPrefix))
 }
 
-// dynamoHead is how items of a DynamoDB table start, as an export to S3 and `aws dynamodb scan` have them.
-var dynamoHead = text.LazyRegexp(`\A\s*\{\s*"Items?"\s*:[\s\[]*\{\s*"(?:pk|version|data)"\s*:\s*\{\s*"[SNB]"\s*:`)
+// dynamoDBItemsPattern matches the start of DynamoDB items in an S3 export or in the output of `aws
+// dynamodb scan`.
+var dynamoDBItemsPattern = text.LazyRegexp(`\A\s*\{\s*"Items?"\s*:[\s\[]*\{\s*"(?:pk|version|data)"\s*:\s*\{\s*"[SNB]"\s*:`)
 
-func isDynamo(head []byte) bool {
-	return bytes.Contains(head[:min(len(head), 64)], []byte(`"Item`)) && dynamoHead().Match(head)
+func isDynamoDBExport(head []byte) bool {
+	return bytes.Contains(head[:min(len(head), 64)], []byte(`"Item`)) && dynamoDBItemsPattern().Match(head)
 }
 
-// file reads a file that is a store, or an object of one.
-func (r *reader) file(name string) {
+// readFile reads the named file as an etcd store or as one object of an object store. Any other
+// file is added to OtherFiles.
+func (r *reader) readFile(name string) {
 	f, size, err := stores.Open(r.fsys, name)
-	if err != nil { // whoever reads it says why
+	if err != nil { // the next reader of the file reports the error
 		r.Others = append(r.Others, name)
 		return
 	}
 	defer f.Close()
 	var store *stores.Store
-	head, _ := io.ReadAll(io.LimitReader(f, HeadSize)) // what is wrong comes up again
+	head, _ := io.ReadAll(io.LimitReader(f, HeadSize)) // a read error recurs when the rest is read
 	whole := io.MultiReader(bytes.NewReader(head), f)
-	switch form := objectstore.FormOf(name, head, size); {
+	switch encoding := objectstore.DetectEncoding(name, head, size); {
 	case etcd.IsDatabase(head):
 		var database stores.File
 		if database, size, err = stores.OpenAt(r.fsys, name); err == nil {
 			defer database.Close()
 			store, err = etcd.ReadDatabase(name, database, size)
 		}
-	case etcd.IsRange(head):
-		store, err = etcd.ReadRange(name, whole, size)
-	case isDynamo(head):
+	case etcd.IsRangeResponse(head):
+		store, err = etcd.ReadRangeResponse(name, whole, size)
+	case isDynamoDBExport(head):
 		err = errors.New("items of a DynamoDB table, which are not read: take what `restatectl metadata get` prints while a server runs")
-	case form != objectstore.NoForm:
-		r.object(name, form, whole, size)
+	case encoding != objectstore.UnknownEncoding:
+		r.readObject(name, encoding, whole, size)
 	default:
 		r.Others = append(r.Others, name)
 	}
@@ -159,30 +169,32 @@ func (r *reader) file(name string) {
 	}
 }
 
-// object reads a file that holds one value. All of one directory are one store.
-func (r *reader) object(name string, form objectstore.Form, body io.Reader, size int64) {
+// readObject adds the value in a single-value file to the store of its directory. Raw values and
+// enveloped objects form separate stores.
+func (r *reader) readObject(name string, encoding objectstore.Encoding, body io.Reader, size int64) {
 	i := slices.IndexFunc(r.Stores, func(s *stores.Store) bool {
-		return s.Kind == stores.ObjectStore && s.Name == path.Dir(name) && slices.Contains(r.forms[s], objectstore.Bare) == (form == objectstore.Bare)
+		return s.Kind == stores.ObjectStore && s.Name == path.Dir(name) &&
+			slices.Contains(r.encodings[s], objectstore.RawValue) == (encoding == objectstore.RawValue)
 	})
 	if i < 0 {
 		i = len(r.Stores)
 		r.Stores = append(r.Stores, &stores.Store{Kind: stores.ObjectStore, Name: path.Dir(name)})
 	}
 	s := r.Stores[i]
-	if !slices.Contains(r.forms[s], form) {
-		r.forms[s] = append(r.forms[s], form)
-		s.Format = wording.Joined(r.forms[s], " and ")
+	if !slices.Contains(r.encodings[s], encoding) {
+		r.encodings[s] = append(r.encodings[s], encoding)
+		s.Format = wording.Joined(r.encodings[s], " and ")
 	}
 	s.Size += size
-	value, err := objectstore.Read(form, body)
-	value.Key = objectstore.Key(name)
-	if value.Key == "" { // its content tells
+	value, err := objectstore.Read(encoding, body)
+	value.Key = objectstore.KeyFromFileName(name)
+	if value.Key == "" { // the key is inferred from the content later
 		value.File = name
 	}
 	switch {
 	case err != nil:
 		s.Problems = append(s.Problems, stores.Problem{Key: value.Key, Source: name, Reason: err.Error()})
-	case form == objectstore.Deleted:
+	case encoding == objectstore.Tombstone:
 		s.Deleted = append(s.Deleted, value)
 	default:
 		s.Values = append(s.Values, value)

@@ -14,8 +14,8 @@ import (
 	"restate-lint/snapshots/stores/valuejson"
 )
 
-// below returns the files of a folder, with a prefix.
-func below(t testing.TB, files fstest.MapFS, dir, prefix string) fstest.MapFS {
+// addTree copies the files under dir into files, below prefix, and returns files.
+func addTree(t testing.TB, files fstest.MapFS, dir, prefix string) fstest.MapFS {
 	t.Helper()
 	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
@@ -31,7 +31,7 @@ func below(t testing.TB, files fstest.MapFS, dir, prefix string) fstest.MapFS {
 	return files
 }
 
-func names(files fstest.MapFS) (all []string) {
+func sortedNames(files fstest.MapFS) (all []string) {
 	for name := range files {
 		all = append(all, name)
 	}
@@ -39,40 +39,42 @@ func names(files fstest.MapFS) (all []string) {
 	return all
 }
 
-// sequential is a file system whose files can only be read from their beginning on, like large ones in an archive.
-type sequential struct{ fstest.MapFS }
+// sequentialFS is a file system whose files support only sequential reads, like large files in an
+// archive.
+type sequentialFS struct{ fstest.MapFS }
 
-type onlyReader struct{ file fs.File }
+type sequentialFile struct{ file fs.File }
 
-func (s sequential) Open(name string) (fs.File, error) {
+func (s sequentialFS) Open(name string) (fs.File, error) {
 	f, err := s.MapFS.Open(name)
 	if _, isDir := f.(fs.ReadDirFile); isDir || err != nil {
 		return f, err
 	}
-	return onlyReader{f}, nil
+	return sequentialFile{f}, nil
 }
 
-func (o onlyReader) Read(b []byte) (int, error) { return o.file.Read(b) }
-func (o onlyReader) Stat() (fs.FileInfo, error) { return o.file.Stat() }
-func (o onlyReader) Close() error               { return o.file.Close() }
+func (o sequentialFile) Read(b []byte) (int, error) { return o.file.Read(b) }
+func (o sequentialFile) Stat() (fs.FileInfo, error) { return o.file.Stat() }
+func (o sequentialFile) Close() error               { return o.file.Close() }
 
-// What a real store holds is, byte for byte, what restatectl printed of the same cluster.
-func TestDocumentsAreWhatWasCaptured(t *testing.T) {
+// The values in a real store render byte for byte as restatectl printed them for the same cluster.
+func TestRead_MatchesRestatectlOutput(t *testing.T) {
 	for name, c := range map[string]struct {
 		files    fstest.MapFS
 		kind     stores.Kind
 		captured string
 		format   string
 	}{
-		"bucket": {below(t, fstest.MapFS{}, "../../testdata/stores/object-store-metadata-1.7.12/bucket", "bucket"), stores.ObjectStore,
+		"bucket": {addTree(t, fstest.MapFS{}, "../../testdata/stores/object-store-metadata-1.7.12/bucket", "bucket"), stores.ObjectStore,
 			"../../testdata/stores/object-store-metadata-1.7.12/metadata", "Bilrost"},
-		"etcdctl": {fstest.MapFS{"dump.json": below(t, fstest.MapFS{}, "../etcd/testdata/capture", ".")["get-prefix.json"]}, stores.EtcdRange,
+		"etcdctl": {fstest.MapFS{"dump.json": addTree(t, fstest.MapFS{}, "../etcd/testdata/capture", ".")["get-prefix.json"]}, stores.EtcdRange,
 			"../../testdata/captures/etcd-backend-1.7.12/1-healthy/metadata", "output of etcdctl, revision 39"},
-		"metadata server": {below(t, fstest.MapFS{}, "../../testdata/stores/healthy-3node-1.7.12/replicated-metadata-server", "n1"), stores.MetadataServer,
+		"metadata server": {addTree(t, fstest.MapFS{},
+			"../../testdata/stores/healthy-3node-1.7.12/replicated-metadata-server", "n1"), stores.MetadataServer,
 			"../../testdata/captures/healthy-3node-1.7.12/metadata", "RocksDB, format version 6"},
 	} {
-		for _, fsys := range []fs.FS{c.files, sequential{c.files}} {
-			found := Read(fsys, names(c.files)...)
+		for _, fsys := range []fs.FS{c.files, sequentialFS{c.files}} {
+			found := Read(fsys, sortedNames(c.files)...)
 			if len(found.Stores) != 1 || len(found.Unread)+len(found.Others) > 0 {
 				t.Fatalf("%s: %+v", name, found)
 			}
@@ -89,24 +91,26 @@ func TestDocumentsAreWhatWasCaptured(t *testing.T) {
 					t.Errorf("%s: %s, %v", name, v.Key, err)
 				}
 			}
-			if captured, _ := os.ReadDir(c.captured); len(captured)-len(keys) > 1 { // one is null
+			// one captured document is null
+			if captured, _ := os.ReadDir(c.captured); len(captured)-len(keys) > 1 {
 				t.Errorf("%s: only %v", name, keys)
 			}
 		}
 	}
 }
 
-// Files that belong to no store are returned, and several stores of one capture are told apart.
-func TestStoresAmongOtherFiles(t *testing.T) {
-	files := below(t, fstest.MapFS{}, "../../stores/datadir/testdata/killed-cluster", "data")
-	below(t, files, "../rocksdb/testdata/log-server-killed", "data/n1/log-store")
-	below(t, files, "../../testdata/captures/healthy-3node-1.7.12/metadata", "metadata")
-	others := names(below(t, fstest.MapFS{}, "../../testdata/captures/healthy-3node-1.7.12/metadata", "metadata"))
+// Read separates the stores of one capture from each other, and returns the files that belong to no
+// store.
+func TestRead_SeparatesStoresFromOtherFiles(t *testing.T) {
+	files := addTree(t, fstest.MapFS{}, "../../stores/datadir/testdata/killed-cluster", "data")
+	addTree(t, files, "../rocksdb/testdata/log-server-killed", "data/n1/log-store")
+	addTree(t, files, "../../testdata/captures/healthy-3node-1.7.12/metadata", "metadata")
+	others := sortedNames(addTree(t, fstest.MapFS{}, "../../testdata/captures/healthy-3node-1.7.12/metadata", "metadata"))
 	files["notes/LOG"] = &fstest.MapFile{Data: []byte("text")}
-	files["raw/value.bin"] = below(t, fstest.MapFS{}, "../../stores/valuejson/testdata/etcd", ".")["nodes_config.bin"]
+	files["raw/value.bin"] = addTree(t, fstest.MapFS{}, "../../stores/valuejson/testdata/etcd", ".")["nodes_config.bin"]
 	files["lsn_1/000012.sst"], files["lsn_1/metadata.json"] = &fstest.MapFile{}, &fstest.MapFile{Data: []byte("{}")}
 	files["dynamo.json"] = &fstest.MapFile{Data: []byte(`{"Items":[{"pk":{"S":"nodes_config"}}]}`)}
-	found := Read(files, names(files)...)
+	found := Read(files, sortedNames(files)...)
 	var got []string
 	for _, s := range found.Stores {
 		got = append(got, fmt.Sprint(s.Kind, ": ", s.Name, " ", len(s.Values)))
@@ -130,19 +134,24 @@ func TestStoresAmongOtherFiles(t *testing.T) {
 	}
 }
 
-// What cannot be printed is told apart from what is wrong with the store.
-func TestDamagedValues(t *testing.T) {
-	values := below(t, fstest.MapFS{}, "../../stores/valuejson/testdata/etcd", ".")
+// A corrupt value is a rendering error of that value, whereas a bad envelope is a problem of the
+// store.
+func TestRead_CorruptValues(t *testing.T) {
+	values := addTree(t, fstest.MapFS{}, "../../stores/valuejson/testdata/etcd", ".")
 	text := values["nodes_config.bin"].Data
 	text[strings.Index(string(text), "node-a")] = 0xff
-	found := Read(fstest.MapFS{"nodes_config": {Data: text}, "schema_registry": {Data: []byte("d")}, "pp_epoch_0": {Data: []byte("e\xa2\x67version\x62V9\x65value\x80")}}, "nodes_config", "pp_epoch_0", "schema_registry")
+	found := Read(fstest.MapFS{
+		"nodes_config":    {Data: text},
+		"schema_registry": {Data: []byte("d")},
+		"pp_epoch_0":      {Data: []byte("e\xa2\x67version\x62V9\x65value\x80")},
+	}, "nodes_config", "pp_epoch_0", "schema_registry")
 	s := found.Stores[0]
-	half, err := valuejson.New("nodes_config", s.Values[0].Payload)
-	if err != nil || !strings.HasPrefix(string(half.Text), "{\n  \"version\": 8") || len(found.Stores) != 2 {
+	partial, err := valuejson.New("nodes_config", s.Values[0].Payload)
+	if err != nil || !strings.HasPrefix(string(partial.Text), "{\n  \"version\": 8") || len(found.Stores) != 2 {
 		t.Errorf("%v %+v", err, found)
 	}
-	if half.Err == nil || !strings.Contains(half.Err.Error(), "not UTF-8") {
-		t.Error(half.Err)
+	if partial.Err == nil || !strings.Contains(partial.Err.Error(), "not UTF-8") {
+		t.Error(partial.Err)
 	}
 	if s := found.Stores[1]; len(s.Deleted) != 1 || len(s.Problems) != 1 || s.Problems[0].Key != "pp_epoch_0" {
 		t.Errorf("%+v", s)
@@ -150,17 +159,17 @@ func TestDamagedValues(t *testing.T) {
 }
 
 func FuzzRead(f *testing.F) {
-	for name, file := range below(f, fstest.MapFS{}, "../../testdata/stores/object-store-metadata-1.7.12/bucket", ".") {
+	for name, file := range addTree(f, fstest.MapFS{}, "../../testdata/stores/object-store-metadata-1.7.12/bucket", ".") {
 		f.Add(path.Base(name), file.Data)
 	}
-	f.Add("000032.log", below(f, fstest.MapFS{}, "../rocksdb/testdata/raft-crash", ".")["000032.log"].Data)
+	f.Add("000032.log", addTree(f, fstest.MapFS{}, "../rocksdb/testdata/raft-crash", ".")["000032.log"].Data)
 	f.Fuzz(func(t *testing.T, name string, text []byte) {
 		if !fs.ValidPath(name) || name == "." {
 			return
 		}
 		found := Read(fstest.MapFS{name: {Data: text}}, name)
 		if len(found.Stores)+len(found.Unread)+len(found.Others) == 0 {
-			t.Error("the file is gone")
+			t.Error("the file is missing from the result")
 		}
 	})
 }

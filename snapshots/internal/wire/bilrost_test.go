@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// appendVarint writes a number.
+// appendVarint appends n in Bilrost's varint encoding.
 func appendVarint(out []byte, n uint64) []byte {
 	for range 8 {
 		if n < 0x80 {
@@ -23,28 +23,35 @@ func appendVarint(out []byte, n uint64) []byte {
 	return append(out, byte(n))
 }
 
-func TestNumbersAreReadBack(t *testing.T) {
+func TestBilrostVarint_RoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.Uint64().Draw(t, "n")
-		if got, rest, err := Varint(appendVarint(nil, n)); err != nil || got != n || len(rest) > 0 {
+		if got, rest, err := BilrostVarint(appendVarint(nil, n)); err != nil || got != n || len(rest) > 0 {
 			t.Fatalf("%d, %v, rest %x", got, err, rest)
 		}
 	})
-	for text, want := range map[string]uint64{"00": 0, "7f": 127, "8000": 128, "fa00": 250, "84d2dcaf9f33": 1795398527364, "fffefefefefefefefe": math.MaxUint64} {
+	for text, want := range map[string]uint64{
+		"00":                 0,
+		"7f":                 127,
+		"8000":               128,
+		"fa00":               250,
+		"84d2dcaf9f33":       1795398527364,
+		"fffefefefefefefefe": math.MaxUint64,
+	} {
 		b, _ := hex.DecodeString(text)
-		if got, _, err := Varint(b); err != nil || got != want || !bytes.Equal(appendVarint(nil, want), b) {
+		if got, _, err := BilrostVarint(b); err != nil || got != want || !bytes.Equal(appendVarint(nil, want), b) {
 			t.Errorf("%s: %d, %v, want %d, which is %x", text, got, err, want, appendVarint(nil, want))
 		}
 	}
 	for _, text := range []string{"", "80", "ffffffffffffffff", "ffffffffffffffffff", "fffffefefefefefefe"} {
 		b, _ := hex.DecodeString(text)
-		if got, _, err := Varint(b); err == nil {
+		if got, _, err := BilrostVarint(b); err == nil {
 			t.Errorf("%s was read as %d", text, got)
 		}
 	}
 }
 
-func TestFieldsAreReadBack(t *testing.T) {
+func TestBilrost_RoundTrip(t *testing.T) {
 	same := func(a, b field) bool {
 		return a.tag == b.tag && a.number == b.number && bytes.Equal(a.content, b.content)
 	}
@@ -53,11 +60,11 @@ func TestFieldsAreReadBack(t *testing.T) {
 		var fields []field
 		tag := uint64(0)
 		for range rapid.IntRange(0, 6).Draw(t, "fields") {
-			delta, stored := rapid.Uint64Range(0, 1<<28).Draw(t, "delta"), rapid.Uint64Range(0, 3).Draw(t, "stored")
+			delta, wireType := rapid.Uint64Range(0, 1<<28).Draw(t, "delta"), rapid.Uint64Range(0, 3).Draw(t, "stored")
 			tag += delta
 			f := field{tag: tag}
-			message = appendVarint(message, delta<<2|stored)
-			switch stored {
+			message = appendVarint(message, delta<<2|wireType)
+			switch wireType {
 			case 0:
 				f.number = rapid.Uint64().Draw(t, "number")
 				message = appendVarint(message, f.number)
@@ -76,7 +83,7 @@ func TestFieldsAreReadBack(t *testing.T) {
 		if m := Bilrost(message); m.Err() != nil || !slices.EqualFunc(m.fields, fields, same) {
 			t.Fatalf("%+v, %v, want %+v", m.fields, m.Err(), fields)
 		}
-		for n := range message { // a message that is cut never gives a field that it did not have
+		for n := range message { // a truncated message yields only a prefix of its fields
 			if got := Bilrost(message[:n]).fields; !slices.EqualFunc(got, fields[:len(got)], same) {
 				t.Fatalf("cut at %d: %+v", n, got)
 			}
@@ -84,24 +91,24 @@ func TestFieldsAreReadBack(t *testing.T) {
 	})
 }
 
-func TestFieldsAreBounded(t *testing.T) {
+func TestBilrost_LimitsFieldCount(t *testing.T) {
 	if m := Bilrost(make([]byte, 2*maxFields+2)); m.Err() == nil || len(m.fields) > maxFields {
 		t.Errorf("%d fields, %v", len(m.fields), m.Err())
 	}
 }
 
-// The rule book of a real cluster (Restate 1.7.12), behind its codec.
-const ruleBook = "04010517012a14040109" + "02040a050568656c6c6f0884d2dcaf9f33"
+// ruleBookHex is the rule book of a real cluster (Restate 1.7.12), without the codec byte.
+const ruleBookHex = "04010517012a14040109" + "02040a050568656c6c6f0884d2dcaf9f33"
 
-func TestRealMessage(t *testing.T) {
-	message, err := hex.DecodeString(ruleBook)
+func TestBilrost_RealRuleBook(t *testing.T) {
+	message, err := hex.DecodeString(ruleBookHex)
 	if err != nil {
 		t.Fatal(err)
 	}
 	book, rules := Bilrost(message), 0
-	for pattern, rule := range book.Pairs(2) {
+	for pattern, rule := range book.MapEntries(2) {
 		rules++
-		if string(pattern) != "*" || string(book.Parse(rule).Content(4)) != "hello" {
+		if string(pattern) != "*" || string(book.ParseNested(rule).Bytes(4)) != "hello" {
 			t.Errorf("%q is %q", pattern, rule)
 		}
 	}
@@ -111,7 +118,7 @@ func TestRealMessage(t *testing.T) {
 }
 
 func FuzzBilrost(f *testing.F) {
-	message, err := hex.DecodeString(ruleBook)
+	message, err := hex.DecodeString(ruleBookHex)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -124,7 +131,7 @@ func FuzzBilrost(f *testing.F) {
 	f.Fuzz(func(t *testing.T, message []byte) {
 		m := Bilrost(message)
 		size := len(m.fields)
-		for key, value := range m.Pairs(2) {
+		for key, value := range m.MapEntries(2) {
 			size += len(key) + len(value)
 		}
 		if size > len(message) {

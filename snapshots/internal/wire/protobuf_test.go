@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-func message() []byte {
+func sampleProtobuf() []byte {
 	b := protowire.AppendVarint(protowire.AppendTag(nil, 1, protowire.VarintType), math.MaxUint64)
 	b = protowire.AppendString(protowire.AppendTag(b, 2, protowire.BytesType), "text")
 	b = protowire.AppendFixed32(protowire.AppendTag(b, 3, protowire.Fixed32Type), 1)
@@ -20,9 +20,9 @@ func message() []byte {
 	return protowire.AppendString(protowire.AppendTag(b, 17, protowire.BytesType), "\x08\x07")
 }
 
-func TestFieldsAreFound(t *testing.T) {
-	m := Protobuf(message())
-	if m.Number(1) != math.MaxUint64 || string(m.Content(2)) != "text" || m.Number(3) != 0 || m.Content(15) == nil || m.Content(9) != nil {
+func TestProtobuf_Accessors(t *testing.T) {
+	m := Protobuf(sampleProtobuf())
+	if m.Number(1) != math.MaxUint64 || string(m.Bytes(2)) != "text" || m.Number(3) != 0 || m.Bytes(15) == nil || m.Bytes(9) != nil {
 		t.Errorf("%+v", m)
 	}
 	if got := m.Numbers(16); !slices.Equal(got, []uint64{5, 1, 128}) {
@@ -31,21 +31,21 @@ func TestFieldsAreFound(t *testing.T) {
 	if m.Message(17).Number(1) != 7 || len(m.Messages(17)) != 1 || m.Message(9).Number(1) != 0 || m.Err() != nil {
 		t.Errorf("%+v", m)
 	}
-	if m.Message(2); !errors.Is(m.Err(), errProtobuf) {
-		t.Error("a text passes for a message")
+	if m.Message(2); !errors.Is(m.Err(), errInvalidProtobuf) {
+		t.Error("a string was accepted as a nested message")
 	}
 }
 
-// What stands before is read.
-func TestMessagesThatAreNone(t *testing.T) {
+// A malformed field is an error, but the fields before it are still decoded.
+func TestProtobuf_MalformedFields(t *testing.T) {
 	for name, text := range map[string]string{
 		"no tag":                "\xff",
 		"no varint":             "\x08",
-		"half a varint":         "\x08\x80",
+		"truncated varint":      "\x08\x80",
 		"a varint of 65 bits":   "\x08\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02",
 		"a length without text": "\x0a\x05",
 		"a huge length":         "\x0a\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01text",
-		"three bytes of four":   "\x0d\x00\x00\x00",
+		"truncated fixed32":     "\x0d\x00\x00\x00",
 		"field 0":               "\x00\x01",
 		"a group":               "\x0b\x0c",
 		"the end of a group":    "\x0c",
@@ -57,9 +57,10 @@ func TestMessagesThatAreNone(t *testing.T) {
 	}
 }
 
-// What was read is in the message, and reads the same when it is written again.
+// FuzzProtobuf checks that re-encoding the decoded fields gives a valid message that has as many
+// fields and is no larger.
 func FuzzProtobuf(f *testing.F) {
-	whole := message()
+	whole := sampleProtobuf()
 	for i := range len(whole) + 1 {
 		f.Add(whole[:i])
 	}

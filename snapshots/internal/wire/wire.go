@@ -1,5 +1,6 @@
-// Package wire takes binary messages apart without a description of them: those in protobuf, which databases of metadata hold, and those in Bilrost, in
-// which Restate keeps the rule book, the compact schema registry and the envelopes of objects in a bucket.
+// Package wire decodes protobuf and Bilrost messages without a schema. The store readers use it for
+// protobuf in etcd and Raft databases, and for Bilrost in Restate's rule book, compact schema
+// registry and object store envelopes.
 package wire
 
 import (
@@ -13,51 +14,55 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// maxFields bounds the fields of one message.
+// maxFields is the maximum number of fields in one message.
 const maxFields = 1 << 20
 
 var (
-	errProtobuf  = errors.New("not a protobuf message")
-	errTruncated = errors.New("bilrost: the message ends in the middle of a field")
-	errOverflow  = errors.New("bilrost: a number has too many bits")
-	errFields    = errors.New("a message has too many fields")
+	errInvalidProtobuf = errors.New("not a protobuf message")
+	errTruncated       = errors.New("bilrost: the message ends in the middle of a field")
+	errOverflow        = errors.New("bilrost: a number has too many bits")
+	errTooManyFields   = errors.New("a message has too many fields")
 )
 
-// A Message has the fields of a message. It and those taken out of it share what is wrong with any of them.
+// A Message is the decoded fields of a protobuf or Bilrost message. A message and its nested
+// messages share one sticky error, so callers check Err once after all reads.
 type Message struct {
-	fields []field
-	next   encoding
-	err    *error
+	fields      []field
+	decodeField fieldDecoder
+	err         *error
 }
 
 type field struct {
 	tag, number uint64
-	content     []byte // nil for a number
+	content     []byte // nil unless the field is length-delimited
 }
 
-// An encoding reads the field that a message begins with, given the tag of the one before.
-type encoding func(message []byte, before uint64) (f field, rest []byte, err error)
+// A fieldDecoder decodes the first field of message. prevTag is the tag of the preceding field, or
+// 0.
+type fieldDecoder func(message []byte, before uint64) (f field, rest []byte, err error)
 
-// Protobuf takes a message apart. Of a broken one it has the fields before the break.
+// Protobuf decodes a protobuf message. If the message is malformed, the result has the fields
+// before the error, and Err is set.
 func Protobuf(message []byte) Message {
-	return Message{next: nextProtobuf, err: new(error)}.Parse(message)
+	return Message{decodeField: decodeProtobufField, err: new(error)}.ParseNested(message)
 }
 
-// Bilrost takes a message apart, as Protobuf does.
+// Bilrost decodes a Bilrost message. If the message is malformed, the result has the fields before
+// the error, and Err is set.
 func Bilrost(message []byte) Message {
-	return Message{next: nextBilrost, err: new(error)}.Parse(message)
+	return Message{decodeField: decodeBilrostField, err: new(error)}.ParseNested(message)
 }
 
-// Parse takes a message apart that was within m.
-func (m Message) Parse(message []byte) Message {
+// ParseNested decodes message, which is nested in m, with m's encoding and shared error.
+func (m Message) ParseNested(message []byte) Message {
 	m.fields = nil
 	for f := (field{}); len(message) > 0; {
 		var err error
-		if f, message, err = m.next(message, f.tag); err == nil && len(m.fields) == maxFields {
-			err = errFields
+		if f, message, err = m.decodeField(message, f.tag); err == nil && len(m.fields) == maxFields {
+			err = errTooManyFields
 		}
 		if err != nil {
-			m.fail(err)
+			m.setErr(err)
 			break
 		}
 		m.fields = append(m.fields, f)
@@ -65,11 +70,12 @@ func (m Message) Parse(message []byte) Message {
 	return m
 }
 
-// nextProtobuf leaves numbers of a fixed size at 0: nobody needs them.
-func nextProtobuf(message []byte, _ uint64) (f field, rest []byte, err error) {
+// decodeProtobufField is the fieldDecoder for protobuf. It decodes fixed-width numbers as 0,
+// because no caller needs them.
+func decodeProtobufField(message []byte, _ uint64) (f field, rest []byte, err error) {
 	tag, kind, size := protowire.ConsumeField(message)
 	if size < 0 || kind == protowire.StartGroupType { // proto3 has no groups
-		return f, nil, errProtobuf
+		return f, nil, errInvalidProtobuf
 	}
 	_, _, start := protowire.ConsumeTag(message)
 	f.tag = uint64(tag)
@@ -82,19 +88,19 @@ func nextProtobuf(message []byte, _ uint64) (f field, rest []byte, err error) {
 	return f, message[size:], nil
 }
 
-// nextBilrost reads a key and a value. The key has the distance from the tag before, and says how the value is stored:
-// as a varint, behind its length, in 4 bytes or in 8.
-func nextBilrost(message []byte, before uint64) (f field, rest []byte, err error) {
-	key, rest, err := Varint(message)
-	f.tag = before + key>>2
+// decodeBilrostField is the fieldDecoder for Bilrost. A field's key holds the difference from the
+// previous tag, and the wire type: varint, length-delimited, 4 bytes or 8 bytes.
+func decodeBilrostField(message []byte, prevTag uint64) (f field, rest []byte, err error) {
+	key, rest, err := BilrostVarint(message)
+	f.tag = prevTag + key>>2
 	switch size := 4 << (key & 1); {
 	case err != nil:
 	case f.tag > math.MaxUint32:
 		err = errOverflow
 	case key&3 == 0:
-		f.number, rest, err = Varint(rest)
+		f.number, rest, err = BilrostVarint(rest)
 	case key&3 == 1:
-		f.content, rest, err = delimited(rest)
+		f.content, rest, err = cutLengthDelimited(rest)
 	case len(rest) < size:
 		err = errTruncated
 	default:
@@ -105,9 +111,10 @@ func nextBilrost(message []byte, before uint64) (f field, rest []byte, err error
 	return f, rest, err
 }
 
-// Varint reads a bare number of Bilrost. Its bytes are digits of base 128 that keep their continuation bits, so that every number has exactly one
-// form; the ninth byte, if there is one, is the last.
-func Varint(b []byte) (n uint64, rest []byte, err error) {
+// BilrostVarint decodes the varint at the start of b, and returns the remaining bytes. The bytes
+// are base-128 digits whose continuation bits count towards the value, so every number has exactly
+// one encoding. A varint has at most nine bytes.
+func BilrostVarint(b []byte) (n uint64, rest []byte, err error) {
 	for i, digit := range b {
 		sum, carry := bits.Add64(n, uint64(digit)<<(7*i), 0)
 		n = sum
@@ -121,50 +128,54 @@ func Varint(b []byte) (n uint64, rest []byte, err error) {
 	return 0, nil, errTruncated
 }
 
-// delimited reads a bare length of Bilrost, and as many bytes.
-func delimited(b []byte) (content, rest []byte, err error) {
-	n, rest, err := Varint(b)
+// cutLengthDelimited splits b after a Bilrost length prefix and that many bytes of content.
+func cutLengthDelimited(b []byte) (content, rest []byte, err error) {
+	n, rest, err := BilrostVarint(b)
 	if err != nil || n > uint64(len(rest)) {
 		return nil, nil, cmp.Or(err, errTruncated)
 	}
 	return rest[:n:n], rest[n:], nil
 }
 
-func (m Message) fail(err error) { *m.err = cmp.Or(*m.err, err) }
+func (m Message) setErr(err error) { *m.err = cmp.Or(*m.err, err) }
 
-// Err is the first thing that was wrong with the message, or with one that was taken out of it.
+// Err returns the first decoding error in the root message or any nested message decoded so far.
 func (m Message) Err() error { return *m.err }
 
-// last returns the last field with a tag that has content, or that has none.
-func (m Message) last(tag uint64, content bool) (last field) {
+// lastField returns the last field with tag that is length-delimited if delimited is set, and
+// numeric otherwise. It returns the zero field if there is none.
+func (m Message) lastField(tag uint64, delimited bool) (last field) {
 	for _, f := range m.fields {
-		if f.tag == tag && (f.content != nil) == content {
+		if f.tag == tag && (f.content != nil) == delimited {
 			last = f
 		}
 	}
 	return last
 }
 
-// Number is the last number of a field; 0 where there is none.
-func (m Message) Number(tag uint64) uint64 { return m.last(tag, false).number }
+// Number returns the last numeric value of the field with tag, or 0 if there is none.
+func (m Message) Number(tag uint64) uint64 { return m.lastField(tag, false).number }
 
-// Content is the last content of a field; nil where there is none. It is part of the message.
-func (m Message) Content(tag uint64) []byte { return m.last(tag, true).content }
+// Bytes returns the last length-delimited value of the field with tag, or nil if there is none. The
+// result aliases the input.
+func (m Message) Bytes(tag uint64) []byte { return m.lastField(tag, true).content }
 
-// Message is the last message in a field; one without fields where there is none.
-func (m Message) Message(tag uint64) Message { return m.Parse(m.Content(tag)) }
+// Message returns the last nested message in the field with tag, or an empty message if there is
+// none.
+func (m Message) Message(tag uint64) Message { return m.ParseNested(m.Bytes(tag)) }
 
-// Messages are all messages in a repeated field.
+// Messages returns all nested messages in the repeated field with tag.
 func (m Message) Messages(tag uint64) (all []Message) {
 	for _, f := range m.fields {
 		if f.tag == tag {
-			all = append(all, m.Parse(f.content))
+			all = append(all, m.ParseNested(f.content))
 		}
 	}
 	return all
 }
 
-// Numbers are all numbers of a repeated field of protobuf, packed or not; up to those that are packed wrongly.
+// Numbers returns all values of a repeated protobuf varint field, packed or unpacked. At a
+// malformed packed field it sets Err and returns the values of the preceding fields.
 func (m Message) Numbers(tag uint64) (all []uint64) {
 	for _, f := range m.fields {
 		if f.tag == tag && f.content == nil {
@@ -174,7 +185,7 @@ func (m Message) Numbers(tag uint64) (all []uint64) {
 		for rest := f.content; f.tag == tag && len(rest) > 0; {
 			n, size := protowire.ConsumeVarint(rest)
 			if size < 0 {
-				m.fail(errProtobuf)
+				m.setErr(errInvalidProtobuf)
 				return before
 			}
 			all, rest = append(all, n), rest[size:]
@@ -183,14 +194,15 @@ func (m Message) Numbers(tag uint64) (all []uint64) {
 	return all
 }
 
-// Pairs yields the keys and values of a map of Bilrost, until something is wrong.
-func (m Message) Pairs(tag uint64) iter.Seq2[[]byte, []byte] {
+// MapEntries yields the keys and values of the Bilrost map in the field with tag. It stops once Err
+// is set.
+func (m Message) MapEntries(tag uint64) iter.Seq2[[]byte, []byte] {
 	return func(yield func(key, value []byte) bool) {
-		for pairs := m.Content(tag); len(pairs) > 0; {
-			key, rest, keyErr := delimited(pairs)
-			value, rest, err := delimited(rest)
+		for pairs := m.Bytes(tag); len(pairs) > 0; {
+			key, rest, keyErr := cutLengthDelimited(pairs)
+			value, rest, err := cutLengthDelimited(rest)
 			pairs = rest
-			m.fail(cmp.Or(keyErr, err))
+			m.setErr(cmp.Or(keyErr, err))
 			if m.Err() != nil || !yield(key, value) {
 				return
 			}

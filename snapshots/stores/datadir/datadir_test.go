@@ -22,11 +22,11 @@ import (
 	"restate-lint/snapshots/stores/valuejson"
 )
 
-// captured are the databases that real servers left behind.
-var captured = os.DirFS("../../internal/rocksdb/testdata")
+// rocksDBFixtures holds databases written by real Restate servers.
+var rocksDBFixtures = os.DirFS("../../internal/rocksdb/testdata")
 
-// readOne reads directories that make one store.
-func readOne(t testing.TB, fsys fs.FS, dirs ...string) *stores.Store {
+// readSingleStore reads dirs, and fails the test unless they form exactly one store.
+func readSingleStore(t testing.TB, fsys fs.FS, dirs ...string) *stores.Store {
 	t.Helper()
 	found, unread := Read(fsys, dirs...)
 	if len(unread) > 0 || len(found) != 1 {
@@ -35,8 +35,9 @@ func readOne(t testing.TB, fsys fs.FS, dirs ...string) *stores.Store {
 	return found[0]
 }
 
-// printed is a value as restatectl would print it.
-func printed(t testing.TB, v stores.Value) string {
+// renderValue returns v as restatectl would print it, and checks that the stored version matches
+// the version in the payload.
+func renderValue(t testing.TB, v stores.Value) string {
 	t.Helper()
 	value, err := valuejson.New(v.Key, v.Payload)
 	if err != nil {
@@ -51,8 +52,8 @@ func printed(t testing.TB, v stores.Value) string {
 	return string(value.Text)
 }
 
-// summary names values with their versions and revisions.
-func summary(values []stores.Value) string {
+// summarizeValues formats the key, version and revision of each value.
+func summarizeValues(values []stores.Value) string {
 	var parts []string
 	for _, v := range values {
 		deleted := ""
@@ -64,17 +65,18 @@ func summary(values []stores.Value) string {
 	return strings.Join(parts, ", ")
 }
 
-// A server that was killed leaves what `restatectl metadata get` had printed just before.
-func TestKilledServer(t *testing.T) {
-	s := readOne(t, captured, "raft-crash")
+// The directory of a killed server yields the documents that `restatectl metadata get` printed just
+// before the kill.
+func TestRead_KilledMetadataServer(t *testing.T) {
+	s := readSingleStore(t, rocksDBFixtures, "raft-crash")
 	const want = "bifrost_config v17 @52, nodes_config v9 @42, partition_table v1 @4, pp_epoch_0 v4 @44, pp_epoch_1 v4 @43, pp_epoch_2 v7 @51, pp_epoch_3 v4 @45, rule_book v1 @20, schema_registry v1 @19"
-	if got := summary(s.Values); got != want {
+	if got := summarizeValues(s.Values); got != want {
 		t.Errorf("values: %s", got)
 	}
 	for _, v := range s.Values {
 		text, err := os.ReadFile("testdata/raft-crash/" + v.Key + ".json")
-		if err == nil && string(text) != printed(t, v) {
-			t.Errorf("%s differs:\n%s", v.Key, printed(t, v))
+		if err == nil && string(text) != renderValue(t, v) {
+			t.Errorf("%s differs:\n%s", v.Key, renderValue(t, v))
 		}
 	}
 	if s.Older != 39 || len(s.Problems) != 0 {
@@ -84,25 +86,26 @@ func TestKilledServer(t *testing.T) {
 		t.Errorf("%v %s %s %d", s.Kind, s.Name, s.Format, s.Size)
 	}
 	m := s.Raft.Members[0]
-	if m.NodeName != "node-a" || m.NodeID != 1 || m.Commit != 1 || m.Snapshot != (stores.Position{Index: 1, Term: 1}) || m.Last != (stores.Position{Index: 52, Term: 5}) {
+	if m.NodeName != "node-a" || m.NodeID != 1 || m.Commit != 1 ||
+		m.Snapshot != (stores.Position{Index: 1, Term: 1}) || m.Last != (stores.Position{Index: 52, Term: 5}) {
 		t.Errorf("%+v", m)
 	}
-	if s.Raft.Committed != 52 || !s.Raft.Settled { // a single voter agrees with itself
+	if s.Raft.Committed != 52 || !s.Raft.Settled { // a single voter is its own majority
 		t.Errorf("%+v", s.Raft)
 	}
 }
 
-// A cluster of three: n3 was killed early, n2 was stopped while n1 went on, and then both were killed. One write of n1 never
-// got to the others.
-func TestThreeMembers(t *testing.T) {
+// In this three-node cluster, n3 was killed early, n2 was stopped while n1 continued, and then both
+// were killed. The last write of n1 was never replicated.
+func TestRead_ThreeMembers(t *testing.T) {
 	read := func(nodes ...string) *stores.Store {
 		for i := range nodes {
 			nodes[i] += "/replicated-metadata-server"
 		}
-		return readOne(t, os.DirFS("testdata/killed-cluster"), nodes...)
+		return readSingleStore(t, os.DirFS("testdata/killed-cluster"), nodes...)
 	}
 	s := read("n3", "n1", "n2")
-	if got := summary(s.Values); got != "bifrost_config v28 @83, nodes_config v31 @93, partition_table v10 @92, pp_epoch_0 v16 @78" {
+	if got := summarizeValues(s.Values); got != "bifrost_config v28 @83, nodes_config v31 @93, partition_table v10 @92, pp_epoch_0 v16 @78" {
 		t.Errorf("values: %s", got)
 	}
 	if len(s.Problems) > 0 {
@@ -120,9 +123,10 @@ func TestThreeMembers(t *testing.T) {
 		t.Error(got)
 	}
 	for dirs, want := range map[string]string{
-		"n1":    "n1 92 false", // as far as it has written down; the others may have the last one too
+		// n1's persisted commit index; the other members may have entry 93 too
+		"n1":    "n1 92 false",
 		"n2 n3": "n2 92 true",
-		"n1 n2": "n1 92 false", // n3 could have it
+		"n1 n2": "n1 92 false", // n3 could have entry 93
 		"n3":    "n3 19 true",
 	} {
 		s := read(strings.Fields(dirs)...)
@@ -132,12 +136,13 @@ func TestThreeMembers(t *testing.T) {
 	}
 }
 
-// holds checks that every document of a folder is among some values, word for word.
-func holds(t *testing.T, values []stores.Value, folder string, want int) {
+// checkContainsDocuments checks that dir has want JSON documents, and that each equals the
+// rendering of one of values.
+func checkContainsDocuments(t *testing.T, values []stores.Value, dir string, want int) {
 	t.Helper()
-	names, err := filepath.Glob(folder + "/*.json")
+	names, err := filepath.Glob(dir + "/*.json")
 	if err != nil || len(names) != want {
-		t.Fatalf("%s has %d documents: %v", folder, len(names), err)
+		t.Fatalf("%s has %d documents: %v", dir, len(names), err)
 	}
 	for _, name := range names {
 		text, err := os.ReadFile(name)
@@ -145,35 +150,36 @@ func holds(t *testing.T, values []stores.Value, folder string, want int) {
 			t.Fatal(err)
 		}
 		key := strings.TrimSuffix(filepath.Base(name), ".json")
-		if !slices.ContainsFunc(values, func(v stores.Value) bool { return v.Key == key && printed(t, v) == string(text) }) {
+		if !slices.ContainsFunc(values, func(v stores.Value) bool { return v.Key == key && renderValue(t, v) == string(text) }) {
 			t.Errorf("%s is not in the store", name)
 		}
 	}
 }
 
-// What is in tables alone is read like what is in a log.
-func TestServerWithoutALog(t *testing.T) {
-	s := readOne(t, os.DirFS("testdata"), "unknown-node")
+// A server whose data is entirely in SST files is read like one with data in its WAL.
+func TestRead_DataOnlyInSSTFiles(t *testing.T) {
+	s := readSingleStore(t, os.DirFS("testdata"), "unknown-node")
 	if v := s.Values[0]; v.Key != "bifrost_config" || v.Version != 18 {
 		t.Errorf("%s v%d", v.Key, v.Version)
 	}
 }
 
-// Restate 1.6 writes the same, here with a log that was cut by snapshots of every ten entries.
-func TestServerOfRestate16(t *testing.T) {
-	s := readOne(t, os.DirFS("testdata/server-1.6.2"), "replicated-metadata-server")
-	holds(t, s.Values, "testdata/server-1.6.2-before", 5)
+// Restate 1.6 uses the same format. The fixture's Raft log was compacted by a snapshot every ten
+// entries.
+func TestRead_Restate16MetadataServer(t *testing.T) {
+	s := readSingleStore(t, os.DirFS("testdata/server-1.6.2"), "replicated-metadata-server")
+	checkContainsDocuments(t, s.Values, "testdata/server-1.6.2-before", 5)
 	if m := s.Raft.Members[0]; m.Snapshot.Index < 10 || len(s.Values) != 5 || len(s.Problems) > 0 {
 		t.Errorf("%+v, %d values, %v", m, len(s.Values), s.Problems)
 	}
 }
 
-// A log that ends within a record is replayed up to there.
-func TestTornLog(t *testing.T) {
+// A WAL that ends in the middle of a record is replayed up to that record.
+func TestRead_TornWAL(t *testing.T) {
 	files := fstest.MapFS{}
-	entries, _ := fs.ReadDir(captured, "raft-crash")
+	entries, _ := fs.ReadDir(rocksDBFixtures, "raft-crash")
 	for _, entry := range entries {
-		content, err := fs.ReadFile(captured, "raft-crash/"+entry.Name())
+		content, err := fs.ReadFile(rocksDBFixtures, "raft-crash/"+entry.Name())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -184,7 +190,7 @@ func TestTornLog(t *testing.T) {
 	last := uint64(0)
 	for cut := 0; cut <= len(whole); cut += 97 {
 		files[name] = &fstest.MapFile{Data: whole[:cut]}
-		s := readOne(t, files, "m")
+		s := readSingleStore(t, files, "m")
 		m := s.Raft.Members[0]
 		if m.Last.Index < last || m.Last.Index < 40 || m.Last.Index > 52 {
 			t.Errorf("cut at %d: the last entry is %d after %d", cut, m.Last.Index, last)
@@ -196,46 +202,49 @@ func TestTornLog(t *testing.T) {
 	}
 }
 
-// raftLog builds the directory of a metadata server.
-type raftLog = testrocksdb.MetadataServer
+// serverBuilder builds the directory of a metadata server.
+type serverBuilder = testrocksdb.MetadataServer
 
-func nested(number protowire.Number, content []byte) []byte {
+func bytesField(number protowire.Number, content []byte) []byte {
 	return protowire.AppendBytes(protowire.AppendTag(nil, number, protowire.BytesType), content)
 }
 
-func number(field protowire.Number, n uint64) []byte {
+func varintField(field protowire.Number, n uint64) []byte {
 	return protowire.AppendVarint(protowire.AppendTag(nil, field, protowire.VarintType), n)
 }
 
-func join(parts ...[]byte) []byte { return slices.Concat(parts...) }
+func concatFields(parts ...[]byte) []byte { return slices.Concat(parts...) }
 
-// content is that of values in which nothing but the version matters.
-func content(version uint64) []byte { return []byte{2, byte(version)} }
+// dummyPayload returns a payload for tests in which only the version matters.
+func dummyPayload(version uint64) []byte { return []byte{2, byte(version)} }
 
-func versionOf(version uint64) []byte { return testrocksdb.Versioned(version, content(version)) }
-
-// write is a write of a version of a key that expects something: 0 for nothing, or a version, or -1 for no value at all.
-func write(key string, version uint64, expected int) []byte {
-	return testrocksdb.MetadataWrite(key, version, content(version), expected)
+func versionedDummyValue(version uint64) []byte {
+	return testrocksdb.Versioned(version, dummyPayload(version))
 }
 
-func TestWritesThatExpectSomethingElseHaveNoEffect(t *testing.T) {
-	l := new(raftLog).Start(1, 1, 1, 0, 1).
+// encodeWrite encodes a put of key, or a delete if version is 0. expected is the precondition: the
+// current version, 0 for no precondition, or -1 if the key must not exist.
+func encodeWrite(key string, version uint64, expected int) []byte {
+	return testrocksdb.MetadataWrite(key, version, dummyPayload(version), expected)
+}
+
+func TestRead_SkipsWritesWithFailedPrecondition(t *testing.T) {
+	l := new(serverBuilder).Start(1, 1, 1, 0, 1).
 		Entry(2, nil).
-		Entry(2, write("bifrost_config", 1, -1)). // 3
-		Entry(2, write("bifrost_config", 9, -1)). // exists
-		Entry(2, write("bifrost_config", 2, 1)).  // 5
-		Entry(2, write("bifrost_config", 7, 1)).  // is 2 by now
-		Entry(2, write("pp_epoch_0", 4, 0)).      // 7
-		Entry(2, write("pp_epoch_1", 4, 3)).      // does not exist
-		Entry(2, write("pp_epoch_0", 0, 4)).      // 9: deleted
-		Entry(2, write("pp_epoch_0", 1, -1)).     // 10
-		Entry(2, write("nodes_config", 2, 1))     // 11
-	s := readOne(t, l.Files("m"), "m")
-	if got := summary(s.Values); got != "bifrost_config v2 @5, nodes_config v2 @11, pp_epoch_0 v1 @10" {
+		Entry(2, encodeWrite("bifrost_config", 1, -1)). // index 3
+		Entry(2, encodeWrite("bifrost_config", 9, -1)). // fails: the key exists
+		Entry(2, encodeWrite("bifrost_config", 2, 1)).  // index 5
+		Entry(2, encodeWrite("bifrost_config", 7, 1)).  // fails: the version is now 2
+		Entry(2, encodeWrite("pp_epoch_0", 4, 0)).      // index 7
+		Entry(2, encodeWrite("pp_epoch_1", 4, 3)).      // fails: the key does not exist
+		Entry(2, encodeWrite("pp_epoch_0", 0, 4)).      // index 9: delete
+		Entry(2, encodeWrite("pp_epoch_0", 1, -1)).     // index 10
+		Entry(2, encodeWrite("nodes_config", 2, 1))     // index 11
+	s := readSingleStore(t, l.Files("m"), "m")
+	if got := summarizeValues(s.Values); got != "bifrost_config v2 @5, nodes_config v2 @11, pp_epoch_0 v1 @10" {
 		t.Errorf("values: %s", got)
 	}
-	if got := summary(s.Deleted); s.Older != 3 || got != "pp_epoch_0 v0 @9 deleted" {
+	if got := summarizeValues(s.Deleted); s.Older != 3 || got != "pp_epoch_0 v0 @9 deleted" {
 		t.Errorf("%d older values, deleted: %s", s.Older, got)
 	}
 	if s.Raft.Committed != 11 || len(s.Problems) > 0 {
@@ -243,68 +252,76 @@ func TestWritesThatExpectSomethingElseHaveNoEffect(t *testing.T) {
 	}
 }
 
-// What follows behind something that cannot be read is not applied.
-func TestReplayStopsAtAGap(t *testing.T) {
-	l := new(raftLog).Start(1, 1, 1, 0, 1).Entry(2, write("a", 1, 0))
-	l.Entries++ // is missing
-	l.Entry(2, write("a", 2, 0)).Entry(2, write("a", 3, 0))
-	s := readOne(t, l.Files("m"), "m")
-	if got := summary(s.Values); got != "a v1 @2, nodes_config v1 @1" {
+// Entries after a gap in the Raft log are not applied. A malformed write in a readable entry is
+// reported and skipped.
+func TestRead_StopsReplayAtLogGap(t *testing.T) {
+	l := new(serverBuilder).Start(1, 1, 1, 0, 1).Entry(2, encodeWrite("a", 1, 0))
+	l.Entries++ // leave a gap at index 3
+	l.Entry(2, encodeWrite("a", 2, 0)).Entry(2, encodeWrite("a", 3, 0))
+	s := readSingleStore(t, l.Files("m"), "m")
+	if got := summarizeValues(s.Values); got != "a v1 @2, nodes_config v1 @1" {
 		t.Errorf("values: %s", got)
 	}
-	if len(s.Problems) != 1 || !strings.Contains(s.Problems[0].Reason, "entry 3 of the raft log is missing or cannot be read: the 2 entries from there on are not applied") {
+	if len(s.Problems) != 1 || !strings.Contains(s.Problems[0].Reason,
+		"entry 3 of the raft log is missing or cannot be read: the 2 entries from there on are not applied") {
 		t.Error(s.Problems)
 	}
 	for name, data := range map[string][]byte{
-		"a write that is cut off":          write("a", 1, 0)[:20],
-		"a precondition of unknown kind":   join(number(2, writePut), nested(3, []byte("a")), nested(4, number(1, 77)), nested(7, versionOf(1))),
-		"a kind that is not known":         join(number(2, 5), nested(3, []byte("a")), nested(4, number(1, 1))),
-		"a put without a value":            join(number(2, writePut), nested(3, []byte("a")), nested(4, number(1, 1))),
-		"a value that is no message":       join(number(2, writePut), nested(3, []byte("a")), nested(4, number(1, 1)), nested(7, []byte{0xff})),
-		"no expectation, where one is due": join(number(2, writePut), nested(3, []byte("a")), nested(7, versionOf(1))),
+		"truncated write": encodeWrite("a", 1, 0)[:20],
+		"a precondition of unknown kind": concatFields(varintField(2, writePut), bytesField(3, []byte("a")),
+			bytesField(4, varintField(1, 77)), bytesField(7, versionedDummyValue(1))),
+		"unknown write kind": concatFields(varintField(2, 5), bytesField(3, []byte("a")), bytesField(4, varintField(1, 1))),
+		"a put without a value": concatFields(varintField(2, writePut), bytesField(3, []byte("a")),
+			bytesField(4, varintField(1, 1))),
+		"malformed value": concatFields(varintField(2, writePut), bytesField(3, []byte("a")),
+			bytesField(4, varintField(1, 1)), bytesField(7, []byte{0xff})),
+		"missing precondition": concatFields(varintField(2, writePut), bytesField(3, []byte("a")),
+			bytesField(7, versionedDummyValue(1))),
 	} {
-		s := readOne(t, new(raftLog).Start(1, 1, 1, 0, 1).Entry(1, data).Entry(1, write("b", 1, 0)).Files("m"), "m")
-		if got := summary(s.Values); got != "b v1 @3, nodes_config v1 @1" || len(s.Problems) != 1 {
+		s := readSingleStore(t, new(serverBuilder).Start(1, 1, 1, 0, 1).Entry(1, data).Entry(1, encodeWrite("b", 1, 0)).Files("m"), "m")
+		if got := summarizeValues(s.Values); got != "b v1 @3, nodes_config v1 @1" || len(s.Problems) != 1 {
 			t.Errorf("%s: %s, %v", name, got, s.Problems)
 		}
 	}
 }
 
-func TestMembersThatDisagree(t *testing.T) {
-	member := func(node uint64, commit uint64) *raftLog {
-		return new(raftLog).Start(node, 1, 1, commit, 1, 2, 3).Entry(2, write("a", 1, 0)).Entry(2, write("a", 2, 0))
+func TestRead_CommitIndexAndConflicts(t *testing.T) {
+	member := func(node uint64, commit uint64) *serverBuilder {
+		return new(serverBuilder).Start(node, 1, 1, commit, 1, 2, 3).Entry(2, encodeWrite("a", 1, 0)).Entry(2, encodeWrite("a", 2, 0))
 	}
 	for _, test := range []struct {
 		name    string
-		members []*raftLog
+		members []*serverBuilder
 		want    string
 	}{
-		{"all have all", []*raftLog{member(1, 1), member(2, 1), member(3, 1)}, "m1: committed 3 of 3, settled"},
-		{"two of three have all", []*raftLog{member(1, 1), member(2, 1)}, "m1: committed 3 of 3, settled"},
-		{"one alone", []*raftLog{member(1, 1)}, "m1: committed 1 of 3"},
-		{"one alone that knows", []*raftLog{member(1, 3)}, "m1: committed 3 of 3, settled"},
-		{"one is ahead", []*raftLog{member(1, 1), member(2, 1), member(3, 1).Entry(2, nil)}, "m3: committed 3 of 4, settled"},
-		{"one is ahead, and one is not here", []*raftLog{member(1, 1), member(3, 1).Entry(2, nil)}, "m2: committed 3 of 4"},
+		{"all members have all entries", []*serverBuilder{member(1, 1), member(2, 1), member(3, 1)}, "m1: committed 3 of 3, settled"},
+		{"two of three members have all entries", []*serverBuilder{member(1, 1), member(2, 1)}, "m1: committed 3 of 3, settled"},
+		{"single member", []*serverBuilder{member(1, 1)}, "m1: committed 1 of 3"},
+		{"single member with current commit index", []*serverBuilder{member(1, 3)}, "m1: committed 3 of 3, settled"},
+		{"one member is ahead", []*serverBuilder{member(1, 1), member(2, 1), member(3, 1).Entry(2, nil)}, "m3: committed 3 of 4, settled"},
+		{"one member is ahead and one is missing", []*serverBuilder{member(1, 1), member(3, 1).Entry(2, nil)}, "m2: committed 3 of 4"},
 		{
 			"a tail that was overwritten",
-			[]*raftLog{member(1, 2).Entry(2, write("a", 3, 0)).Entry(2, nil), member(2, 2).Entry(3, nil), member(3, 2).Entry(3, nil)},
+			[]*serverBuilder{member(1, 2).Entry(2, encodeWrite("a", 3, 0)).Entry(2, nil), member(2, 2).Entry(3, nil),
+				member(3, 2).Entry(3, nil)},
 			"m2: committed 4 of 4, settled, m1 differs at 4 (terms 3 and 2)",
 		},
 		{
 			"two clusters",
-			[]*raftLog{member(1, 3), new(raftLog).Start(2, 1, 1, 3, 1, 2, 3).Entry(2, write("b", 1, 0)).Entry(2, nil)},
+			[]*serverBuilder{member(1, 3), new(serverBuilder).Start(2, 1, 1, 3, 1, 2, 3).Entry(2, encodeWrite("b", 1, 0)).Entry(2, nil)},
 			"m1: committed 3 of 3, settled, m2 differs at 2 (terms 2 and 2) though agreed",
 		},
 		{
-			"another state after the same entries",
-			[]*raftLog{member(1, 3), func() *raftLog {
+			"different state after the same entries",
+			[]*serverBuilder{member(1, 3), func() *serverBuilder {
 				l := member(2, 3)
-				l.Snapshot(1, 1, "x", 1, content(1))
+				l.Snapshot(1, 1, "x", 1, dummyPayload(1))
 				return l
 			}()},
 			"m1: committed 3 of 3, settled, m2 differs at 1 (terms 1 and 1) though agreed",
 		},
-		{"a member that has only a later snapshot", []*raftLog{member(1, 1), new(raftLog).Start(2, 9, 2, 9, 1, 2, 3)}, "m2: committed 9 of 9, settled"},
+		{"a member that has only a later snapshot",
+			[]*serverBuilder{member(1, 1), new(serverBuilder).Start(2, 9, 2, 9, 1, 2, 3)}, "m2: committed 9 of 9, settled"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			files := fstest.MapFS{}
@@ -313,7 +330,7 @@ func TestMembersThatDisagree(t *testing.T) {
 				dirs = append(dirs, fmt.Sprintf("m%d", i+1))
 				maps.Copy(files, m.Files(dirs[i]))
 			}
-			s := readOne(t, files, dirs...)
+			s := readSingleStore(t, files, dirs...)
 			r := s.Raft
 			got := fmt.Sprintf("%s: committed %d of %d", s.Name, r.Committed, r.Members[r.Used].Last.Index)
 			if r.Settled {
@@ -332,41 +349,46 @@ func TestMembersThatDisagree(t *testing.T) {
 	}
 }
 
-// A young server has all of its data in the write-ahead log, which tells the families apart where nothing else does.
-func TestLogWithoutAManifest(t *testing.T) {
+// A new server has all its data in the WAL. Without a manifest, the default column family ids
+// identify that data.
+func TestRead_WALWithoutManifest(t *testing.T) {
 	files := os.DirFS("testdata")
 	for _, dir := range []string{"killed-cluster/n3", "server-1.6.2"} {
 		dir += "/replicated-metadata-server"
-		whole := readOne(t, files, dir)
+		whole := readSingleStore(t, files, dir)
 		text, err := fs.ReadFile(files, dir+"/000004.log")
 		if err != nil {
 			t.Fatal(err)
 		}
-		alone := readOne(t, fstest.MapFS{"m/000004.log": {Data: text}}, "m")
-		if got, want := summary(alone.Values), summary(whole.Values); alone.Kind != stores.MetadataServer || got != want || want == "" {
+		alone := readSingleStore(t, fstest.MapFS{"m/000004.log": {Data: text}}, "m")
+		if got, want := summarizeValues(alone.Values), summarizeValues(whole.Values); alone.Kind != stores.MetadataServer || got != want || want == "" {
 			t.Errorf("%s: %v, %s, want %s", dir, alone.Kind, got, want)
 		}
 	}
 }
 
-// A directory of another cluster is told by its own nodes_config, even where no entry of the logs can be compared, and has
-// no vote. Without records and services, the cluster counts that most directories are of.
-func TestMemberOfAnotherCluster(t *testing.T) {
-	of := func(cluster string, node, index uint64) *raftLog {
-		l := new(raftLog).Start(node, index, index, index, 1, 2, 3)
+// A member of another cluster is recognized by its nodes_config, even if the logs do not overlap,
+// and does not count towards a majority. If no cluster has records or services, the one with the
+// most members is chosen.
+func TestRead_MemberOfAnotherCluster(t *testing.T) {
+	memberOf := func(cluster string, node, index uint64) *serverBuilder {
+		l := new(serverBuilder).Start(node, index, index, index, 1, 2, 3)
 		l.Snapshot(index, index, "nodes_config", index, fmt.Appendf(nil, "\x05{\"version\":%d,%s}", index, cluster))
-		return l.Entry(index, write("a", 1, 0))
+		return l.Entry(index, encodeWrite("a", 1, 0))
 	}
 	const c, d, renamed, old = `"cluster_fingerprint":9,"cluster_name":"c"`, `"cluster_fingerprint":8,"cluster_name":"c"`, `"cluster_fingerprint":9,"cluster_name":"x"`, `"cluster_name":"old"`
 	for name, test := range map[string]struct {
-		members []*raftLog
+		members []*serverBuilder
 		want    string
 	}{
-		"one cluster":           {[]*raftLog{of(c, 1, 5), of(c, 2, 5)}, "m1 of c 9, agreed on 6"},
-		"fingerprints":          {[]*raftLog{of(c, 1, 5), of(c, 3, 5), of(d, 2, 900)}, "m1 of c 9, agreed on 6, m3 is foreign"},
-		"the other is no vote":  {[]*raftLog{of(c, 1, 5), of(d, 2, 4)}, "m1 of c 9, agreed on 5, m2 is foreign"},
-		"fingerprint over name": {[]*raftLog{of(c, 1, 5), of(renamed, 2, 5)}, "m1 of c 9, agreed on 6"},
-		"names":                 {[]*raftLog{of(c, 1, 5), of(old, 2, 900)}, "m2 of old 0, agreed on 900, m1 is foreign"},
+		"one cluster": {[]*serverBuilder{memberOf(c, 1, 5), memberOf(c, 2, 5)}, "m1 of c 9, agreed on 6"},
+		"fingerprints": {[]*serverBuilder{memberOf(c, 1, 5), memberOf(c, 3, 5), memberOf(d, 2, 900)},
+			"m1 of c 9, agreed on 6, m3 is foreign"},
+		"other cluster does not count towards a majority": {[]*serverBuilder{memberOf(c, 1, 5), memberOf(d, 2, 4)},
+			"m1 of c 9, agreed on 5, m2 is foreign"},
+		"fingerprint over name": {[]*serverBuilder{memberOf(c, 1, 5), memberOf(renamed, 2, 5)}, "m1 of c 9, agreed on 6"},
+		"names": {[]*serverBuilder{memberOf(c, 1, 5), memberOf(old, 2, 900)},
+			"m2 of old 0, agreed on 900, m1 is foreign"},
 	} {
 		files := fstest.MapFS{}
 		var dirs []string
@@ -374,7 +396,7 @@ func TestMemberOfAnotherCluster(t *testing.T) {
 			dirs = append(dirs, fmt.Sprintf("m%d", i+1))
 			maps.Copy(files, m.Files(dirs[i]))
 		}
-		r := readOne(t, files, dirs...).Raft
+		r := readSingleStore(t, files, dirs...).Raft
 		used := r.Members[r.Used]
 		got := fmt.Sprintf("%s of %s %d, agreed on %d", used.Directory, used.Cluster, used.Fingerprint, r.Committed)
 		for _, c := range r.Conflicts {
@@ -389,9 +411,9 @@ func TestMemberOfAnotherCluster(t *testing.T) {
 	}
 }
 
-// What a log server holds of loglets is what the server itself said just before it was killed.
-func TestKilledLogServer(t *testing.T) {
-	s := readOne(t, captured, "log-server-killed")
+// The loglet state on disk matches what the log server reported just before it was killed.
+func TestRead_KilledLogServer(t *testing.T) {
+	s := readSingleStore(t, rocksDBFixtures, "log-server-killed")
 	var rows []struct {
 		Loglet     string `json:"loglet_id"`
 		LocalTail  uint64 `json:"local_tail"`
@@ -407,14 +429,16 @@ func TestKilledLogServer(t *testing.T) {
 	if err := json.Unmarshal(text, &rows); err != nil {
 		t.Fatal(err)
 	}
-	if len(rows) != 10 || len(s.LogServer.Loglets) != 11 || s.LogServer.NodeID != 1 || len(s.Problems) > 0 { // the server knows those that were used since its start
+	// the server reported only the loglets used since it started
+	if len(rows) != 10 || len(s.LogServer.Loglets) != 11 || s.LogServer.NodeID != 1 || len(s.Problems) > 0 {
 		t.Errorf("%d loglets of N%d, the server had %d: %v", len(s.LogServer.Loglets), s.LogServer.NodeID, len(rows), s.Problems)
 	}
 	for _, row := range rows {
 		id, _ := cluster.ParseLogletID(row.Loglet)
 		i := slices.IndexFunc(s.LogServer.Loglets, func(l stores.Loglet) bool { return l.ID == uint64(id) })
 		if i < 0 {
-			if row.LocalTail != 1 || row.Sealed || row.TrimPoint > 0 { // of a loglet that was only asked for, nothing is written
+			// nothing is persisted for a loglet that was only queried
+			if row.LocalTail != 1 || row.Sealed || row.TrimPoint > 0 {
 				t.Errorf("%s is missing", row.Loglet)
 			}
 			continue
@@ -425,14 +449,15 @@ func TestKilledLogServer(t *testing.T) {
 			sequencer = fmt.Sprintf("N%d:%d", l.Sequencer.Node, l.Sequencer.Generation)
 		}
 		if l.LocalTail != row.LocalTail || l.Sealed != row.Sealed || l.TrimPoint != row.TrimPoint || sequencer != row.Sequencer ||
-			l.KnownGlobalTail != row.GlobalTail && l.KnownGlobalTail != 0 { // of what is empty the server knows the tail without writing it down
+			// the global tail of an empty loglet is known but not persisted
+			l.KnownGlobalTail != row.GlobalTail && l.KnownGlobalTail != 0 {
 			t.Errorf("%s: %+v, the server said %+v", row.Loglet, l, row)
 		}
 	}
 }
 
-func TestPartialCopyOfALogServer(t *testing.T) {
-	s := readOne(t, captured, "log-store-clean")
+func TestRead_PartialCopyOfLogServer(t *testing.T) {
+	s := readSingleStore(t, rocksDBFixtures, "log-store-clean")
 	if got := fmt.Sprint(s.LogServer); got != "&{1 [{0 true 0 5 5 {1 2}} {1 true 0 1 0 {0 0}} {2 true 0 1 0 {0 0}} {4294967296 true 0 5 5 {1 2}} {8589934592 true 0 5 5 {1 2}} {12884901888 true 0 5 5 {1 2}}]}" {
 		t.Error(got)
 	}
@@ -441,8 +466,8 @@ func TestPartialCopyOfALogServer(t *testing.T) {
 	}
 }
 
-// Several trim points of one loglet are kept as operands of a merge, of which the highest counts.
-func TestHighestTrimPointCounts(t *testing.T) {
+// The trim points of a loglet are stored as merge operands, and the highest one applies.
+func TestRead_UsesHighestTrimPoint(t *testing.T) {
 	key := func(kind byte, rest ...uint64) string {
 		b := []byte{kind}
 		for _, n := range rest {
@@ -455,13 +480,16 @@ func TestHighestTrimPointCounts(t *testing.T) {
 		return testrocksdb.Write{Family: family, Op: op, Key: key, Value: value}
 	}
 	log := testrocksdb.Log{}.Encode(testrocksdb.Batch(1,
-		put(2, testrocksdb.Put, key('t', 1), offset(5)), put(2, testrocksdb.Merge, key('t', 1), offset(9)), put(2, testrocksdb.Merge, key('t', 1), offset(7)),
+		put(2, testrocksdb.Put, key('t', 1), offset(5)), put(2, testrocksdb.Merge, key('t', 1), offset(9)), put(2,
+			testrocksdb.Merge, key('t', 1), offset(7)),
 		put(2, testrocksdb.Merge, key('t', 2), offset(3)),
-		put(2, testrocksdb.Put, key('t', 3), "odd"), put(2, testrocksdb.Put, key('s', 3), "odd"), put(2, testrocksdb.Put, key('g', 3), "odd"),
-		put(1, testrocksdb.Put, key('d', 2, 10), ""), put(1, testrocksdb.Put, key('d', 2, 11), ""), put(1, testrocksdb.Put, key('d', 4, 1<<40), ""),
+		put(2, testrocksdb.Put, key('t', 3), "odd"), put(2, testrocksdb.Put, key('s', 3), "odd"), put(2,
+			testrocksdb.Put, key('g', 3), "odd"),
+		put(1, testrocksdb.Put, key('d', 2, 10), ""), put(1, testrocksdb.Put, key('d', 2, 11), ""),
+		put(1, testrocksdb.Put, key('d', 4, 1<<40), ""),
 	))
 	families := []testrocksdb.Family{{}, {ID: 1, Name: "data"}, {ID: 2, Name: "metadata"}}
-	s := readOne(t, testrocksdb.Database("log-store", map[uint64][]byte{4: log}, nil, families...), "log-store")
+	s := readSingleStore(t, testrocksdb.Database("log-store", map[uint64][]byte{4: log}, nil, families...), "log-store")
 	if got := fmt.Sprint(s.LogServer.Loglets); got != "[{1 false 9 10 0 {0 0}} {2 false 3 12 0 {0 0}} {3 false 0 1 0 {0 0}}]" {
 		t.Error(got)
 	}
@@ -470,21 +498,24 @@ func TestHighestTrimPointCounts(t *testing.T) {
 	}
 }
 
-// Directories are told apart by what is in them, and what is none of them is named.
-func TestRead(t *testing.T) {
+// Read classifies directories by their content, and gives a reason for each directory that is not a
+// supported store.
+func TestRead_ClassifiesDirectories(t *testing.T) {
 	files := fstest.MapFS{"c/notes/README": {}}
 	for _, dir := range []string{"raft-crash", "log-store-clean"} {
-		entries, _ := fs.ReadDir(captured, dir)
+		entries, _ := fs.ReadDir(rocksDBFixtures, dir)
 		for _, entry := range entries {
-			content, _ := fs.ReadFile(captured, path.Join(dir, entry.Name()))
+			content, _ := fs.ReadFile(rocksDBFixtures, path.Join(dir, entry.Name()))
 			files["c/"+dir+"/"+entry.Name()] = &fstest.MapFile{Data: content}
 		}
 	}
-	for name, file := range testrocksdb.Database("c/db", map[uint64][]byte{4: nil}, nil, testrocksdb.Family{}, testrocksdb.Family{ID: 1, Name: "data-0"}) {
+	for name, file := range testrocksdb.Database("c/db", map[uint64][]byte{4: nil}, nil, testrocksdb.Family{},
+		testrocksdb.Family{ID: 1, Name: "data-0"}) {
 		files[name] = file
 	}
 	newer := testrocksdb.Table{Format: 7, Family: 1, FamilyName: "data"}.Encode([]testrocksdb.Version{{Key: "k"}}, nil)
-	for name, file := range testrocksdb.Database("c/other", map[uint64][]byte{4: nil}, map[uint64][]byte{20: newer}, testrocksdb.Family{}, testrocksdb.Family{ID: 1, Name: "data", Tables: []uint64{20}}) {
+	for name, file := range testrocksdb.Database("c/other", map[uint64][]byte{4: nil}, map[uint64][]byte{20: newer},
+		testrocksdb.Family{}, testrocksdb.Family{ID: 1, Name: "data", Tables: []uint64{20}}) {
 		files[name] = file
 	}
 	found, unread := Read(files, "c/log-store-clean", "c/notes", "c/db", "c/other", "c/none", "c/raft-crash/")
@@ -509,12 +540,13 @@ c/none: file does not exist`
 	}
 }
 
-// A server that has just been started has nothing but the marker of its node.
-func TestNewServers(t *testing.T) {
+// A server that has just started has written only its storage marker, which is enough to classify
+// it.
+func TestRead_ClassifiesByStorageMarker(t *testing.T) {
 	for marker, want := range map[string]stores.Kind{`{"id":"n1"}`: stores.MetadataServer, `{"id":1}`: stores.LogServer} {
-		l := new(raftLog)
+		l := new(serverBuilder)
 		l.Put(2, storageMarkerKey, []byte(marker))
-		s := readOne(t, l.Files("m"), "m")
+		s := readSingleStore(t, l.Files("m"), "m")
 		if s.Kind != want || len(s.Problems) > 0 {
 			t.Errorf("%s: %v %v", marker, s.Kind, s.Problems)
 		}

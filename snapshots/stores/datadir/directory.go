@@ -9,35 +9,36 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A directory is one with a RocksDB database.
-type directory struct {
+// A dbDir is an open RocksDB database and the path of its directory.
+type dbDir struct {
 	name string
 	db   *rocksdb.DB
 }
 
 const (
-	// maxProblems bounds what is said about one directory.
+	// maxProblems is the maximum number of problems recorded for one directory.
 	maxProblems = 1000
-	// maxText bounds what is kept of a text that only people read, in bytes.
-	maxText = 64
+	// maxFamilyListBytes limits the list of column family names in a message.
+	maxFamilyListBytes = 64
 )
 
-func openDirectory(fsys fs.FS, name string) (directory, error) {
+func openDBDir(fsys fs.FS, name string) (dbDir, error) {
 	name = path.Clean(name)
-	db, err := rocksdb.Open(fsys, name, rocksdb.Family{ID: 1, Name: "data"}, rocksdb.Family{ID: 2, Name: "metadata"})
-	return directory{name, db}, err
+	db, err := rocksdb.Open(fsys, name, rocksdb.ColumnFamily{ID: 1, Name: "data"}, rocksdb.ColumnFamily{ID: 2, Name: "metadata"})
+	return dbDir{name, db}, err
 }
 
-// format says how the database is stored.
-func (d directory) format() string {
-	if versions := d.db.Formats(); len(versions) > 0 {
+// describeFormat returns the text for stores.Store.Format.
+func (d dbDir) describeFormat() string {
+	if versions := d.db.FormatVersions(); len(versions) > 0 {
 		return "RocksDB, format version " + wording.Joined(versions, " and ")
 	}
 	return "RocksDB"
 }
 
-// readMarker reads which node a directory is of: metadata servers write its name, log servers its id.
-func readMarker(value []byte) (name string, id uint32, err error) {
+// parseStorageMarker parses the JSON marker that identifies the node that owns a database. Metadata
+// servers store the node name, and log servers the node id; the other result is zero.
+func parseStorageMarker(value []byte) (name string, id uint32, err error) {
 	var marker struct {
 		ID json.RawMessage `json:"id"`
 	}
@@ -48,11 +49,12 @@ func readMarker(value []byte) (name string, id uint32, err error) {
 	return name, id, err
 }
 
-// IsIntact reports whether a directory holds a RocksDB database that opens without problems.
+// IsIntact reports whether the named directory holds a RocksDB database that opens without
+// problems. It does not verify the data in SST files or WALs.
 func IsIntact(fsys fs.FS, name string) bool {
 	db, err := rocksdb.Open(fsys, name)
 	return err == nil && len(db.Problems()) == 0
 }
 
 // ErrNoDatabase is returned for a directory without a RocksDB database.
-var ErrNoDatabase = rocksdb.ErrNone
+var ErrNoDatabase = rocksdb.ErrNoDatabase

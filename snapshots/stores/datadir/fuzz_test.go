@@ -12,9 +12,10 @@ import (
 	"restate-lint/snapshots/stores"
 )
 
-// seedValues calls add for the values of a family of a captured database, for their halves, and for each with a wrong bit.
-func seedValues(f *testing.F, dir, family string, add func(key string, value []byte)) {
-	db, err := rocksdb.Open(captured, dir)
+// addSeedValues calls add three times for each entry in a column family of a fixture: with the
+// value, its first half, and the value with one flipped bit.
+func addSeedValues(f *testing.F, dir, family string, add func(key string, value []byte)) {
+	db, err := rocksdb.Open(rocksDBFixtures, dir)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -28,8 +29,9 @@ func seedValues(f *testing.F, dir, family string, add func(key string, value []b
 	}
 }
 
-// checked reads a directory and checks that this takes no more memory than it may, and gives nothing that is impossible.
-func checked(t *testing.T, files fs.FS, size int) {
+// checkBoundedRead runs every reader on directory "m". It fails the test if Read allocates too much
+// for an input of size bytes, or returns an inconsistent store.
+func checkBoundedRead(t *testing.T, files fs.FS, size int) {
 	t.Helper()
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -56,28 +58,28 @@ func checked(t *testing.T, files fs.FS, size int) {
 func FuzzRaft(f *testing.F) {
 	f.Add("snapshot", []byte(nil), []byte(nil), []byte(nil))
 	var entries [][]byte
-	seedValues(f, "raft-crash", "data", func(_ string, value []byte) { entries = append(entries, append([]byte{}, value...)) })
+	addSeedValues(f, "raft-crash", "data", func(_ string, value []byte) { entries = append(entries, append([]byte{}, value...)) })
 	i := 0
-	seedValues(f, "raft-crash", "metadata", func(key string, value []byte) {
+	addSeedValues(f, "raft-crash", "metadata", func(key string, value []byte) {
 		f.Add(key, append([]byte{}, value...), entries[i], entries[i+1])
 		i += 5
 	})
-	f.Add("snapshot", []byte(new(raftLog).Start(1, 1, 1, 1, 1).Writes[3].Value), write("a", 1, 0), write("a", 0, 1))
+	f.Add("snapshot", []byte(new(serverBuilder).Start(1, 1, 1, 1, 1).Writes[3].Value), encodeWrite("a", 1, 0), encodeWrite("a", 0, 1))
 	f.Fuzz(func(t *testing.T, key string, value, first, second []byte) {
-		l := new(raftLog).Start(1, 1, 1, 0, 1)
+		l := new(serverBuilder).Start(1, 1, 1, 0, 1)
 		l.Put(2, key, value)
 		l.Put(1, entryKey(2), first)
 		l.Put(1, entryKey(3), second)
-		checked(t, l.Files("m"), 1<<10+len(key)+len(value)+len(first)+len(second))
+		checkBoundedRead(t, l.Files("m"), 1<<10+len(key)+len(value)+len(first)+len(second))
 	})
 }
 
 func entryKey(index uint64) string {
-	return string(binary.BigEndian.AppendUint64([]byte{raftLogKey}, index))
+	return string(binary.BigEndian.AppendUint64([]byte{raftLogPrefix}, index))
 }
 
 func FuzzLogServer(f *testing.F) {
-	seedValues(f, "log-server-killed", "metadata", func(key string, value []byte) { f.Add([]byte(key), append([]byte{}, value...)) })
+	addSeedValues(f, "log-server-killed", "metadata", func(key string, value []byte) { f.Add([]byte(key), append([]byte{}, value...)) })
 	f.Fuzz(func(t *testing.T, key, value []byte) {
 		writes := []testrocksdb.Write{
 			{Family: 2, Op: testrocksdb.Put, Key: "s\x00\x00\x00\x00\x00\x00\x00\x01"},
@@ -88,7 +90,7 @@ func FuzzLogServer(f *testing.F) {
 		log := testrocksdb.Log{}.Encode(testrocksdb.Batch(1, writes...))
 		families := []testrocksdb.Family{{}, {ID: 1, Name: "data"}, {ID: 2, Name: "metadata"}}
 		files := testrocksdb.Database("m", map[uint64][]byte{4: log}, nil, families...)
-		checked(t, files, 1<<10+2*len(key)+3*len(value))
+		checkBoundedRead(t, files, 1<<10+2*len(key)+3*len(value))
 		if found, _ := Read(files, "m"); len(found) == 1 && found[0].Kind == stores.LogServer {
 			for _, l := range found[0].LogServer.Loglets {
 				if l.LocalTail <= uint64(l.TrimPoint) {

@@ -10,24 +10,27 @@ import (
 	"restate-lint/snapshots/stores"
 )
 
-// The first bytes of the keys of a log server. The id of the loglet follows, eight bytes, and the offset for records.
+// The prefix bytes of a log server's keys. The 8-byte loglet id follows and, in record keys, the
+// 8-byte offset.
 const (
-	recordKey     = 'd'
-	sealKey       = 'Z'
-	trimPointKey  = 't'
-	sequencerKey  = 's'
-	globalTailKey = 'g'
-	localTailKey  = 'l' // not written up to Restate 1.7
+	recordPrefix     = 'd'
+	sealPrefix       = 'Z'
+	trimPointPrefix  = 't'
+	sequencerPrefix  = 's'
+	globalTailPrefix = 'g'
+	localTailPrefix  = 'l' // not written by Restate 1.7 and earlier
 )
 
 const logletKeySize = 9
 
 func isLogletKey(key []byte) bool {
-	return len(key) == logletKeySize && slices.Contains([]byte{sealKey, trimPointKey, sequencerKey, globalTailKey, localTailKey}, key[0])
+	return len(key) == logletKeySize &&
+		slices.Contains([]byte{sealPrefix, trimPointPrefix, sequencerPrefix, globalTailPrefix, localTailPrefix}, key[0])
 }
 
-// logServer reads what a log server's directory tells of loglets. The records stay unread.
-func logServer(dir directory) *stores.Store {
+// readLogServer reads the state of each loglet from a log server's database, without scanning all
+// records.
+func readLogServer(dir dbDir) *stores.Store {
 	state := &stores.LogServerState{}
 	store := &stores.Store{Kind: stores.LogServer, Name: dir.name, LogServer: state, Problems: dir.db.Problems()}
 	loglets := make(map[uint64]*stores.Loglet)
@@ -37,14 +40,17 @@ func logServer(dir directory) *stores.Store {
 		}
 		return loglets[id]
 	}
-	odd := func(id uint64, key byte) {
+	reportMalformed := func(id uint64, key byte) {
 		if len(store.Problems) < maxProblems {
-			store.Problems = append(store.Problems, stores.Problem{Source: dir.name, Reason: fmt.Sprintf("loglet %d_%d: the value of %q is not as Restate writes it", id>>32, uint32(id), key)})
+			store.Problems = append(store.Problems, stores.Problem{
+				Source: dir.name,
+				Reason: fmt.Sprintf("loglet %d_%d: the value of %q is not as Restate writes it", id>>32, uint32(id), key),
+			})
 		}
 	}
 	for entry := range dir.db.Scan("metadata") {
 		if string(entry.Key) == storageMarkerKey {
-			_, node, err := readMarker(entry.Value)
+			_, node, err := parseStorageMarker(entry.Value)
 			if err != nil {
 				store.Problems = append(store.Problems, stores.Problem{Source: dir.name, Reason: storageMarkerKey + ": " + err.Error()})
 			}
@@ -56,32 +62,32 @@ func logServer(dir directory) *stores.Store {
 		}
 		id := binary.BigEndian.Uint64(entry.Key[1:])
 		l := loglet(id)
-		values := entry.Operands // trim points are merged: the highest one ever set counts
+		values := entry.Operands // trim points are merge operands, and the highest one applies
 		if entry.Value != nil {
 			values = append(values, entry.Value)
 		}
 		for _, value := range values {
 			switch key := entry.Key[0]; {
-			case key == sealKey:
+			case key == sealPrefix:
 				l.Sealed = true
-			case key == sequencerKey && len(value) == 8:
+			case key == sequencerPrefix && len(value) == 8:
 				l.Sequencer.Node, l.Sequencer.Generation = binary.BigEndian.Uint32(value), binary.BigEndian.Uint32(value[4:])
-			case key == globalTailKey && len(value) == 4:
+			case key == globalTailPrefix && len(value) == 4:
 				l.KnownGlobalTail = binary.BigEndian.Uint32(value)
-			case key == trimPointKey && len(value) == 4:
+			case key == trimPointPrefix && len(value) == 4:
 				l.TrimPoint = max(l.TrimPoint, binary.BigEndian.Uint32(value))
-			case key != localTailKey:
-				odd(id, key)
+			case key != localTailPrefix:
+				reportMalformed(id, key)
 			}
 		}
 	}
-	for key := range dir.db.Highest("data", logletKeySize) {
-		if len(key) != logletKeySize+8 || key[0] != recordKey {
+	for key := range dir.db.MaxKeyPerPrefix("data", logletKeySize) {
+		if len(key) != logletKeySize+8 || key[0] != recordPrefix {
 			continue
 		}
 		id, offset := binary.BigEndian.Uint64(key[1:]), binary.BigEndian.Uint64(key[logletKeySize:])
 		if offset > math.MaxUint32 {
-			odd(id, recordKey)
+			reportMalformed(id, recordPrefix)
 			continue
 		}
 		loglet(id).LocalTail = offset + 1
@@ -94,6 +100,6 @@ func logServer(dir directory) *stores.Store {
 	if state.NodeID == 0 && len(state.Loglets) > 0 {
 		store.Problems = append(store.Problems, stores.Problem{Reason: "does not say which node it is of"})
 	}
-	store.Size, store.Format = dir.db.Size(), dir.format()
+	store.Size, store.Format = dir.db.Size(), dir.describeFormat()
 	return store
 }

@@ -16,7 +16,7 @@ import (
 	"restate-lint/snapshots/stores/valuejson"
 )
 
-// The keys in the column family metadata of a metadata server.
+// The keys in a metadata server's "metadata" column family.
 const (
 	raftSnapshotKey    = "snapshot"
 	raftHardStateKey   = "hard-state"
@@ -25,70 +25,73 @@ const (
 	storageMarkerKey   = "storage-marker"
 )
 
-// raftLogKey is how the keys of raft entries start, in the column family data; the index follows, eight bytes.
+// The key of a Raft log entry in the "data" column family is raftLogPrefix followed by the 8-byte
+// index.
 const (
-	raftLogKey     = 'l'
+	raftLogPrefix  = 'l'
 	raftLogKeySize = 9
 )
 
-// A replica is one member's log, replayed.
+// A replica is the state of one metadata server after replaying its Raft snapshot and log.
 type replica struct {
 	stores.Member
-	store   stores.Store // its problems, and what it had before
-	current map[string]stores.Value
-	state   uint64  // a hash of all current keys and versions
-	places  []place // by index, from the snapshot's on
+	store     stores.Store // collects problems and superseded values
+	values    map[string]stores.Value
+	stateHash uint64        // hash of all current keys and their versions
+	digests   []entryDigest // one per log index, starting at the snapshot's index
 }
 
-// A place is what is known of one index: the term of the entry, and hashes of it and of all keys and versions after it.
-type place struct {
-	term         uint64
-	entry, state uint64
-	snapshot     bool // the entry itself is not there any more
+// An entryDigest summarizes one Raft log index for comparison between members: the term, a hash of
+// the entry, and a hash of all keys and versions after applying the entry.
+type entryDigest struct {
+	term                 uint64
+	entryHash, stateHash uint64
+	compacted            bool // the entry was compacted into the snapshot, so entryHash is unknown
 }
 
-func (m *replica) at(index uint64) (place, bool) {
+func (m *replica) digestAt(index uint64) (entryDigest, bool) {
 	i := index - m.Snapshot.Index
-	if index < m.Snapshot.Index || i >= uint64(len(m.places)) {
-		return place{}, false
+	if index < m.Snapshot.Index || i >= uint64(len(m.digests)) {
+		return entryDigest{}, false
 	}
-	return m.places[i], true
+	return m.digests[i], true
 }
 
-func (m *replica) problem(key, reason string) {
+func (m *replica) addProblem(key, reason string) {
 	if len(m.store.Problems) < maxProblems {
 		m.store.Problems = append(m.store.Problems, stores.Problem{Key: key, Source: m.Directory, Reason: reason})
 	}
 }
 
-// readReplica reads and replays one member's directory.
-func readReplica(dir directory) *replica {
-	m := &replica{Member: stores.Member{Directory: dir.name, Size: dir.db.Size()}, current: make(map[string]stores.Value)}
+// readReplica loads a metadata server's Raft snapshot and replays its log, including uncommitted
+// entries, up to the first missing or unreadable entry.
+func readReplica(dir dbDir) *replica {
+	m := &replica{Member: stores.Member{Directory: dir.name, Size: dir.db.Size()}, values: make(map[string]stores.Value)}
 	for entry := range dir.db.Scan("metadata") {
-		m.fact(string(entry.Key), entry.Value)
+		m.loadRaftMetadata(string(entry.Key), entry.Value)
 	}
 	m.Last = m.Snapshot
-	m.places = append(m.places, place{term: m.Snapshot.Term, state: m.state, snapshot: true})
-	behind := 0
+	m.digests = append(m.digests, entryDigest{term: m.Snapshot.Term, stateHash: m.stateHash, compacted: true})
+	unapplied := 0
 	for entry := range dir.db.Scan("data") {
-		if len(entry.Key) != raftLogKeySize || entry.Key[0] != raftLogKey {
+		if len(entry.Key) != raftLogKeySize || entry.Key[0] != raftLogPrefix {
 			continue
 		}
 		index := binary.BigEndian.Uint64(entry.Key[1:])
 		if index <= m.Snapshot.Index { // included in the snapshot
 			continue
 		}
-		if behind > 0 || index != m.Last.Index+1 {
-			behind++
-		} else if err := m.apply(index, entry.Value); err != nil {
-			m.problem("", err.Error())
-			behind++
+		if unapplied > 0 || index != m.Last.Index+1 {
+			unapplied++
+		} else if err := m.applyEntry(index, entry.Value); err != nil {
+			m.addProblem("", err.Error())
+			unapplied++
 		}
 	}
-	if behind > 0 {
-		m.problem("", fmt.Sprintf("entry %d of the raft log is missing or cannot be read: the %d entries from there on are not applied", m.Last.Index+1, behind))
+	if unapplied > 0 {
+		m.addProblem("", fmt.Sprintf("entry %d of the raft log is missing or cannot be read: the %d entries from there on are not applied", m.Last.Index+1, unapplied))
 	}
-	m.Cluster, m.Fingerprint = clusterOf(m.current["nodes_config"].Payload)
+	m.Cluster, m.Fingerprint = parseClusterIdentity(m.values["nodes_config"].Payload)
 	m.store.Problems = slices.Concat(dir.db.Problems(), m.store.Problems)
 	if i := slices.IndexFunc(m.store.Problems, func(p stores.Problem) bool { return p.Torn }); i >= 0 {
 		m.Torn = &m.store.Problems[i]
@@ -96,12 +99,13 @@ func readReplica(dir directory) *replica {
 	return m
 }
 
-// fact takes over one entry of the column family metadata.
-func (m *replica) fact(key string, value []byte) {
+// loadRaftMetadata parses one entry of the "metadata" column family into m. It ignores unknown
+// keys.
+func (m *replica) loadRaftMetadata(key string, value []byte) {
 	var err error
 	switch key {
 	case raftSnapshotKey:
-		err = m.readSnapshot(value)
+		err = m.restoreSnapshot(value)
 	case raftHardStateKey:
 		state := wire.Protobuf(value)
 		m.Commit, err = state.Number(3), state.Err()
@@ -109,92 +113,96 @@ func (m *replica) fact(key string, value []byte) {
 		state := wire.Protobuf(value)
 		m.Voters, err = state.Numbers(1), state.Err()
 	case raftServerStateKey:
-		m.NodeID, m.Standby, err = serverState(value)
+		m.NodeID, m.Standby, err = parseServerState(value)
 	case storageMarkerKey:
-		m.NodeName, _, err = readMarker(value)
+		m.NodeName, _, err = parseStorageMarker(value)
 	}
 	if err != nil {
-		m.problem("", key+" of the raft storage: "+err.Error())
+		m.addProblem("", key+" of the raft storage: "+err.Error())
 	}
 }
 
-// readSnapshot takes over a raft snapshot: all values up to an index.
-func (m *replica) readSnapshot(b []byte) error {
+// restoreSnapshot loads the values, position and voters from an encoded Raft snapshot.
+func (m *replica) restoreSnapshot(b []byte) error {
 	snapshot := wire.Protobuf(b)
 	data, metadata := snapshot.Message(1), snapshot.Message(2)
-	if m.Voters == nil { // unless conf-state, which is newer, has come before
+	if m.Voters == nil { // conf-state is newer than the snapshot, so it takes precedence
 		m.Voters = metadata.Message(1).Numbers(1)
 	}
 	m.Snapshot = stores.Position{Index: metadata.Number(2), Term: metadata.Number(3)}
 	for _, entry := range data.Messages(2) {
-		v := versioned(entry.Message(2))
-		v.Key, v.Revision = string(entry.Content(1)), m.Snapshot.Index
+		v := decodeVersionedValue(entry.Message(2))
+		v.Key, v.Revision = string(entry.Bytes(1)), m.Snapshot.Index
 		m.put(v)
 	}
 	return snapshot.Err()
 }
 
-// versioned reads a value with its version.
-func versioned(m wire.Message) stores.Value {
-	return stores.Value{Version: uint32(m.Message(1).Number(1)), Payload: append([]byte{}, m.Content(2)...)}
+// decodeVersionedValue returns the version and payload in a versioned value message.
+func decodeVersionedValue(m wire.Message) stores.Value {
+	return stores.Value{Version: uint32(m.Message(1).Number(1)), Payload: append([]byte{}, m.Bytes(2)...)}
 }
 
-// The types of raft entries. Those behind the first change who votes.
+// The lowest and highest Raft entry type. The types above entryNormal are configuration changes.
 const (
-	entryNormal   = 0
-	entryChangeV2 = 2
+	entryNormal       = 0
+	entryConfChangeV2 = 2
 )
 
-// apply takes over the next entry of the log, if it can be read.
-func (m *replica) apply(index uint64, b []byte) error {
+// applyEntry applies the encoded Raft log entry at index. It returns an error if the entry is
+// malformed.
+func (m *replica) applyEntry(index uint64, b []byte) error {
 	entry := wire.Protobuf(b)
 	kind, term := entry.Number(1), entry.Number(2)
-	switch stated := entry.Number(3); {
+	switch storedIndex := entry.Number(3); {
 	case entry.Err() != nil:
 		return fmt.Errorf("entry %d of the raft log: %w", index, entry.Err())
-	case stated != index:
-		return fmt.Errorf("entry %d of the raft log says that it is entry %d", index, stated)
-	case kind > entryChangeV2:
+	case storedIndex != index:
+		return fmt.Errorf("entry %d of the raft log says that it is entry %d", index, storedIndex)
+	case kind > entryConfChangeV2:
 		return fmt.Errorf("entry %d of the raft log is of unknown kind %d", index, kind)
-	case kind == entryNormal && len(entry.Content(4)) > 0: // a new leader begins with an empty entry; who votes, conf-state says
-		m.write(index, entry.Content(4))
+	// skip a new leader's empty entry, and configuration changes, which conf-state reflects
+	case kind == entryNormal && len(entry.Bytes(4)) > 0:
+		m.applyWrite(index, entry.Bytes(4))
 	}
 	m.Last = stores.Position{Index: index, Term: term}
-	m.places = append(m.places, place{term: term, entry: xxh3.Hash(b), state: m.state})
+	m.digests = append(m.digests, entryDigest{term: term, entryHash: xxh3.Hash(b), stateHash: m.stateHash})
 	return nil
 }
 
-// The kinds of writes and of what they expect.
+// The kinds of metadata write requests, and of their preconditions.
 const (
 	writePut    = 1
 	writeDelete = 2
 
-	expectNothing      = 1
-	expectDoesNotExist = 2
-	expectVersion      = 3
+	preconditionNone           = 1
+	preconditionDoesNotExist   = 2
+	preconditionMatchesVersion = 3
 )
 
-// write takes over a write that the metadata servers agreed on. It may still have had no effect: each of them decides when
-// it comes to the entry, and all decide alike.
-func (m *replica) write(index uint64, b []byte) {
+// applyWrite applies the metadata write request in the log entry at index. A write whose
+// precondition fails has no effect: every server evaluates the precondition when it applies the
+// entry, with the same result.
+func (m *replica) applyWrite(index uint64, b []byte) {
 	write := wire.Protobuf(b)
 	kind, precondition := write.Number(2), write.Message(4)
 	v := stores.Value{}
-	if write.Content(7) != nil {
-		v = versioned(write.Message(7))
+	if write.Bytes(7) != nil {
+		v = decodeVersionedValue(write.Message(7))
 	}
-	v.Key, v.Revision = string(write.Content(3)), index
+	v.Key, v.Revision = string(write.Bytes(3)), index
 	expected, version := precondition.Number(1), precondition.Message(2).Number(1)
 	if err := write.Err(); err != nil {
-		m.problem(v.Key, fmt.Sprintf("the write in entry %d of the raft log: %v", index, err))
+		m.addProblem(v.Key, fmt.Sprintf("the write in entry %d of the raft log: %v", index, err))
 		return
 	}
-	switch now, exists := m.current[v.Key]; {
-	case expected == expectNothing, expected == expectDoesNotExist && !exists, expected == expectVersion && exists && uint64(now.Version) == version:
-	case expected == expectDoesNotExist, expected == expectVersion:
-		return // it had no effect
+	switch current, exists := m.values[v.Key]; {
+	case expected == preconditionNone, expected == preconditionDoesNotExist && !exists,
+		expected == preconditionMatchesVersion && exists && uint64(current.Version) == version:
+	case expected == preconditionDoesNotExist, expected == preconditionMatchesVersion:
+		return // the precondition failed
 	default:
-		m.problem(v.Key, fmt.Sprintf("the write in entry %d of the raft log expects something of unknown kind %d, and is left out", index, expected))
+		m.addProblem(v.Key, fmt.Sprintf("the write in entry %d of the raft log expects something of unknown kind %d, and is left out", index, expected))
 		return
 	}
 	switch {
@@ -203,32 +211,34 @@ func (m *replica) write(index uint64, b []byte) {
 	case kind == writeDelete:
 		m.put(stores.Value{Key: v.Key, Revision: index})
 	default:
-		m.problem(v.Key, fmt.Sprintf("the write in entry %d of the raft log is of unknown kind %d, and is left out", index, kind))
+		m.addProblem(v.Key, fmt.Sprintf("the write in entry %d of the raft log is of unknown kind %d, and is left out", index, kind))
 	}
 }
 
-// put replaces the value of a key, or deletes it where the payload is nil.
+// put sets the current value of v.Key, or deletes the key if v.Payload is nil.
 func (m *replica) put(v stores.Value) {
-	old := m.current[v.Key]
+	old := m.values[v.Key]
 	m.store.Replace(old, v)
-	m.state ^= hash(old) ^ hash(v)
-	m.current[v.Key] = v
+	m.stateHash ^= hashKeyVersion(old) ^ hashKeyVersion(v)
+	m.values[v.Key] = v
 	if v.Payload == nil {
-		delete(m.current, v.Key)
+		delete(m.values, v.Key)
 	}
 }
 
-// hash is one of a key and its version, so that the hashes of several values can be combined. The content is left out:
-// members encode the nodes configuration anew, each with the nodes in an order of its own.
-func hash(v stores.Value) uint64 {
+// hashKeyVersion hashes the key and version of v, for combining with XOR. It returns 0 for a
+// deletion. The payload is excluded because each member re-encodes the nodes configuration with its
+// own order of nodes.
+func hashKeyVersion(v stores.Value) uint64 {
 	if v.Payload == nil {
 		return 0
 	}
 	return xxh3.HashStringSeed(v.Key, uint64(v.Version))
 }
 
-// clusterOf reads what a nodes_config says of which cluster it is; nothing where it does not say.
-func clusterOf(payload []byte) (name string, fingerprint uint64) {
+// parseClusterIdentity returns the cluster name and fingerprint in a nodes_config payload, or zero
+// values if they are absent or unreadable.
+func parseClusterIdentity(payload []byte) (name string, fingerprint uint64) {
 	value, err := valuejson.New("nodes_config", payload)
 	if err != nil {
 		return "", 0
@@ -236,8 +246,9 @@ func clusterOf(payload []byte) (name string, fingerprint uint64) {
 	return gjson.GetBytes(value.Text, "cluster_name").String(), gjson.GetBytes(value.Text, "cluster_fingerprint").Uint()
 }
 
-// serverState reads what the server knows of itself: the text Standby, or a map with a Member.
-func serverState(b []byte) (node uint32, standby bool, err error) {
+// parseServerState parses the FlexBuffers value of raft-server-state: either the string "Standby",
+// or a map whose "Member" entry holds the node id.
+func parseServerState(b []byte) (node uint32, standby bool, err error) {
 	root, err := flexbuffers.Root(b)
 	if err != nil {
 		return 0, false, err

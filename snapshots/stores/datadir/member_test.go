@@ -5,21 +5,22 @@ import (
 	"testing"
 )
 
-// A list of nodes has a field for each of them, or one for all.
-func TestVotersArePackedOrNot(t *testing.T) {
+// Protobuf can encode the voter list as one field per voter or as a single packed field.
+func TestLoadRaftMetadata_PackedAndUnpackedVoters(t *testing.T) {
 	for name, test := range map[string]struct {
 		state   string
 		voters  []uint64
 		problem string
 	}{
-		"one each":        {"\x08\x01\x08\x02\x10\x03", []uint64{1, 2}, ""},
-		"packed":          {"\x0a\x03\x01\x80\x01\x12\x01\x03", []uint64{1, 128}, ""},
-		"packed wrongly":  {"\x08\x01\x0a\x02\x02\x80\x10\x03", []uint64{1}, "conf-state of the raft storage: not a protobuf message"},
-		"no message":      {"\xff", nil, "conf-state of the raft storage: not a protobuf message"},
-		"without learner": {"\x08\x01\x1d\x00\x00\x00\x00", []uint64{1}, ""},
+		"unpacked": {"\x08\x01\x08\x02\x10\x03", []uint64{1, 2}, ""},
+		"packed":   {"\x0a\x03\x01\x80\x01\x12\x01\x03", []uint64{1, 128}, ""},
+		"malformed packed field": {"\x08\x01\x0a\x02\x02\x80\x10\x03", []uint64{1},
+			"conf-state of the raft storage: not a protobuf message"},
+		"invalid protobuf": {"\xff", nil, "conf-state of the raft storage: not a protobuf message"},
+		"without learner":  {"\x08\x01\x1d\x00\x00\x00\x00", []uint64{1}, ""},
 	} {
 		var m replica
-		m.fact(raftConfStateKey, []byte(test.state))
+		m.loadRaftMetadata(raftConfStateKey, []byte(test.state))
 		problem := ""
 		for _, p := range m.store.Problems {
 			problem += p.Reason

@@ -10,32 +10,34 @@ import (
 	"restate-lint/snapshots/stores"
 )
 
-// metadataServers combines the directories of one cluster's metadata servers. Written says how many records the nodes ever got, by their directories.
-func metadataServers(dirs []directory, written map[string]uint64) *stores.Store {
-	slices.SortFunc(dirs, func(a, b directory) int { return cmp.Compare(a.name, b.name) })
+// readMetadataServers replays the databases of the metadata servers and combines them into one
+// store. recordCounts is the number of log records that each node has ever stored, by node
+// directory.
+func readMetadataServers(dirs []dbDir, recordCounts map[string]uint64) *stores.Store {
+	slices.SortFunc(dirs, func(a, b dbDir) int { return cmp.Compare(a.name, b.name) })
 	replicas := make([]*replica, len(dirs))
 	for i, dir := range dirs {
 		replicas[i] = readReplica(dir)
 	}
-	r := &stores.Raft{Used: choose(replicas, written)}
-	used := replicas[r.Used]
+	r := &stores.Raft{Used: chooseSourceReplica(replicas, recordCounts)}
+	source := replicas[r.Used]
 	store := &stores.Store{
-		Kind: stores.MetadataServer, Name: used.Directory, Format: dirs[r.Used].format(), Raft: r,
-		Older: used.store.Older, History: used.store.History, Deleted: used.store.Deleted,
+		Kind: stores.MetadataServer, Name: source.Directory, Format: dirs[r.Used].describeFormat(), Raft: r,
+		Older: source.store.Older, History: source.store.History, Deleted: source.store.Deleted,
 	}
 	for _, m := range replicas {
 		r.Members = append(r.Members, m.Member)
 		store.Problems = append(store.Problems, m.store.Problems...)
 		store.Size += m.Size
 	}
-	for _, key := range slices.Sorted(maps.Keys(used.current)) {
-		store.Values = append(store.Values, used.current[key])
+	for _, key := range slices.Sorted(maps.Keys(source.values)) {
+		store.Values = append(store.Values, source.values[key])
 	}
-	settle(r, used, slices.DeleteFunc(slices.Clone(replicas), used.foreign))
+	computeCommitIndex(r, source, slices.DeleteFunc(slices.Clone(replicas), source.isFromOtherCluster))
 	for i, other := range replicas {
-		switch c, differ := conflict(used, other); {
+		switch c, differ := findConflict(source, other); {
 		case i == r.Used:
-		case used.foreign(other):
+		case source.isFromOtherCluster(other):
 			r.Conflicts = append(r.Conflicts, stores.Conflict{Member: i, Foreign: true})
 		case differ:
 			c.Member = i
@@ -45,69 +47,79 @@ func metadataServers(dirs []directory, written map[string]uint64) *stores.Store 
 	return store
 }
 
-// choose returns the most advanced one of the cluster that has most. An empty one that took its name has no services and few records, however many
-// servers it has. If that tells nothing, most servers count.
-func choose(replicas []*replica, written map[string]uint64) (used int) {
-	type wealth struct{ records, services, servers uint64 }
-	of := func(m *replica) (w wealth) {
-		if len(m.current) == 0 { // it has joined no cluster, and so is foreign to none
-			return w
+// chooseSourceReplica returns the index of the replica whose values to use. If the replicas belong
+// to several clusters, it prefers a cluster with a schema registry, then the one with the most log
+// records, then the one with the most servers. This order ranks an empty cluster that was
+// provisioned under the same name last, however many servers it has. Within a cluster, the most
+// up-to-date log wins.
+func chooseSourceReplica(replicas []*replica, recordCounts map[string]uint64) (source int) {
+	type clusterScore struct{ records, services, servers uint64 }
+	scoreOf := func(m *replica) (score clusterScore) {
+		// an empty replica has joined no cluster, and would match all of them
+		if len(m.values) == 0 {
+			return score
 		}
 		for _, other := range replicas {
-			if !m.foreign(other) {
-				w.records = max(w.records, written[path.Dir(other.Directory)])
-				w.services = max(w.services, uint64(len(other.current["schema_registry"].Payload)))
-				w.servers++
+			if !m.isFromOtherCluster(other) {
+				score.records = max(score.records, recordCounts[path.Dir(other.Directory)])
+				score.services = max(score.services, uint64(len(other.values["schema_registry"].Payload)))
+				score.servers++
 			}
 		}
-		return w
+		return score
 	}
 	for i, m := range replicas {
-		one, most := of(m), of(replicas[used])
-		if cmp.Or(cmp.Compare(min(one.services, 1), min(most.services, 1)), cmp.Compare(one.records, most.records), cmp.Compare(one.servers, most.servers), m.Last.Compare(replicas[used].Last)) > 0 {
-			used = i
+		candidate, best := scoreOf(m), scoreOf(replicas[source])
+		if cmp.Or(cmp.Compare(min(candidate.services, 1), min(best.services, 1)),
+			cmp.Compare(candidate.records, best.records), cmp.Compare(candidate.servers, best.servers),
+			m.Last.Compare(replicas[source].Last)) > 0 {
+			source = i
 		}
 	}
-	return used
+	return source
 }
 
-// foreign reports whether another replica is of another cluster. Fingerprints tell, or names where there is none.
-func (m *replica) foreign(other *replica) bool {
+// isFromOtherCluster reports whether m and other belong to different clusters. It compares
+// fingerprints, or cluster names if either fingerprint is missing.
+func (m *replica) isFromOtherCluster(other *replica) bool {
 	if m.Fingerprint != 0 && other.Fingerprint != 0 {
 		return m.Fingerprint != other.Fingerprint
 	}
 	return m.Cluster != "" && other.Cluster != "" && m.Cluster != other.Cluster
 }
 
-// settle finds out what is agreed upon among the replicas of one cluster.
-func settle(r *stores.Raft, used *replica, replicas []*replica) {
+// computeCommitIndex sets r.CommitIndex and r.CommitIndexExact for the log of source. replicas are
+// the members of the same cluster, including source.
+func computeCommitIndex(r *stores.Raft, source *replica, replicas []*replica) {
 	for _, m := range replicas {
-		// What a member knows to be agreed upon is in the used log, unless they contradict each other.
+		// An entry that any member knows to be committed is in the source's log, unless the logs
+		// conflict.
 		r.Committed = max(r.Committed, m.Snapshot.Index, min(m.Commit, m.Last.Index))
 	}
-	voters := used.Voters
+	voters := source.Voters
 	majority := cluster.Majority(len(voters))
 	known := voterReplicas(replicas, voters)
-	r.Committed = min(r.Committed, used.Last.Index)
+	r.Committed = min(r.Committed, source.Last.Index)
 	r.Settled = len(voters) > 0
-	for index := used.Last.Index; index > r.Committed && len(voters) > 0; index-- {
-		have := 0
+	for index := source.Last.Index; index > r.Committed && len(voters) > 0; index-- {
+		replicated := 0
 		for _, m := range known {
-			if m.has(used, index) {
-				have++
+			if m.hasEntry(source, index) {
+				replicated++
 			}
 		}
 		switch {
-		case have >= majority: // and so for everything before
+		case replicated >= majority: // all earlier entries are then committed too
 			r.Committed = index
 			return
-		case have+len(voters)-len(known) >= majority:
-			r.Settled = false // the others may have it
+		case replicated+len(voters)-len(known) >= majority:
+			r.Settled = false // the voters that were not read could complete a majority
 		}
 	}
 }
 
-// voterReplicas returns one replica of each voter that has one: the most advanced.
+// voterReplicas returns the most up-to-date replica of each voter. Replicas without a node id are
+// assumed to be voters, up to the number of voters.
 func voterReplicas(replicas []*replica, voters []uint64) []*replica {
 	byNode := make(map[uint64]*replica)
 	var anonymous []*replica
@@ -122,33 +134,37 @@ func voterReplicas(replicas []*replica, voters []uint64) []*replica {
 	return known[:min(len(known), len(voters))]
 }
 
-// has reports whether a replica has an entry of another one's log.
-func (m *replica) has(used *replica, index uint64) bool {
-	if m == used || index <= m.Snapshot.Index {
+// hasEntry reports whether m has the same entry at index as source, or a snapshot that includes
+// index.
+func (m *replica) hasEntry(source *replica, index uint64) bool {
+	if m == source || index <= m.Snapshot.Index {
 		return true
 	}
-	mine, ok := m.at(index)
-	theirs, known := used.at(index)
-	return ok && known && mine.term == theirs.term && mine.entry == theirs.entry
+	mine, ok := m.digestAt(index)
+	theirs, known := source.digestAt(index)
+	return ok && known && mine.term == theirs.term && mine.entryHash == theirs.entryHash
 }
 
-// conflict finds the first place at which another member contradicts the used one.
-func conflict(used, other *replica) (c stores.Conflict, differ bool) {
-	from := max(used.Snapshot.Index, other.Snapshot.Index)
-	for index := from; index <= min(used.Last.Index, other.Last.Index); index++ {
-		mine, ok := used.at(index)
-		theirs, known := other.at(index)
+// findConflict returns the first log index at which other differs from source in its entry or
+// resulting state. differ is false if the logs match wherever they overlap.
+func findConflict(source, other *replica) (c stores.Conflict, differ bool) {
+	from := max(source.Snapshot.Index, other.Snapshot.Index)
+	for index := from; index <= min(source.Last.Index, other.Last.Index); index++ {
+		mine, ok := source.digestAt(index)
+		theirs, known := other.digestAt(index)
 		if !ok || !known {
 			continue
 		}
-		sameEntry := mine.term == theirs.term && (mine.entry == theirs.entry || mine.snapshot || theirs.snapshot)
-		if sameEntry && mine.state == theirs.state {
+		sameEntry := mine.term == theirs.term && (mine.entryHash == theirs.entryHash || mine.compacted || theirs.compacted)
+		if sameEntry && mine.stateHash == theirs.stateHash {
 			continue
 		}
 		return stores.Conflict{
 			Index: index, Terms: [2]uint64{mine.term, theirs.term},
-			// One term has one leader, who proposes one entry for a place; and entries make the same state everywhere.
-			Agreed: mine.term == theirs.term || index <= max(used.Snapshot.Index, used.Commit) && index <= max(other.Snapshot.Index, other.Commit),
+			// In Raft, a term has one leader, which proposes one entry per index, and equal entries
+			// produce equal state on every member.
+			Agreed: mine.term == theirs.term ||
+				index <= max(source.Snapshot.Index, source.Commit) && index <= max(other.Snapshot.Index, other.Commit),
 		}, true
 	}
 	return stores.Conflict{}, false

@@ -1,5 +1,7 @@
-// Package datadir reads the RocksDB directories in the data directories of nodes: those of metadata servers and of log
-// servers. A node that was stopped or killed leaves them behind.
+// Package datadir reads the RocksDB databases in the data directory of a stopped or killed Restate
+// node. Read returns the stores of replicated metadata servers and log servers for a capture. The
+// other functions list log records and the state of partition stores, for planning disaster
+// recovery.
 package datadir
 
 import (
@@ -11,45 +13,50 @@ import (
 	"restate-lint/snapshots/stores"
 )
 
-// Read reads the RocksDB directories of one cluster's nodes, and tells from their content what they are. The directories of
-// metadata servers give one store, as they are copies of one log; those of log servers, which come after it, one each. Log servers of another cluster are left
-// out. Unread says of each directory that could not be read at all, or that is none of these, why; the others are read all the same.
-func Read(fsys fs.FS, dirs ...string) (found []*stores.Store, unread []stores.Problem) {
-	byKind := make(map[stores.Kind][]directory)
+// Read reads the RocksDB databases in dirs and classifies them by content. All metadata servers are
+// combined into the first store, because they replicate one Raft log. One store per log server
+// follows, except for log servers on nodes whose metadata server belongs to another cluster.
+//
+// unreadable has the reason for each directory that cannot be opened or is of neither kind.
+func Read(fsys fs.FS, dirs ...string) (found []*stores.Store, unreadable []stores.Problem) {
+	byKind := make(map[stores.Kind][]dbDir)
 	for _, name := range dirs {
-		dir, err := openDirectory(fsys, name)
+		dir, err := openDBDir(fsys, name)
 		if err != nil {
-			unread = append(unread, stores.Problem{Source: name, Reason: err.Error()})
-		} else if kind := dir.kind(); kind != "" {
+			unreadable = append(unreadable, stores.Problem{Source: name, Reason: err.Error()})
+		} else if kind := dir.detectKind(); kind != "" {
 			byKind[kind] = append(byKind[kind], dir)
-		} else { // what could not be read may be why
-			unread = append(append(unread, dir.db.Problems()...), stores.Problem{Source: name, Reason: dir.unknown()})
+		} else { // corruption may be why the kind is unknown, so report it too
+			unreadable = append(append(unreadable, dir.db.Problems()...), stores.Problem{Source: name, Reason: dir.describeUnsupported()})
 		}
 	}
 	var servers []*stores.Store
-	written := make(map[string]uint64) // how many records a node ever got, by its directory
+	recordCounts := make(map[string]uint64) // log records ever stored, by node directory
 	for _, dir := range byKind[stores.LogServer] {
-		server := logServer(dir)
+		server := readLogServer(dir)
 		servers = append(servers, server)
-		written[path.Dir(dir.name)] += server.LogServer.Records()
+		recordCounts[path.Dir(dir.name)] += server.LogServer.Records()
 	}
 	if members := byKind[stores.MetadataServer]; len(members) > 0 {
-		found = append(found, metadataServers(members, written))
+		found = append(found, readMetadataServers(members, recordCounts))
 		raft := found[0].Raft
 		for _, conflict := range raft.Conflicts {
 			node := path.Dir(raft.Members[conflict.Member].Directory)
-			servers = slices.DeleteFunc(servers, func(server *stores.Store) bool { return conflict.Foreign && path.Dir(server.Name) == node })
+			servers = slices.DeleteFunc(servers, func(server *stores.Store) bool {
+				return conflict.Foreign && path.Dir(server.Name) == node
+			})
 		}
 	}
-	return append(found, servers...), unread
+	return append(found, servers...), unreadable
 }
 
-// kind tells what a database is of from its families and keys; it is empty for others.
-func (d directory) kind() stores.Kind {
+// detectKind infers from its keys whether the database belongs to a metadata server or a log
+// server. It returns "" for any other database.
+func (d dbDir) detectKind() stores.Kind {
 	for entry := range d.db.Scan("metadata") {
 		switch key := string(entry.Key); {
-		case key == storageMarkerKey: // a server that has nothing else yet
-			if name, id, _ := readMarker(entry.Value); name != "" {
+		case key == storageMarkerKey: // the only key of a newly started server
+			if name, id, _ := parseStorageMarker(entry.Value); name != "" {
 				return stores.MetadataServer
 			} else if id > 0 {
 				return stores.LogServer
@@ -60,30 +67,32 @@ func (d directory) kind() stores.Kind {
 			return stores.LogServer
 		}
 	}
-	for key := range d.db.Highest("data", 1) {
+	for key := range d.db.MaxKeyPerPrefix("data", 1) {
 		switch {
-		case len(key) == raftLogKeySize && key[0] == raftLogKey:
+		case len(key) == raftLogKeySize && key[0] == raftLogPrefix:
 			return stores.MetadataServer
-		case len(key) == logletKeySize+8 && key[0] == recordKey:
+		case len(key) == logletKeySize+8 && key[0] == recordPrefix:
 			return stores.LogServer
 		}
 	}
 	return ""
 }
 
-// partitionFamily is how the families are called in which partitions keep their state, but for the number.
-const partitionFamily = "data-"
+// partitionFamilyPrefix, followed by the partition id, is the name of a partition store's column
+// family.
+const partitionFamilyPrefix = "data-"
 
-// unknown says what a database is that is of none of these.
-func (d directory) unknown() string {
-	families := d.db.Families()
-	if slices.ContainsFunc(families, func(name string) bool { return strings.HasPrefix(name, partitionFamily) }) {
+// describeUnsupported returns the reason to report for a database that detectKind does not
+// recognize.
+func (d dbDir) describeUnsupported() string {
+	families := d.db.ColumnFamilies()
+	if slices.ContainsFunc(families, func(name string) bool { return strings.HasPrefix(name, partitionFamilyPrefix) }) {
 		return "a RocksDB database in which partitions keep their state: it holds no metadata of the cluster, and is not read"
 	}
 	text := "a RocksDB database, but as far as it can be read neither that of a metadata server nor of a log server"
 	if len(families) > 0 {
 		names := strings.Join(families, ", ")
-		text += " (its column families: " + names[:min(len(names), maxText)] + ")"
+		text += " (its column families: " + names[:min(len(names), maxFamilyListBytes)] + ")"
 	}
 	return text
 }

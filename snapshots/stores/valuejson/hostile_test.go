@@ -9,11 +9,12 @@ import (
 	"testing"
 )
 
-// shared is a value in which each of n vectors contains the one before twice.
-func shared(n int) []byte {
+// exponentialPayload returns a FlexBuffers payload of n nested vectors, each of which refers to the
+// previous one twice, so that its JSON has about 2^n elements.
+func exponentialPayload(n int) []byte {
 	const vector = 10 << 2
 	b := []byte{'a', 0}
-	b = append(b, 0) // a vector without elements
+	b = append(b, 0) // an empty vector
 	at := len(b)
 	for range n {
 		b = append(b, 2)
@@ -24,12 +25,12 @@ func shared(n int) []byte {
 	b = append(b, 1)
 	keys := len(b)
 	if keys > 255 {
-		b = append(b, byte(keys), byte(keys>>8)) // keys of two bytes
+		b = append(b, byte(keys), byte(keys>>8)) // the key offset needs two bytes
 	} else {
 		b = append(b, byte(keys))
 	}
 	width := byte(len(b) - keys)
-	b = append(b, byte(len(b)-keys), width, 1) // the header of the map
+	b = append(b, byte(len(b)-keys), width, 1) // the map header
 	root := len(b)
 	b = append(b, byte(root-at), vector)
 	b = append(b, byte(len(b)-root), 9<<2, 1)
@@ -37,31 +38,31 @@ func shared(n int) []byte {
 	return append(payload, b...)
 }
 
-func TestSharedPartsAreNotPrintedForEver(t *testing.T) {
-	v, err := New("nodes_config", shared(3))
+func TestRender_LimitsExponentialOutput(t *testing.T) {
+	v, err := New("nodes_config", exponentialPayload(3))
 	if err != nil || v.Err != nil || len(v.Text) < 100 {
 		t.Fatal(v, err)
 	}
-	v, err = New("nodes_config", shared(100))
-	if err != nil || !errors.Is(v.Err, errBudget) {
+	v, err = New("nodes_config", exponentialPayload(100))
+	if err != nil || !errors.Is(v.Err, errOutputTooLarge) {
 		t.Fatal(v, err)
 	}
-	v, err = New("nodes_config", shared(maxDepth+10))
-	if err != nil || v.Err == nil || len(v.Text) > 2*budget(len(shared(maxDepth))) {
+	v, err = New("nodes_config", exponentialPayload(maxDepth+10))
+	if err != nil || v.Err == nil || len(v.Text) > 2*maxOutputSize(len(exponentialPayload(maxDepth))) {
 		t.Fatal(v, err)
 	}
 }
 
-// A value of 1 KB never takes more than 1 MB to be read.
-func TestSmallValuesTakeLittleMemory(t *testing.T) {
+// Rendering a hostile payload of about 1 KiB allocates at most 1 MiB.
+func TestRender_BoundsAllocation(t *testing.T) {
 	nested := append([]byte{codecJSON}, bytes.Repeat([]byte(`{"a":`), 120)...)
 	nested = append(append(nested, '1'), bytes.Repeat([]byte("}"), 120)...)
 	wide := append([]byte{codecJSON}, `{"a":[`...)
 	wide = append(append(wide, bytes.Repeat([]byte("[],"), 330)...), "0]}"...)
 	rules := append([]byte{codecBilrost, 4, 1, 5, 0xf8, 6}, make([]byte, 1016)...)
 	fields := append([]byte{codecBilrost}, bytes.Repeat([]byte{20, 0}, 500)...)
-	payloads := map[string][]byte{"shared": shared(100), "nested": nested, "wide": wide, "rules": rules, "fields": fields}
-	values, _ := real(t)
+	payloads := map[string][]byte{"shared": exponentialPayload(100), "nested": nested, "wide": wide, "rules": rules, "fields": fields}
+	values, _ := loadEtcdFixtures(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	for key, payload := range values {
 		damaged := bytes.Clone(payload)
@@ -73,7 +74,7 @@ func TestSmallValuesTakeLittleMemory(t *testing.T) {
 	for name, payload := range payloads {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		_, err := New(RuleBookKey, payload)
+		_, err := New(ruleBookKey, payload)
 		runtime.ReadMemStats(&after)
 		if taken := after.TotalAlloc - before.TotalAlloc; taken > 1<<20 {
 			t.Errorf("%s: %d bytes take %d, %v", name, len(payload), taken, err)
@@ -86,21 +87,21 @@ func TestSmallValuesTakeLittleMemory(t *testing.T) {
 	}
 }
 
-// What Restate cannot have written is said to be so.
-func TestForeignValuesAreRefused(t *testing.T) {
+// Render returns an error for payloads that Restate cannot have written.
+func TestRender_RejectsInvalidPayloads(t *testing.T) {
 	for name, payload := range map[string][]byte{
-		"empty":         {},
-		"codec only":    {codecFlexBuffers},
-		"protobuf":      {1, 1, 2, 3},
-		"codec 9":       {9, 1, 2, 3},
-		"cut off":       {codecFlexBuffers, 9, 0, 0, 0, 1, 4, 1},
-		"more behind":   {codecFlexBuffers, 3, 0, 0, 0, 1, 4, 1, 0},
-		"no map":        {codecFlexBuffers, 3, 0, 0, 0, 1, 4, 1},
-		"no JSON":       []byte("\x05{"),
-		"no JSON map":   []byte("\x05[1]"),
-		"deep JSON":     append([]byte{codecJSON}, bytes.Repeat([]byte("["), 1000)...),
-		"bilrost":       {codecBilrost, 4, 1},
-		"bilrost, text": []byte("\x06nonsense"),
+		"empty":          {},
+		"codec only":     {codecFlexBuffers},
+		"protobuf":       {1, 1, 2, 3},
+		"codec 9":        {9, 1, 2, 3},
+		"truncated":      {codecFlexBuffers, 9, 0, 0, 0, 1, 4, 1},
+		"trailing bytes": {codecFlexBuffers, 3, 0, 0, 0, 1, 4, 1, 0},
+		"not a map":      {codecFlexBuffers, 3, 0, 0, 0, 1, 4, 1},
+		"invalid JSON":   []byte("\x05{"),
+		"JSON array":     []byte("\x05[1]"),
+		"deep JSON":      append([]byte{codecJSON}, bytes.Repeat([]byte("["), 1000)...),
+		"bilrost":        {codecBilrost, 4, 1},
+		"bilrost, text":  []byte("\x06nonsense"),
 	} {
 		if v, err := New("nodes_config", payload); err == nil {
 			t.Errorf("%s: was read: %+v", name, v)

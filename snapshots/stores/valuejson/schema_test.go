@@ -10,8 +10,9 @@ import (
 	"github.com/tidwall/gjson"
 )
 
-// compact is the registry of a real cluster (Restate 1.8.1) in the compact encoding.
-func compact(t testing.TB) []byte {
+// loadCompactSchema returns the schema registry of a real cluster (Restate 1.8.1) in the compact
+// encoding.
+func loadCompactSchema(t testing.TB) []byte {
 	t.Helper()
 	payload, err := os.ReadFile("testdata/compact/schema_registry")
 	if err != nil {
@@ -20,22 +21,23 @@ func compact(t testing.TB) []byte {
 	return payload
 }
 
-func TestADamagedCompactRegistryIsNoRegistry(t *testing.T) {
-	payload := compact(t)
+func TestRender_RejectsTruncatedCompactSchema(t *testing.T) {
+	payload := loadCompactSchema(t)
 	for n := range payload {
 		if v, err := New("schema_registry", payload[:n]); err == nil {
 			t.Errorf("cut off at %d: %s", n, v.Text)
 		}
 	}
 	if _, err := New("schema_registry", append(payload, '\n')); err != nil {
-		t.Errorf("a new line behind it: %v", err)
+		t.Errorf("trailing newline: %v", err)
 	}
 }
 
-// A few bytes can state that much follows. Nothing may be allocated for it.
-func TestABombIsNotUnpacked(t *testing.T) {
+// A small zstd frame that declares a huge content size must be rejected before memory is allocated
+// for it.
+func TestRender_RejectsDecompressionBomb(t *testing.T) {
 	encoder, _ := zstd.NewWriter(nil)
-	bomb := encoder.EncodeAll(bytes.Repeat([]byte{0}, maxSchema), []byte{CodecSchema})
+	bomb := encoder.EncodeAll(bytes.Repeat([]byte{0}, maxSchemaBytes), []byte{CodecSchema})
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	_, err := New("schema_registry", bomb)
@@ -46,7 +48,7 @@ func TestABombIsNotUnpacked(t *testing.T) {
 }
 
 func FuzzCompactSchema(f *testing.F) {
-	payload := compact(f)
+	payload := loadCompactSchema(f)
 	encoder, _ := zstd.NewWriter(nil)
 	message, err := schemaDecoder().DecodeAll(payload[1:], nil)
 	if err != nil {
@@ -54,9 +56,9 @@ func FuzzCompactSchema(f *testing.F) {
 	}
 	f.Add(message)
 	f.Add([]byte("\x05\x04\x00\x00\x00\x00"))
-	f.Fuzz(func(t *testing.T, message []byte) { // what is packed matters, not how
+	f.Fuzz(func(t *testing.T, message []byte) { // fuzz the Bilrost message, not the compression
 		v, err := New("schema_registry", encoder.EncodeAll(message, []byte{CodecSchema}))
-		if err == nil && (!gjson.ValidBytes(v.Text) || len(v.Text) > 100*budget(len(message))) {
+		if err == nil && (!gjson.ValidBytes(v.Text) || len(v.Text) > 100*maxOutputSize(len(message))) {
 			t.Errorf("%d bytes became %d: %.1000s", len(message), len(v.Text), v.Text)
 		}
 	})

@@ -15,38 +15,40 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Value is one value of the metadata store, printed.
+// A Value is a metadata value rendered as JSON.
 type Value struct {
-	// Version is that within the value; 0 if there is none to be read.
+	// Version is the value's own "version" field; 0 if it is absent or unreadable.
 	Version uint32
 	Text    []byte
-	// Err says why the text breaks off; nil when it is whole.
+	// Err is the reason why Text is truncated; nil if Text is complete.
 	Err error
 }
 
-// budget bounds the text of a payload of n bytes. Restate's own values become three to fifteen times larger; but parts of
-// a value may be shared, and a text that is printed by them can grow beyond all bounds.
-func budget(n int) int { return 64*n + 64<<10 }
+// maxOutputSize returns the limit, in bytes, on the JSON rendering of a payload of n bytes. Real
+// values grow by a factor of 3 to 15, but a FlexBuffers value with shared children can grow
+// exponentially.
+func maxOutputSize(n int) int { return 64*n + 64<<10 }
 
-// maxDepth is the deepest nesting that is printed; Restate's own values stay below 20.
+// maxDepth is the maximum nesting depth that is rendered. Real values stay below 20.
 const maxDepth = 128
 
 var (
-	errBudget  = errors.New("the value is more than 64 times larger than it is stored: Restate writes no such thing")
-	errTooDeep = errors.New("the value is nested deeper than " + strconv.Itoa(maxDepth) + " levels")
+	errOutputTooLarge = errors.New("the value is more than 64 times larger than it is stored: Restate writes no such thing")
+	errTooDeep        = errors.New("the value is nested deeper than " + strconv.Itoa(maxDepth) + " levels")
 )
 
-// versionKey is the field that is printed first.
+// versionKey is the top-level field that restatectl prints first.
 const versionKey = "version"
 
-// A printer prints a value, up to some bytes.
+// A printer writes indented JSON to a buffer, up to a size limit.
 type printer struct {
-	out  []byte
-	most int
+	out      []byte
+	maxBytes int
 }
 
-// list prints an object or an array of n elements, each on a line of its own.
-func (p *printer) list(brackets string, n, depth int, element func(i int) error) error {
+// writeContainer writes a JSON object or array with n elements, one per line. brackets is "{}" or
+// "[]", and element writes the element at index i.
+func (p *printer) writeContainer(brackets string, n, depth int, element func(i int) error) error {
 	if depth == maxDepth {
 		return errTooDeep
 	}
@@ -55,30 +57,30 @@ func (p *printer) list(brackets string, n, depth int, element func(i int) error)
 		if i > 0 {
 			p.out = append(p.out, ',')
 		}
-		p.line(depth + 1)
-		if len(p.out) > p.most {
-			return errBudget
+		p.writeNewline(depth + 1)
+		if len(p.out) > p.maxBytes {
+			return errOutputTooLarge
 		}
 		if err := element(i); err != nil {
 			return err
 		}
 	}
 	if n > 0 {
-		p.line(depth)
+		p.writeNewline(depth)
 	}
 	p.out = append(p.out, brackets[1])
 	return nil
 }
 
-func (p *printer) line(depth int) {
+func (p *printer) writeNewline(depth int) {
 	p.out = append(p.out, '\n')
 	for range depth {
 		p.out = append(p.out, "  "...)
 	}
 }
 
-// appendFloat prints a number as Rust's serde_json does: in the shortest form that reads back the same, always with a
-// fraction or an exponent; what is not finite is null.
+// appendFloat formats f as Rust's serde_json does: in the shortest form that round-trips, always
+// with a fraction or an exponent. NaN and infinities become null.
 func appendFloat(out []byte, f float64) []byte {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return append(out, "null"...)
@@ -95,7 +97,7 @@ func appendFloat(out []byte, f float64) []byte {
 	return append(out, text...)
 }
 
-// appendString prints a string with its quotes.
+// appendString appends text as a quoted JSON string, escaped as serde_json does.
 func appendString[T string | []byte](out []byte, text T) []byte {
 	out = append(out, '"')
 	for i := range len(text) {
@@ -113,22 +115,24 @@ func appendString[T string | []byte](out []byte, text T) []byte {
 	return append(out, '"')
 }
 
-// FromJSON prints a document, however it is laid out. Of a key that stands twice the first value is printed.
+// FromJSON reformats a JSON object as restatectl would print it. For a duplicate key, it keeps the
+// first value. It returns an error if document is not a JSON object, or exceeds the depth or size
+// limit.
 func FromJSON(document []byte) (*Value, error) {
-	if !json.Valid(document) { // which gjson would find out recursively
+	if !json.Valid(document) { // gjson's validator recurses without a depth limit
 		return nil, text.ErrNotJSON
 	}
-	root, p := gjson.ParseBytes(document), printer{most: budget(len(document))}
+	root, p := gjson.ParseBytes(document), printer{maxBytes: maxOutputSize(len(document))}
 	if !root.IsObject() {
 		return nil, errors.New("the value is no JSON object")
 	}
-	if err := p.json(root, 0); err != nil {
+	if err := p.writeJSON(root, 0); err != nil {
 		return nil, err
 	}
 	return &Value{Version: uint32(min(root.Get(versionKey).Uint(), math.MaxUint32)), Text: append(p.out, '\n')}, nil
 }
 
-func (p *printer) json(value gjson.Result, depth int) error {
+func (p *printer) writeJSON(value gjson.Result, depth int) error {
 	switch {
 	case value.IsObject():
 		fields := make([][2]gjson.Result, 0, 8)
@@ -142,13 +146,13 @@ func (p *printer) json(value gjson.Result, depth int) error {
 			copy(fields[1:], fields[:i])
 			fields[0] = version
 		}
-		return p.list("{}", len(fields), depth, func(i int) error {
+		return p.writeContainer("{}", len(fields), depth, func(i int) error {
 			p.out = append(appendString(p.out, fields[i][0].Str), ": "...)
-			return p.json(fields[i][1], depth+1)
+			return p.writeJSON(fields[i][1], depth+1)
 		})
 	case value.IsArray():
 		elements := value.Array()
-		return p.list("[]", len(elements), depth, func(i int) error { return p.json(elements[i], depth+1) })
+		return p.writeContainer("[]", len(elements), depth, func(i int) error { return p.writeJSON(elements[i], depth+1) })
 	case value.Type == gjson.String:
 		p.out = appendString(p.out, value.Str)
 	case value.Type == gjson.Number:
@@ -159,16 +163,17 @@ func (p *printer) json(value gjson.Result, depth int) error {
 	return nil
 }
 
-// appendNumber prints a number as one that was read into 64 bits: an integer exactly, everything else as a float.
+// appendNumber normalizes the JSON number raw: an integer that fits in 64 bits is kept exactly, and
+// any other number is formatted as a float64.
 func appendNumber(out []byte, raw string) []byte {
-	_, signed := strconv.ParseInt(raw, 10, 64)
-	_, unsigned := strconv.ParseUint(raw, 10, 64)
-	if (signed == nil || unsigned == nil) && raw != "-0" {
+	_, intErr := strconv.ParseInt(raw, 10, 64)
+	_, uintErr := strconv.ParseUint(raw, 10, 64)
+	if (intErr == nil || uintErr == nil) && raw != "-0" {
 		return append(out, raw...)
 	}
 	f, err := strconv.ParseFloat(raw, 64)
 	if err != nil {
-		return append(out, raw...) // beyond all numbers: there is no other way to write it
+		return append(out, raw...) // out of range for float64, so keep the original text
 	}
 	return appendFloat(out, f)
 }

@@ -1,5 +1,7 @@
-// Package restatectl prints the values of the metadata store as `restatectl metadata get` prints them, byte for byte: the
-// version first, all other keys sorted by their bytes, two spaces for each level, numbers and texts as Rust writes them.
+// Package valuejson renders the binary values of a metadata store as JSON, so that they can be
+// parsed like exported documents. The output matches `restatectl metadata get` byte for byte:
+// "version" first, other keys in bytewise order, two-space indentation, and numbers and strings
+// formatted as by Rust's serde_json.
 package valuejson
 
 import (
@@ -13,19 +15,21 @@ import (
 	"restate-lint/snapshots/internal/flexbuffers"
 )
 
-// The codecs of Restate's storage that metadata is in. The codec is the first byte of a value.
+// The ids of Restate's storage codecs that are used for metadata. The id is the first byte of a
+// payload.
 const (
 	codecFlexBuffers = 2
 	codecJSON        = 5
 	codecBilrost     = 6
 )
 
-// RuleBookKey is the metadata key of the rule book, the only value in Bilrost. `restatectl metadata get` fails on it; it
-// is printed here in a form of our own.
-const RuleBookKey = "rule_book"
+// ruleBookKey is the metadata key of the rule book, the only value in the plain Bilrost codec.
+// `restatectl metadata get` fails on it, so this package defines its own JSON layout.
+const ruleBookKey = "rule_book"
 
-// New prints the value of a metadata key, given its payload as the store holds it: the codec, then what it encoded. It fails
-// only if nothing of it can be printed.
+// Render converts the stored payload of a metadata key, a codec byte followed by the encoded data,
+// to JSON. It returns an error only if nothing can be rendered; a partial rendering has Value.Err
+// set.
 func New(key string, payload []byte) (*Value, error) {
 	if len(payload) == 0 {
 		return nil, errors.New("the value is empty")
@@ -33,22 +37,23 @@ func New(key string, payload []byte) (*Value, error) {
 	body := payload[1:]
 	switch codec := payload[0]; {
 	case codec == codecFlexBuffers:
-		return newFlex(body)
+		return renderFlexBuffers(body)
 	case codec == codecJSON:
 		return FromJSON(body)
 	case codec == CodecSchema:
-		return newSchema(body)
-	case codec == codecBilrost && key == RuleBookKey:
-		return newRuleBook(body)
+		return renderCompactSchema(body)
+	case codec == codecBilrost && key == ruleBookKey:
+		return renderRuleBook(body)
 	case codec == codecBilrost:
-		return nil, fmt.Errorf("the value is in bilrost, in which Restate keeps nothing but %s", RuleBookKey)
+		return nil, fmt.Errorf("the value is in bilrost, in which Restate keeps nothing but %s", ruleBookKey)
 	default:
 		return nil, fmt.Errorf("the value is in codec %d, which this program cannot read: a newer Restate may have written it", codec)
 	}
 }
 
-// newFlex prints the map behind the length of a FlexBuffers payload.
-func newFlex(body []byte) (*Value, error) {
+// renderFlexBuffers renders a FlexBuffers map that is prefixed by its length as a little-endian
+// uint32.
+func renderFlexBuffers(body []byte) (*Value, error) {
 	if len(body) < 4 {
 		return nil, errors.New("the value ends within its length")
 	}
@@ -66,12 +71,12 @@ func newFlex(body []byte) (*Value, error) {
 	if root.Kind() != flexbuffers.Map {
 		return nil, errors.New("the value is no map of fields")
 	}
-	p := printer{most: budget(len(body))}
-	err = p.value(root, 0)
+	p := printer{maxBytes: maxOutputSize(len(body))}
+	err = p.writeFlexValue(root, 0)
 	return &Value{Version: uint32(min(root.Field(versionKey).Uint(), math.MaxUint32)), Text: append(p.out, '\n'), Err: err}, nil
 }
 
-func (p *printer) value(v flexbuffers.Value, depth int) error {
+func (p *printer) writeFlexValue(v flexbuffers.Value, depth int) error {
 	switch v.Kind() {
 	case flexbuffers.Null:
 		p.out = append(p.out, "null"...)
@@ -84,36 +89,37 @@ func (p *printer) value(v flexbuffers.Value, depth int) error {
 	case flexbuffers.Bool:
 		p.out = strconv.AppendBool(p.out, v.Bool())
 	case flexbuffers.String:
-		return p.text(v.Bytes())
+		return p.writeString(v.Bytes())
 	case flexbuffers.Map, flexbuffers.Vector:
-		return p.elements(v, depth)
+		return p.writeFlexContainer(v, depth)
 	default:
 		return errors.New("the value holds bare bytes, which have no form in JSON")
 	}
 	return nil
 }
 
-func (p *printer) text(text []byte) error {
+func (p *printer) writeString(text []byte) error {
 	if !utf8.Valid(text) {
 		return errors.New("the value has a text that is not UTF-8")
 	}
-	if len(p.out)+len(text) > p.most {
-		return errBudget
+	if len(p.out)+len(text) > p.maxBytes {
+		return errOutputTooLarge
 	}
 	p.out = appendString(p.out, text)
 	return nil
 }
 
-// elements prints a map or a vector. Whoever wrote a map has sorted it; the version comes first in the outermost one.
-func (p *printer) elements(v flexbuffers.Value, depth int) error {
+// writeFlexContainer writes a FlexBuffers map or vector. Map keys keep their stored order, which
+// encoders sort, except that "version" comes first at the top level.
+func (p *printer) writeFlexContainer(v flexbuffers.Value, depth int) error {
 	brackets, first := "[]", -1
 	if v.Kind() == flexbuffers.Map {
 		brackets = "{}"
 	}
 	if depth == 0 {
-		first = v.Find(versionKey)
+		first = v.IndexOf(versionKey)
 	}
-	return p.list(brackets, v.Len(), depth, func(i int) error {
+	return p.writeContainer(brackets, v.Len(), depth, func(i int) error {
 		if i == 0 {
 			i = max(first, 0)
 		} else if i <= first {
@@ -122,7 +128,7 @@ func (p *printer) elements(v flexbuffers.Value, depth int) error {
 		if v.Kind() == flexbuffers.Map {
 			key, err := v.Key(i)
 			if err == nil {
-				err = p.text(key)
+				err = p.writeString(key)
 			}
 			if err != nil {
 				return err
@@ -133,6 +139,6 @@ func (p *printer) elements(v flexbuffers.Value, depth int) error {
 		if err != nil {
 			return err
 		}
-		return p.value(element, depth+1)
+		return p.writeFlexValue(element, depth+1)
 	})
 }

@@ -12,8 +12,9 @@ import (
 	"github.com/tidwall/gjson"
 )
 
-// real has the raw values of a real store, and what `restatectl metadata get` of Restate 1.7.12 printed of each.
-func real(t testing.TB) (values, printed map[string][]byte) {
+// loadEtcdFixtures returns the raw values of a real store and the output of `restatectl metadata
+// get` (Restate 1.7.12) for each, by key.
+func loadEtcdFixtures(t testing.TB) (values, printed map[string][]byte) {
 	t.Helper()
 	files, err := filepath.Glob("testdata/etcd/*.bin")
 	if err != nil || len(files) != 8 {
@@ -32,8 +33,8 @@ func real(t testing.TB) (values, printed map[string][]byte) {
 	return values, printed
 }
 
-func TestRealValuesArePrintedByteForByte(t *testing.T) {
-	values, printed := real(t)
+func TestRender_MatchesRestatectlOutput(t *testing.T) {
+	values, printed := loadEtcdFixtures(t)
 	for key, payload := range values {
 		v, err := New(key, payload)
 		if err != nil {
@@ -48,11 +49,15 @@ func TestRealValuesArePrintedByteForByte(t *testing.T) {
 	}
 }
 
-// What is printed stays as it is when it is printed again, from any layout.
-func TestJSONIsPrintedLikeTheValue(t *testing.T) {
-	_, printed := real(t)
+// A JSON payload renders as restatectl prints it, whatever its original whitespace and key order.
+func TestRender_NormalizesJSONPayloads(t *testing.T) {
+	_, printed := loadEtcdFixtures(t)
 	for key, text := range printed {
-		for name, layout := range map[string]string{"as it is": string(text), "compact": gjson.GetBytes(text, "@ugly").Raw, "indented": gjson.GetBytes(text, `@pretty:{"indent":"\t","sortKeys":true}`).Raw} {
+		for name, layout := range map[string]string{
+			"as it is": string(text),
+			"compact":  gjson.GetBytes(text, "@ugly").Raw,
+			"indented": gjson.GetBytes(text, `@pretty:{"indent":"\t","sortKeys":true}`).Raw,
+		} {
 			got, err := New(key, append([]byte{codecJSON}, layout...))
 			if err != nil || string(got.Text) != string(text) {
 				t.Errorf("%s, %s: %v\n%s", key, name, err, got.Text)
@@ -65,12 +70,12 @@ func TestJSONIsPrintedLikeTheValue(t *testing.T) {
 	}
 }
 
-func TestRuleBookIsPrintedInAFormOfOurOwn(t *testing.T) {
+func TestRender_RuleBook(t *testing.T) {
 	payload, err := hex.DecodeString("0604010517012a14040109" + "02040a0505" + "68656c6c6f" + "0884d2dcaf9f33")
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := New(RuleBookKey, payload)
+	v, err := New(ruleBookKey, payload)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,30 +104,32 @@ func TestRuleBookIsPrintedInAFormOfOurOwn(t *testing.T) {
 		t.Error("not JSON")
 	}
 	for n := range len(payload) - 1 {
-		if v, err := New(RuleBookKey, payload[:n+1]); err == nil && !gjson.Valid(string(v.Text)) {
+		if v, err := New(ruleBookKey, payload[:n+1]); err == nil && !gjson.Valid(string(v.Text)) {
 			t.Errorf("cut at %d: %s", n, string(v.Text))
 		}
 	}
 	if _, err := New("nodes_config", payload); err == nil {
-		t.Error("bilrost is taken for any key")
+		t.Error("Bilrost was accepted for a key other than rule_book")
 	}
 }
 
-// The expected texts are those of Rust's serde_json.
-func TestFloatsArePrintedAsRustDoes(t *testing.T) {
+// The expected strings are the output of Rust's serde_json.
+func TestAppendFloat_MatchesSerdeJSON(t *testing.T) {
 	for f, want := range map[float64]string{
 		0: "0.0", math.Copysign(0, -1): "-0.0", 1: "1.0", 2: "2.0", -2.5: "-2.5", 0.1: "0.1", 0.30000001192092896: "0.30000001192092896",
 		1e15: "1000000000000000.0", 1e16: "1e16", 123456789012345680: "1.2345678901234568e17", 1234567890123456: "1234567890123456.0",
-		0.00001: "0.00001", 0.000001: "1e-6", 0.0000012: "1.2e-6", 0.00012: "0.00012", 5e-324: "5e-324", math.MaxFloat64: "1.7976931348623157e308",
-		math.Inf(1): "null", math.NaN(): "null",
+		0.00001: "0.00001", 0.000001: "1e-6", 0.0000012: "1.2e-6", 0.00012: "0.00012", 5e-324: "5e-324",
+		math.MaxFloat64: "1.7976931348623157e308",
+		math.Inf(1):     "null", math.NaN(): "null",
 	} {
 		if got := string(appendFloat(nil, f)); got != want {
 			t.Errorf("%g is printed as %s, want %s", f, got, want)
 		}
 	}
 	for raw, want := range map[string]string{
-		"18446744073709551615": "18446744073709551615", "-9223372036854775808": "-9223372036854775808", "18446744073709551616": "1.8446744073709552e19",
-		"1E2": "100.0", "2.50": "2.5", "-0": "-0.0", "1e999": "1e999",
+		"18446744073709551615": "18446744073709551615", "-9223372036854775808": "-9223372036854775808",
+		"18446744073709551616": "1.8446744073709552e19",
+		"1E2":                  "100.0", "2.50": "2.5", "-0": "-0.0", "1e999": "1e999",
 	} {
 		if got := string(appendNumber(nil, raw)); got != want {
 			t.Errorf("%s is printed as %s, want %s", raw, got, want)
@@ -130,15 +137,17 @@ func TestFloatsArePrintedAsRustDoes(t *testing.T) {
 	}
 }
 
-func TestStringsAreEscapedAsRustDoes(t *testing.T) {
-	if got, want := string(appendString(nil, "\x00\x1f\b\t\n\f\r\"\\/\x7f<é\u2028")), `"\u0000\u001f\b\t\n\f\r\"\\/`+"\x7f<é\u2028\""; got != want {
+func TestAppendString_MatchesSerdeJSON(t *testing.T) {
+	if got, want := string(appendString(nil, "\x00\x1f\b\t\n\f\r\"\\/\x7f<é\u2028")), `"\u0000\u001f\b\t\n\f\r\"\\/`+
+		"\x7f<é\u2028\""; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 }
 
-// Whatever is left of a value is printed, and what is wrong is said; nothing is made up.
-func TestDamagedValuesBreakOff(t *testing.T) {
-	values, printed := real(t)
+// A truncated payload is rejected. After a bit flip, the result is an error, valid JSON, or a
+// partial rendering with Err set.
+func TestRender_CorruptPayloads(t *testing.T) {
+	values, printed := loadEtcdFixtures(t)
 	for key, payload := range values {
 		for n := range payload {
 			if v, err := New(key, payload[:n]); err == nil {
@@ -172,8 +181,8 @@ func TestDamagedValuesBreakOff(t *testing.T) {
 	}
 }
 
-func FuzzNew(f *testing.F) {
-	values, _ := real(f)
+func FuzzRender(f *testing.F) {
+	values, _ := loadEtcdFixtures(f)
 	for key, payload := range values {
 		f.Add(key, payload)
 		f.Add(key, payload[:len(payload)/2])
@@ -181,7 +190,7 @@ func FuzzNew(f *testing.F) {
 		flipped[len(flipped)*2/3] ^= 4
 		f.Add(key, flipped)
 	}
-	f.Add(RuleBookKey, []byte("\x06\x04\x01\x05\x17\x01*\x14\x04\x01\x09\x02\x04\x0a\x05\x05hello\x08\x84\xd2\xdc\xaf\x9f\x33"))
+	f.Add(ruleBookKey, []byte("\x06\x04\x01\x05\x17\x01*\x14\x04\x01\x09\x02\x04\x0a\x05\x05hello\x08\x84\xd2\xdc\xaf\x9f\x33"))
 	f.Add("nodes_config", []byte("\x05{\"version\":1,\"a\":[1.50,{}],\"version\":2}"))
 	f.Fuzz(func(t *testing.T, key string, payload []byte) {
 		v, err := New(key, payload)
@@ -189,9 +198,9 @@ func FuzzNew(f *testing.F) {
 			return
 		}
 		if got := string(v.Text); v.Err == nil && !gjson.Valid(got) {
-			t.Errorf("this is no JSON: %s", got)
+			t.Errorf("invalid JSON: %s", got)
 		}
-		if len(v.Text) > 6*budget(len(payload)) {
+		if len(v.Text) > 6*maxOutputSize(len(payload)) {
 			t.Errorf("%d bytes become %d", len(payload), len(v.Text))
 		}
 	})
