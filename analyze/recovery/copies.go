@@ -15,43 +15,46 @@ import (
 	"restate-lint/snapshots/stores/datadir"
 )
 
-// The folders of a data directory, and that of the snapshots beside it.
+// The subdirectories of a node's data directory, and the directory of the snapshot repository next
+// to the data directories.
 const (
-	partitionFolder  = "db"
-	logFolder        = "log-store"
-	metadataFolder   = "replicated-metadata-server"
-	repositoryFolder = "snapshots"
+	partitionStoreDir     = "db"
+	logStoreDir           = "log-store"
+	metadataServerDir     = "replicated-metadata-server"
+	snapshotRepositoryDir = "snapshots"
 )
 
-// A DataDir is the data directory of a node, as somebody brought it.
+// A DataDir is a copy of a node's data directory that the operator supplied.
 type DataDir struct {
 	Folder string `json:"folder"`
 	Node   Owner  `json:"node"`
-	// Records is how many its log server ever got. Term and Index are those of the last write to the metadata: the highest term, and then the highest
-	// index, is the newest.
+	// RecordCount is the number of records that the node's log server has ever stored. Term and
+	// Index identify the last entry of its metadata Raft log; the highest term, then the highest
+	// index, is the most recent.
 	Records uint64 `json:"records"`
 	Term    uint64 `json:"term"`
 	Index   uint64 `json:"index"`
-	// Use says what it is to the plan.
+	// Use is the role of this directory in the plan.
 	Use CopyUse `json:"use"`
 
-	node        *snapshots.Node
-	fingerprint cluster.Fingerprint
-	logServer   *stores.Store
-	partitions  map[cluster.PartitionID]datadir.Partition
-	damage      error // why there are no partitions
-	blank       bool  // its log store is whole, and never had anything
-	services    bool  // somebody registered some in its cluster; known for other clusters only
-	backup      bool  // the disk itself is gone
+	node          *snapshots.Node
+	fingerprint   cluster.Fingerprint
+	logServer     *stores.Store
+	partitions    map[cluster.PartitionID]datadir.Partition
+	partitionsErr error // why the partition stores could not be read
+	blankLogStore bool  // the log store is intact and has never been written to
+	hasServices   bool  // its cluster has registered services; set only for OtherCluster
+	isBackup      bool  // the node's disk is lost, so this directory is a backup
 }
 
-// An Owner is the node that a copy is of, or in whose place it ran. No id stands for one that is not known: old clusters have an N0.
+// An Owner is the node that a data directory belongs to, or that its server replaced. Known is a
+// separate field because no id can mean "unknown": old clusters have a node N0.
 type Owner struct {
 	ID    cluster.NodeID
 	Known bool
 }
 
-// String is empty for an owner that is not known.
+// String returns the node id, such as "N3", or "" if the owner is unknown.
 func (o Owner) String() string {
 	if !o.Known {
 		return ""
@@ -59,10 +62,10 @@ func (o Owner) String() string {
 	return o.ID.String()
 }
 
-// MarshalText prints the owner in a plan.
+// MarshalText encodes the owner as String does, for the JSON form of a plan.
 func (o Owner) MarshalText() ([]byte, error) { return []byte(o.String()), nil }
 
-// UnmarshalText reads it from a saved plan.
+// UnmarshalText parses the output of MarshalText.
 func (o *Owner) UnmarshalText(text []byte) error {
 	*o = Owner{Known: len(text) > 0}
 	if !o.Known {
@@ -71,67 +74,73 @@ func (o *Owner) UnmarshalText(text []byte) error {
 	return o.ID.UnmarshalJSON(text)
 }
 
-// A CopyUse says what a copy is to a plan.
+// A DataDirUse classifies a data directory by its role in a recovery plan.
 type CopyUse string
 
-// What copies are.
+// The roles of data directories in a plan.
 const (
+	// DirUsed is a directory whose data the plan relies on.
 	InUse CopyUse = "used"
-	// OldCopy has nothing that the others lack.
+	// DirSuperseded is a directory that adds nothing to the others, such as an older copy of the
+	// same node.
 	OldCopy CopyUse = "older"
-	// EmptyCopy is of a server that somebody started with an empty disk, and that has nothing yet.
+	// DirEmpty belongs to a server that was started with an empty disk and has no data yet.
 	EmptyCopy CopyUse = "empty"
-	// OtherCluster is of a server that somebody made a new cluster of.
+	// DirOtherCluster belongs to a different cluster, typically one provisioned on replacement
+	// servers.
 	OtherCluster CopyUse = "other cluster"
 )
 
-// copiesOf finds the data directories, and says whose they are. Folders may have any name: what is in them tells.
-func copiesOf(s *snapshots.Snapshot, fsys fs.FS) []DataDir {
-	copies := []DataDir{}
-	for _, c := range directories(s, fsys) {
+// classifyDataDirs finds the data directories in fsys, and determines the owner and use of each.
+// The owner is taken from the content, and from the directory name only as a fallback. At most one
+// directory per node is used.
+func classifyDataDirs(s *snapshots.Snapshot, fsys fs.FS) []DataDir {
+	dirs := []DataDir{}
+	for _, c := range findDataDirs(s, fsys) {
 		if c.node == nil {
-			c.node = named(s, path.Base(c.Folder))
+			c.node = nodeByName(s, path.Base(c.Folder))
 		}
 		if c.node != nil {
 			c.Node = Owner{c.node.ID, true}
 		}
 		c.readPartitions(fsys)
 		switch {
-		case c.Use == OtherCluster || differ(c.fingerprint, s.Fingerprint()):
+		case c.Use == OtherCluster || fingerprintsDiffer(c.fingerprint, s.Fingerprint()):
 			c.Use = OtherCluster
-			c.readAlone(fsys)
-		case c.node != nil && !holdsData(c.node):
+			c.readOtherCluster(fsys)
+		case c.node != nil && !isStateful(c.node):
 			continue
-		case c.Records+c.Index == 0 && !c.applied() && !c.torn():
+		case c.Records+c.Index == 0 && !c.hasAppliedRecords() && !c.hasCorruptPartitions():
 			c.Use = EmptyCopy
 		case c.node == nil:
 			c.Use = OldCopy
 		}
-		copies = append(copies, *c)
+		dirs = append(dirs, *c)
 	}
-	slices.SortFunc(copies, func(a, b DataDir) int {
+	slices.SortFunc(dirs, func(a, b DataDir) int {
 		return cmp.Or(cmp.Compare(a.Node.String(), b.Node.String()), cmp.Compare(a.Folder, b.Folder))
 	})
 	newest := make(map[*snapshots.Node]*DataDir)
-	for i := range copies {
-		c := &copies[i]
+	for i := range dirs {
+		c := &dirs[i]
 		switch other := newest[c.node]; {
 		case c.Use != InUse:
 		case other == nil:
 			newest[c.node] = c
-		case c.newer(other):
+		case c.isNewerThan(other):
 			newest[c.node], other.Use = c, OldCopy
 		default:
 			c.Use = OldCopy
 		}
 	}
-	return copies
+	return dirs
 }
 
-// directories are the folders that have a database of a node, with what the capture read of them.
-func directories(s *snapshots.Snapshot, fsys fs.FS) map[string]*DataDir {
+// findDataDirs returns, by path, the directories that contain a node's databases, with the log
+// server and Raft state that the capture read from them.
+func findDataDirs(s *snapshots.Snapshot, fsys fs.FS) map[string]*DataDir {
 	found := make(map[string]*DataDir)
-	at := func(dir string) *DataDir {
+	dirAt := func(dir string) *DataDir {
 		if found[dir] == nil {
 			found[dir] = &DataDir{Folder: dir, Use: InUse}
 		}
@@ -139,7 +148,7 @@ func directories(s *snapshots.Snapshot, fsys fs.FS) map[string]*DataDir {
 	}
 	for _, store := range s.Stores {
 		if store.LogServer != nil {
-			c := at(path.Dir(store.Name))
+			c := dirAt(path.Dir(store.Name))
 			c.logServer, c.Records = store, store.LogServer.Records()
 			c.node = cmp.Or(s.Nodes.Get(cluster.NodeID(store.LogServer.NodeID)), c.node)
 		}
@@ -147,93 +156,106 @@ func directories(s *snapshots.Snapshot, fsys fs.FS) map[string]*DataDir {
 			continue
 		}
 		for _, m := range store.Raft.Members {
-			c := at(path.Dir(m.Directory))
+			c := dirAt(path.Dir(m.Directory))
 			c.Term, c.Index = m.Last.Term, m.Last.Index
-			c.node = cmp.Or(named(s, m.NodeName), s.Nodes.Get(cluster.NodeID(m.NodeID)), c.node)
+			c.node = cmp.Or(nodeByName(s, m.NodeName), s.Nodes.Get(cluster.NodeID(m.NodeID)), c.node)
 		}
 		for _, conflict := range store.Raft.Conflicts {
 			if conflict.Foreign {
-				at(path.Dir(store.Raft.Members[conflict.Member].Directory)).Use = OtherCluster
+				dirAt(path.Dir(store.Raft.Members[conflict.Member].Directory)).Use = OtherCluster
 			}
 		}
 	}
-	partitions, _ := fs.Glob(fsys, "*/"+partitionFolder) // the pattern is valid
+	partitions, _ := fs.Glob(fsys, "*/"+partitionStoreDir) // cannot fail: the pattern is valid
 	for _, folder := range partitions {
-		at(path.Dir(folder))
+		dirAt(path.Dir(folder))
 	}
 	for _, marker := range s.Markers {
 		dir := path.Dir(string(marker.Document.Source.Name))
-		if exists(fsys, dir, logFolder) || exists(fsys, dir, partitionFolder) || found[dir] != nil { // a capture of a running node has the marker alone
-			at(dir).fingerprint = marker.Fingerprint
+		// a capture of a running node has only the cluster marker
+		if pathExists(fsys, dir, logStoreDir) || pathExists(fsys, dir, partitionStoreDir) || found[dir] != nil {
+			dirAt(dir).fingerprint = marker.Fingerprint
 		}
 	}
 	for dir, c := range found {
 		if c.logServer == nil {
-			c.blank = datadir.IsIntact(fsys, path.Join(dir, logFolder))
+			c.blankLogStore = datadir.IsIntact(fsys, path.Join(dir, logStoreDir))
 		}
 	}
 	return found
 }
 
-// newer compares two copies of one node. The metadata tells best: a node that was replaced has fewer records than its backup.
-func (c *DataDir) newer(other *DataDir) bool {
+// isNewerThan reports whether d is a more recent copy of a node than other. The Raft position takes
+// precedence over the record count, because a node whose disk was replaced has fewer records than
+// its older backup.
+func (d *DataDir) isNewerThan(other *DataDir) bool {
 	order := 0
-	if c.Index > 0 && other.Index > 0 {
-		order = cmp.Or(cmp.Compare(c.Term, other.Term), cmp.Compare(c.Index, other.Index))
+	if d.Index > 0 && other.Index > 0 {
+		order = cmp.Or(cmp.Compare(d.Term, other.Term), cmp.Compare(d.Index, other.Index))
 	}
-	return cmp.Or(order, cmp.Compare(c.Records, other.Records), cmp.Compare(c.Index, other.Index)) > 0
+	return cmp.Or(order, cmp.Compare(d.Records, other.Records), cmp.Compare(d.Index, other.Index)) > 0
 }
 
-// readPartitions reads the folder db, or db-0, db-1 and so on where each partition has its own. Nothing counts of a damaged one: the plan moves it away.
-func (c *DataDir) readPartitions(fsys fs.FS) {
-	folders := []string{partitionFolder}
-	entries, _ := fs.ReadDir(fsys, c.Folder) // if it cannot be read, neither can db
+// readPartitions reads the partition stores in "db", or in "db-0", "db-1", ... if each partition
+// has its own database. If any database is corrupt, it discards all partition stores and sets
+// partitionsErr.
+func (d *DataDir) readPartitions(fsys fs.FS) {
+	folders := []string{partitionStoreDir}
+	entries, _ := fs.ReadDir(fsys, d.Folder) // if this fails, reading "db" reports the error
 	for _, entry := range entries {
-		if own, _ := path.Match(partitionFolder+"-[0-9]*", entry.Name()); own {
+		if perPartition, _ := path.Match(partitionStoreDir+"-[0-9]*", entry.Name()); perPartition {
 			folders = append(folders, entry.Name())
 		}
 	}
-	c.partitions = make(map[cluster.PartitionID]datadir.Partition)
+	d.partitions = make(map[cluster.PartitionID]datadir.Partition)
 	for _, folder := range folders {
-		found, err := datadir.Partitions(fsys, path.Join(c.Folder, folder))
-		if errors.Is(err, datadir.ErrNoDatabase) || errors.Is(err, fs.ErrNotExist) && len(folders) > 1 { // no partition is there
+		found, err := datadir.Partitions(fsys, path.Join(d.Folder, folder))
+		// no partition stores in this directory
+		if errors.Is(err, datadir.ErrNoDatabase) || errors.Is(err, fs.ErrNotExist) && len(folders) > 1 {
 			continue
 		} else if err != nil {
-			c.partitions, c.damage = nil, err
+			d.partitions, d.partitionsErr = nil, err
 			return
 		}
-		maps.Copy(c.partitions, found)
+		maps.Copy(d.partitions, found)
 	}
 }
 
-// applied reports whether it has something of a partition.
-func (c *DataDir) applied() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(c.partitions)), func(p datadir.Partition) bool { return p.Applied > 0 })
+// hasAppliedRecords reports whether any partition store in d has applied a log record.
+func (d *DataDir) hasAppliedRecords() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(d.partitions)), func(p datadir.Partition) bool { return p.Applied > 0 })
 }
 
-// torn reports whether its partitions are there, and damaged.
-func (c *DataDir) torn() bool { return c.damage != nil && !errors.Is(c.damage, fs.ErrNotExist) }
+// hasCorruptPartitions reports whether d has a partition database that exists but cannot be read.
+func (d *DataDir) hasCorruptPartitions() bool {
+	return d.partitionsErr != nil && !errors.Is(d.partitionsErr, fs.ErrNotExist)
+}
 
-// readAlone reads what a capture leaves out of another cluster.
-func (c *DataDir) readAlone(fsys fs.FS) {
-	found, _ := datadir.Read(fsys, path.Join(c.Folder, metadataFolder), path.Join(c.Folder, logFolder)) // it need not have both
+// readOtherCluster sets the record count and hasRestoredSchema for a directory of another cluster,
+// whose stores the capture omits.
+func (d *DataDir) readOtherCluster(fsys fs.FS) {
+	// either database may be absent
+	found, _ := datadir.Read(fsys, path.Join(d.Folder, metadataServerDir), path.Join(d.Folder, logStoreDir))
 	for _, store := range found {
 		if store.LogServer != nil {
-			c.Records = store.LogServer.Records()
+			d.Records = store.LogServer.Records()
 		}
-		c.services = c.services || slices.ContainsFunc(store.Values, func(v stores.Value) bool { return v.Key == string(documents.SchemaRegistry) })
+		d.hasServices = d.hasServices ||
+			slices.ContainsFunc(store.Values, func(v stores.Value) bool { return v.Key == string(documents.SchemaRegistry) })
 	}
-	for _, partition := range c.partitions {
-		c.services = c.services || partition.Services != nil
+	for _, partition := range d.partitions {
+		d.hasServices = d.hasServices || partition.Services != nil
 	}
 }
 
-// holdsData is false for a node that only passes requests on, or only administers.
-func holdsData(n *snapshots.Node) bool {
+// isStateful reports whether n stores data. It is false for a node with only the ingress or admin
+// role.
+func isStateful(n *snapshots.Node) bool {
 	return n.Has(cluster.RoleLogServer) || n.Has(cluster.RoleWorker) || n.Has(cluster.RoleMetadataServer)
 }
 
-func named(s *snapshots.Snapshot, name string) *snapshots.Node {
+// nodeByName returns the only registered node with the given name, or nil.
+func nodeByName(s *snapshots.Snapshot, name string) *snapshots.Node {
 	nodes := s.Nodes.Registered(func(n *snapshots.Node) bool { return string(n.Name) == name })
 	if name == "" || len(nodes) != 1 {
 		return nil
@@ -241,10 +263,11 @@ func named(s *snapshots.Snapshot, name string) *snapshots.Node {
 	return nodes[0]
 }
 
-// differ reports whether two fingerprints are those of different clusters. Old releases have none.
-func differ(a, b cluster.Fingerprint) bool { return a != 0 && b != 0 && a != b }
+// fingerprintsDiffer reports whether a and b identify different clusters. A zero fingerprint, which
+// old releases have, matches any cluster.
+func fingerprintsDiffer(a, b cluster.Fingerprint) bool { return a != 0 && b != 0 && a != b }
 
-func exists(fsys fs.FS, names ...string) bool {
+func pathExists(fsys fs.FS, names ...string) bool {
 	_, err := fs.Stat(fsys, path.Join(names...))
 	return err == nil
 }

@@ -15,26 +15,29 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// A paper is a cluster on which a plan is played. Steps start and stop servers, and change documents. What works then is for the model of the cluster to
-// say. The paper itself knows only what the model does not: which folders have which records.
-type paper struct {
+// A dryRun executes a plan against a simulated cluster. Actions start and stop servers and change
+// metadata, and package sim decides what is then available. dryRun itself tracks only what sim does
+// not model: which data directories hold which records.
+type dryRun struct {
 	*Plan
-	before, after *snapshots.Snapshot // the copies, and what the plan puts
-	store         *snapshots.Snapshot // one of them
-	runs          []cluster.NodeID    // at first, every server that may still run
+	// the original capture, and the documents that the plan writes
+	before, after *snapshots.Snapshot
+	store         *snapshots.Snapshot // the current metadata: before or after
+	running       []cluster.NodeID    // initially, every node that may still be running
 	done          map[Kind]bool
-	moved         []cluster.NodeID // their partitions
-	mistakes      []string
+	moved         []cluster.NodeID // nodes whose partition stores were moved away
+	violations    []string
 }
 
-func (p *paper) unless(right bool, format string, arguments ...any) {
-	if !right {
-		p.mistakes = append(p.mistakes, fmt.Sprintf(format, arguments...))
+func (p *dryRun) check(ok bool, format string, arguments ...any) {
+	if !ok {
+		p.violations = append(p.violations, fmt.Sprintf(format, arguments...))
 	}
 }
 
-// play follows a plan on paper, and returns what goes wrong. The cluster must not answer before the step that says so, and always after it.
-func play(t *testing.T, r *Plan, before *snapshots.Snapshot) []string {
+// dryRunPlan simulates a plan and returns the violations found. The cluster must be unavailable
+// before the action marked RestoresAvailability, and available after it.
+func dryRunPlan(t *testing.T, r *Plan, before *snapshots.Snapshot) []string {
 	t.Helper()
 	if len(r.Files) == 0 {
 		t.Fatalf("there is no plan: %s", r.Headline)
@@ -51,67 +54,77 @@ func play(t *testing.T, r *Plan, before *snapshots.Snapshot) []string {
 		t.Fatal(err)
 	}
 	switch {
-	case r.kept:
+	case r.reuseStore:
 		after.Nodes = before.Nodes
-	case after.Nodes == nil: // N1 puts itself there
+	case after.Nodes == nil: // N1 registers itself
 		after.Nodes = new(snapshots.NodesConfiguration).With(&snapshots.Node{
 			ID: 1, Roles: []cluster.Role{cluster.RoleLogServer, cluster.RoleWorker, cluster.RoleAdmin, cluster.RoleHTTPIngress}, Storage: cluster.StorageReadWrite, Worker: cluster.WorkerActive,
 		})
 	}
-	p := &paper{Plan: r, before: before, after: after, store: r.captured, runs: r.nodes(func(n *snapshots.Node) bool { return !r.isLost(n) }), done: make(map[Kind]bool)}
-	p.unless(!p.answers(), "the cluster only has to be started")
-	promised := false
+	p := &dryRun{
+		Plan:    r,
+		before:  before,
+		after:   after,
+		store:   r.capture,
+		running: r.nodeIDs(func(n *snapshots.Node) bool { return !r.isLost(n) }),
+		done:    make(map[Kind]bool),
+	}
+	p.check(!p.isAvailable(), "the cluster only has to be started")
+	wantAvailable := false
 	for _, a := range r.Actions {
-		p.do(a)
-		promised = promised || a.Answers
-		p.unless(p.answers() == promised, "after %s it is %v that all partitions answer", a.Kind, !promised)
+		p.execute(a)
+		wantAvailable = wantAvailable || a.Answers
+		p.check(p.isAvailable() == wantAvailable, "after %s, availability is %v", a.Kind, !wantAvailable)
 	}
-	p.unless(promised, "the cluster never answers")
-	for _, n := range after.Nodes.Registered(every) {
-		p.unless(slices.Contains(p.runs, n.ID), "%v does not run in the end", n)
+	p.check(wantAvailable, "the cluster never becomes available")
+	for _, n := range after.Nodes.Registered(matchAll) {
+		p.check(slices.Contains(p.running, n.ID), "%v does not run in the end", n)
 	}
-	if r.kept {
-		votes, _ := p.now()[0].Votes()
-		p.unless(votes == len(r.nodes((*snapshots.Node).IsMetadataMember)), "%d metadata servers are left", votes)
+	if r.reuseStore {
+		votes, _ := p.scenarios()[0].Votes()
+		p.check(votes == len(r.nodeIDs((*snapshots.Node).IsMetadataMember)), "%d metadata servers are left", votes)
 	}
 	for i := range r.Partitions {
-		p.read(&r.Partitions[i])
+		p.checkPartition(&r.Partitions[i])
 	}
-	return p.mistakes
+	return p.violations
 }
 
-// now is the cluster as the model has it.
-func (p *paper) now() sim.Scenarios {
+// scenarios returns the simulator's view of the cluster at the current step.
+func (p *dryRun) scenarios() sim.Scenarios {
 	var ready, stopped []cluster.NodeID
-	for _, n := range p.store.Nodes.Registered(every) {
-		if !slices.Contains(p.runs, n.ID) || p.done[FillStore] && n.Storage == cluster.StorageDataLoss {
+	for _, n := range p.store.Nodes.Registered(matchAll) {
+		if !slices.Contains(p.running, n.ID) || p.done[FillStore] && n.Storage == cluster.StorageDataLoss {
 			stopped = append(stopped, n.ID)
 		} else {
 			ready = append(ready, n.ID)
 		}
 	}
-	repair := sim.Repair{Nodes: ready, Majority: p.anew()} // no document says where such a cluster has its metadata
+	// no document shows that this cluster has an external metadata store
+	repair := sim.Repair{Nodes: ready, Majority: p.startsFromScratch()}
 	return sim.NewEvidence(p.store).Scenarios().After(&repair).Without(stopped...)
 }
 
-// answers reports whether the metadata store and all partitions do.
-func (p *paper) answers() bool {
+// isAvailable reports whether the metadata store and all partitions are available at the current
+// step.
+func (p *dryRun) isAvailable() bool {
 	migrates := p.done[StartFirst] && !p.done[StartSurvivors]
 	waits := p.done[FillStore] && len(p.trims[SkipGaps]) > 0 && !p.done[SkipGaps]
 	if p.store.Nodes == nil || migrates || waits {
 		return false
 	}
-	now := p.now()
+	now := p.scenarios()
 	if !p.done[FillStore] {
-		now = now.Without(p.nodes(p.emptied)...)
+		now = now.Without(p.nodeIDs(p.hasWipedLogStore)...)
 	}
-	return now.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.Yes && !slices.ContainsFunc(p.Partitions, func(left RecoverablePartition) bool {
-		return now.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.PartitionAvailable(left.Partition) }) != sim.Yes
-	})
+	return now.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.Yes &&
+		!slices.ContainsFunc(p.Partitions, func(recoverable RecoverablePartition) bool {
+			return now.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.PartitionAvailable(recoverable.Partition) }) != sim.Yes
+		})
 }
 
-// change changes the entries of nodes in what the plan puts.
-func (p *paper) change(ids []cluster.NodeID, change func(*snapshots.Node)) {
+// updateNodes applies change to the given nodes in the nodes configuration that the plan writes.
+func (p *dryRun) updateNodes(ids []cluster.NodeID, change func(*snapshots.Node)) {
 	for _, id := range ids {
 		n := *p.after.Nodes.Get(id)
 		change(&n)
@@ -119,79 +132,86 @@ func (p *paper) change(ids []cluster.NodeID, change func(*snapshots.Node)) {
 	}
 }
 
-// do does an action, and notes what it would destroy.
-func (p *paper) do(a Action) {
+// execute simulates an action, and records a violation if the action is unsafe at this point.
+func (p *dryRun) execute(a Action) {
 	nodes := a.Nodes
-	if p.anew() && (a.Kind == StartFirst || a.Kind == StartSurvivors) {
+	if p.startsFromScratch() && (a.Kind == StartFirst || a.Kind == StartSurvivors) {
 		nodes = []cluster.NodeID{1}
 	}
 	switch a.Kind {
 	case WriteFiles, LookForDisks, StopStrangers, KeepCopies, Compare:
 	case StopSurvivors:
-		p.runs = slices.DeleteFunc(p.runs, func(id cluster.NodeID) bool { return slices.Contains(nodes, id) })
+		p.running = slices.DeleteFunc(p.running, func(id cluster.NodeID) bool { return slices.Contains(nodes, id) })
 	case ChangeSettings:
-		p.change(p.nodes(func(*snapshots.Node) bool { return p.Files["restate.toml"] != nil && !p.anew() }), func(n *snapshots.Node) {
+		p.updateNodes(p.nodeIDs(func(*snapshots.Node) bool {
+			return p.Files["restate.toml"] != nil && !p.startsFromScratch()
+		}), func(n *snapshots.Node) {
 			n.Roles = slices.DeleteFunc(slices.Clone(n.Roles), func(role cluster.Role) bool { return role == cluster.RoleMetadataServer })
 		})
 	case RestoreBackups, MovePartitions, StartFirst:
-		p.unless(p.done[KeepCopies], "%s changes the last copy of a disk", a.Kind)
-		p.unless(len(p.runs) == 0, "%s while %v run", a.Kind, p.runs)
+		p.check(p.done[KeepCopies], "%s changes the last copy of a disk", a.Kind)
+		p.check(len(p.running) == 0, "%s while %v run", a.Kind, p.running)
 		if a.Kind == MovePartitions {
 			p.moved = nodes
 		}
 		if a.Kind == StartFirst {
-			p.unless(p.done[ChangeSettings], "an empty server makes a cluster by itself")
-			p.unless(p.done[StopStrangers] || len(p.folders(OtherCluster, EmptyCopy)) == 0, "strangers still run")
-			p.unless(p.done[RestoreBackups] || len(p.survivors(func(c *DataDir) bool { return c.backup })) == 0, "a backup is not in place")
-			p.runs = slices.Clone(nodes)
+			p.check(p.done[ChangeSettings], "an empty server makes a cluster by itself")
+			p.check(p.done[StopStrangers] || len(p.dirPaths(OtherCluster, EmptyCopy)) == 0, "replacement servers are still running")
+			p.check(p.done[RestoreBackups] || len(p.survivorIDs(func(c *DataDir) bool { return c.isBackup })) == 0,
+				"a backup is not in place")
+			p.running = slices.Clone(nodes)
 		}
 	case FillStore:
-		p.fill()
+		p.fillStore()
 	case StartSurvivors, StartEmpty:
-		p.unless(p.done[FillStore], "%s with the old metadata", a.Kind)
+		p.check(p.done[FillStore], "%s with the old metadata", a.Kind)
 		if a.Kind == StartSurvivors {
-			p.runs = nil
+			p.running = nil
 		}
-		p.runs = append(p.runs, nodes...)
+		p.running = append(p.running, nodes...)
 		for _, id := range nodes {
 			n := p.after.Nodes.Get(id)
-			p.unless(a.Kind != StartEmpty || n.Storage == cluster.StorageProvisioning, "%v starts empty as %s", id, n.Storage)
-			p.unless(n.Storage != cluster.StorageDataLoss, "%v stays %s", id, n.Storage)
-			p.unless(!p.isLost(n) || !n.IsMetadataMember(), "%v votes, and has forgotten its votes", id)
+			p.check(a.Kind != StartEmpty || n.Storage == cluster.StorageProvisioning, "%v starts empty as %s", id, n.Storage)
+			p.check(n.Storage != cluster.StorageDataLoss, "%v stays %s", id, n.Storage)
+			p.check(!p.isLost(n) || !n.IsMetadataMember(), "%v votes, and has forgotten its votes", id)
 		}
-		p.unless(a.Kind != StartEmpty || a.Answers || p.anew() || p.done[SavePartitions], "new nodes begin with snapshots that the logs do not reach")
+		p.check(a.Kind != StartEmpty || a.Answers || p.startsFromScratch() || p.done[SavePartitions],
+			"new nodes begin with snapshots that the logs do not reach")
 	case AddMembers:
-		p.unless(!slices.ContainsFunc(nodes, func(id cluster.NodeID) bool { return !slices.Contains(p.runs, id) }), "a metadata server that does not run is added")
-		p.change(nodes, func(n *snapshots.Node) { n.Metadata = cluster.MetadataMember })
+		p.check(!slices.ContainsFunc(nodes, func(id cluster.NodeID) bool { return !slices.Contains(p.running, id) }),
+			"a metadata server that does not run is added")
+		p.updateNodes(nodes, func(n *snapshots.Node) { n.Metadata = cluster.MetadataMember })
 	case SkipGaps, TrimLogs:
-		p.unless(p.done[KeepCopies] && p.done[StartSurvivors], "%s comes too early", a.Kind)
+		p.check(p.done[KeepCopies] && p.done[StartSurvivors], "%s comes too early", a.Kind)
 		for _, t := range p.trims[a.Kind] {
 			latest := p.before.Repository.Get(cluster.PartitionID(t.log))
-			p.unless(p.done[SavePartitions] || latest != nil && t.until <= latest.MinAppliedLSN, "no snapshot has log %d up to %d", t.log, t.until)
-			p.unless(strings.Contains(string(p.Files[a.Kind.script()]), fmt.Sprintf("--trim-point %d %d\n", t.until, t.log)), "the script leaves out %v", t)
+			p.check(p.done[SavePartitions] || latest != nil && t.trimPoint <= latest.MinAppliedLSN,
+				"no snapshot has log %d up to %d", t.log, t.trimPoint)
+			p.check(strings.Contains(string(p.Files[a.Kind.scriptName()]),
+				fmt.Sprintf("--trim-point %d %d\n", t.trimPoint, t.log)), "the script leaves out %v", t)
 		}
 	case SavePartitions, Register, MakeRules, Replicate:
-		p.unless(p.answers(), "%s in a cluster that does not answer", a.Kind)
-		p.unless(p.done[KeepCopies], "%s lets Restate trim the last copy", a.Kind)
-		if a.Kind == Replicate && !p.anew() {
-			p.replicate()
+		p.check(p.isAvailable(), "%s in an unavailable cluster", a.Kind)
+		p.check(p.done[KeepCopies], "%s lets Restate trim the last copy", a.Kind)
+		if a.Kind == Replicate && !p.startsFromScratch() {
+			p.restoreReplication()
 		}
 	}
 	p.done[a.Kind] = true
 }
 
-// fill does what put.sh does.
-func (p *paper) fill() {
-	p.unless(p.done[StartFirst], "no server leads to the store")
-	if p.kept {
-		p.unless(p.done[KeepCopies], "the only copy of the metadata is overwritten")
-		p.unless(p.now().Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.Yes, "the store does not answer while %v run", p.runs)
+// fillStore simulates put.sh.
+func (p *dryRun) fillStore() {
+	p.check(p.done[StartFirst], "no server is running to reach the store")
+	if p.reuseStore {
+		p.check(p.done[KeepCopies], "the only copy of the metadata is overwritten")
+		p.check(p.scenarios().Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.Yes, "the store is unavailable while %v run", p.running)
 	} else {
-		p.unless(len(p.runs) == 1, "the store is made while %v run", p.runs)
+		p.check(len(p.running) == 1, "the store is made while %v run", p.running)
 	}
 	for _, command := range regexp.MustCompile(`(?m) N(\d+)(?: --storage-state (\S+) --force)?$`).FindAllStringSubmatch(string(p.Files["nodes.sh"]), -1) {
 		id, _ := strconv.ParseUint(command[1], 10, 32)
-		p.change([]cluster.NodeID{cluster.NodeID(id)}, func(n *snapshots.Node) {
+		p.updateNodes([]cluster.NodeID{cluster.NodeID(id)}, func(n *snapshots.Node) {
 			if command[2] == "" {
 				n.Metadata = cluster.MetadataStandby
 			} else {
@@ -202,43 +222,53 @@ func (p *paper) fill() {
 	p.store = p.after
 }
 
-// replicate sets the old replication. With too few nodes, logs get no new segments then.
-func (p *paper) replicate() {
-	p.after.Logs.DefaultProvider.Replication, p.after.Partitions.Replication = p.replication()
-	p.unless(p.now().Unanimous((*sim.Scenario).CanPlaceSegment) == sim.Yes && p.now().Unanimous((*sim.Scenario).CanPlaceReplicas) == sim.Yes, "there are too few nodes for more copies")
+// restoreReplication simulates restoring the original replication, and checks that there are enough
+// nodes to place new segments and replicas.
+func (p *dryRun) restoreReplication() {
+	p.after.Logs.DefaultProvider.Replication, p.after.Partitions.Replication = p.originalReplication()
+	p.check(p.scenarios().Unanimous((*sim.Scenario).CanPlaceSegment) == sim.Yes &&
+		p.scenarios().Unanimous((*sim.Scenario).CanPlaceReplicas) == sim.Yes, "there are too few nodes for more copies")
 }
 
-// read makes sure that a partition begins with something that is there, and reads each later record from somebody who has it.
-func (p *paper) read(left *RecoverablePartition) {
-	begin, log := left.begin.Known.Applied, p.after.Logs.Get(left.begin.Log)
-	latest := p.before.Repository.Get(left.Partition)
-	stored := slices.ContainsFunc(p.left, func(c *DataDir) bool {
-		return !slices.Contains(p.moved, c.node.ID) && c.partitions[left.Partition].Applied == begin
+// checkPartition checks that a partition starts from an existing store or snapshot, and that each
+// later segment's nodeset has only nodes that hold its records.
+func (p *dryRun) checkPartition(recoverable *RecoverablePartition) {
+	begin, log := recoverable.initial.State.Applied, p.after.Logs.Get(recoverable.initial.Log)
+	latest := p.before.Repository.Get(recoverable.Partition)
+	stored := slices.ContainsFunc(p.usedDirs, func(c *DataDir) bool {
+		return !slices.Contains(p.moved, c.node.ID) && c.partitions[recoverable.Partition].Applied == begin
 	})
-	p.unless(begin == 0 || stored || latest != nil && latest.MinAppliedLSN <= begin, "nobody has partition %d up to %d", left.Partition, begin)
-	p.unless(latest == nil || latest.MinAppliedLSN <= left.Until, "partition %d ends before its snapshot", left.Partition)
-	p.unless(log.Segments[0].BaseLSN <= begin+1 && log.Tail().BaseLSN == left.Until+1, "log %d does not lead from %d to %d", log.ID, begin, left.Until)
+	p.check(begin == 0 || stored || latest != nil && latest.MinAppliedLSN <= begin,
+		"no store or snapshot has partition %d up to %d", recoverable.Partition, begin)
+	p.check(latest == nil || latest.MinAppliedLSN <= recoverable.Until, "partition %d ends before its snapshot", recoverable.Partition)
+	p.check(log.Segments[0].BaseLSN <= begin+1 && log.Tail().BaseLSN == recoverable.Until+1,
+		"log %d does not lead from %d to %d", log.ID, begin, recoverable.Until)
 	for _, segment := range log.Segments[:len(log.Segments)-1] {
 		chain := p.before.Logs.Get(log.ID).Segments
 		old := chain[slices.IndexFunc(chain, func(s snapshots.Segment) bool { return s.Loglet == segment.Loglet })]
 		for _, id := range segment.Placement.Nodeset {
-			c := p.copyOf(id)
-			p.unless(c != nil && c.Records > 0 && slices.Contains(old.Placement.Nodeset, id) && old.BaseLSN == segment.BaseLSN, "%v has nothing of %v", id, segment.Loglet)
+			c := p.dirOf(id)
+			p.check(c != nil && c.Records > 0 && slices.Contains(old.Placement.Nodeset, id) && old.BaseLSN == segment.BaseLSN, "%v has nothing of %v", id, segment.Loglet)
 		}
 	}
-	for _, c := range p.left {
+	for _, c := range p.usedDirs {
 		if c.logServer != nil {
 			for _, loglet := range c.logServer.LogServer.Loglets {
-				p.unless(loglet.ID != uint64(log.Tail().Loglet), "the new segment of log %d overwrites an old one", log.ID)
+				p.check(loglet.ID != uint64(log.Tail().Loglet), "the new segment of log %d overwrites an old one", log.ID)
 			}
 		}
 	}
 }
 
-// The paper notices each step that is left out, but for those that only look, or that add what no partition needs.
-func TestNoStepIsInVain(t *testing.T) {
-	for day, lost := range map[string]string{"provisioned-replacements": "N1", "metadata-in-object-store": "N2,N3", "all-data-nodes-lost": "N2,N3,N4"} {
-		r, s, err := newDay(t, day).ask(lost)
+// Omitting any action makes the dry run fail, except for actions that only inspect the cluster or
+// add redundancy.
+func TestNewPlan_EveryActionIsNecessary(t *testing.T) {
+	for disaster, lost := range map[string]string{
+		"provisioned-replacements": "N1",
+		"metadata-in-object-store": "N2,N3",
+		"all-data-nodes-lost":      "N2,N3,N4",
+	} {
+		r, s, err := newDisasterFixture(t, disaster).plan(lost)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -246,8 +276,8 @@ func TestNoStepIsInVain(t *testing.T) {
 		for i, a := range all {
 			r.Actions = slices.Delete(slices.Clone(all), i, i+1)
 			harmless := slices.Contains([]Kind{LookForDisks, Replicate, Compare}, a.Kind)
-			if mistakes := play(t, r, s); harmless != (len(mistakes) == 0) {
-				t.Errorf("%s without %s: %q", day, a.Kind, mistakes)
+			if violations := dryRunPlan(t, r, s); harmless != (len(violations) == 0) {
+				t.Errorf("%s without %s: %q", disaster, a.Kind, violations)
 			}
 		}
 	}

@@ -10,63 +10,69 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// NewPlan plans the recovery of a cluster from copies of its data directories and snapshots. Their databases are in the file system.
+// NewPlan plans the recovery of a cluster from copies of its data directories and snapshot
+// repository. s is the capture loaded from fsys, which NewPlan reads again for log records and
+// partition stores. version is the version of restate-lint, for the report header.
+//
+// If the cluster needs no recovery, or more inputs are required, the plan has Steps but no Actions
+// or Files. If no recovery is possible, the error wraps ErrNoRecovery.
 func NewPlan(version string, s *snapshots.Snapshot, fsys fs.FS, request Request) (*Plan, error) {
 	r := &Plan{
 		Heading: analyze.NewHeading(version, s), Fingerprint: s.Fingerprint().String(), Lost: []cluster.NodeID{}, Left: []cluster.NodeID{},
-		Copies: []DataDir{}, Partitions: []RecoverablePartition{}, Steps: []remediation.Step{}, Actions: []Action{}, Gaps: analyze.GapsOf(s), captured: s,
+		Copies: []DataDir{}, Partitions: []RecoverablePartition{}, Steps: []remediation.Step{}, Actions: []Action{},
+		Gaps: analyze.GapsOf(s), capture: s,
 	}
 	if s.Nodes != nil {
-		r.Copies = copiesOf(s, fsys)
+		r.Copies = classifyDataDirs(s, fsys)
 	} else if len(s.Stores)+len(s.Markers) > 0 {
 		return nil, fmt.Errorf(`%w disks without their metadata. Add the folder %s of a node, a copy of the bucket, or what "etcdctl snapshot save" writes. `+
-			"If the metadata is lost, too, name the snapshots alone", ErrNoRecovery, metadataFolder)
+			"If the metadata is lost, too, name the snapshots alone", ErrNoRecovery, metadataServerDir)
 	}
 	if s.Nodes != nil || s.OnlyRepository() {
-		if err := r.identify(); err != nil {
+		if err := r.identifyCluster(); err != nil {
 			return nil, err
 		}
 	}
-	if !r.captured.OnlyRepository() {
-		gone, err := analyze.NodesOf(s, request.Lost)
+	if !r.capture.OnlyRepository() {
+		declaredLost, err := analyze.NodesOf(s, request.Lost)
 		if err != nil {
 			return nil, err
 		}
-		r.muster(gone)
-		reason := r.stops(request.NewStore)
-		if reason == nil && len(r.Lost) > 0 && incomplete(s) != "" {
-			reason = say("Nobody can tell yet whether a recovery is needed.")
+		r.classifyNodes(declaredLost)
+		reason := r.recoveryReason(request.NewStore)
+		if reason == nil && len(r.Lost) > 0 && metadataDefect(s) != "" {
+			reason = newMessage("Nobody can tell yet whether a recovery is needed.")
 		} else if reason == nil {
-			r.onlyStart()
+			r.planRestartOnly()
 			return r, nil
 		}
 		r.Headline = r.Headline.Append(reason)
 	}
-	err := r.usableSnapshots()
-	missing := r.missing(fsys)
+	err := r.validateSnapshots()
+	missing := r.missingInputs(fsys)
 	if err == nil && len(missing) == 0 {
-		missing, err = r.keep(fsys)
+		missing, err = r.planPartitions(fsys)
 	}
 	if err != nil {
 		return nil, err
 	}
 	if len(missing) > 0 {
 		r.Partitions = []RecoverablePartition{}
-		r.Headline = r.Headline.Append(say("The plan depends on what is left: more copies are needed."))
-		for _, what := range append(missing, say("Ask again.")) {
+		r.Headline = r.Headline.Append(newMessage("The plan depends on what is left: more copies are needed."))
+		for _, what := range append(missing, newMessage("Ask again.")) {
 			r.Steps = append(r.Steps, remediation.Step{Do: what})
 		}
 		return r, nil
 	}
-	r.kept = r.kept && !r.outdated(r.services) && !r.outdated(r.rules)
-	r.Headline = r.Headline.Append(r.losses()...)
-	if err := r.place(); err != nil {
+	r.reuseStore = r.reuseStore && !r.isNewerThanStore(r.schemaRegistry) && !r.isNewerThanStore(r.ruleBook)
+	r.Headline = r.Headline.Append(r.describeDataLoss()...)
+	if err := r.chooseInitialPlacement(); err != nil {
 		return nil, err
 	}
-	r.Actions = r.actions(request)
+	r.Actions = r.planActions(request)
 	for _, a := range r.Actions {
-		r.Steps = append(r.Steps, r.step(a, request))
+		r.Steps = append(r.Steps, r.describeAction(a, request))
 	}
-	r.Files, err = r.files()
+	r.Files, err = r.buildFiles()
 	return r, err
 }

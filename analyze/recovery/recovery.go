@@ -1,7 +1,11 @@
-// Package recovery plans how a cluster works again that lost too many of its disks for good, and compares the cluster with that plan afterwards.
+// Package recovery plans disaster recovery for a cluster that has permanently lost too many disks
+// to repair itself, and verifies the recovered cluster against that plan. It implements
+// `restate-lint recover`, and never executes a step itself.
 //
-// NewPlan asks one thing after the other: whose are the copies (copies.go), is a recovery needed (needed.go), what does each partition keep (keep.go,
-// records.go), what does the metadata store get (files.go), and what has to be done (steps.go).
+// NewPlan works in phases. It classifies the supplied data directories (datadirs.go), decides
+// whether a recovery is needed (triage.go), computes how much of each partition survives
+// (partitions.go, records.go), lists the operator's steps (steps.go), and generates the metadata
+// and scripts that they use (files.go).
 package recovery
 
 import (
@@ -15,145 +19,183 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A Plan is how to make a cluster work again that lost too many of its disks for good, and what that saves.
+// A Plan is a disaster recovery procedure for one cluster, with the data that it preserves.
 type Plan struct {
 	analyze.Heading
-	// Fingerprint is that of the cluster, which it keeps.
+	// Fingerprint is the cluster's fingerprint, which the recovery preserves.
 	Fingerprint string `json:"cluster_fingerprint"`
-	// Headline says whether there is nothing for it but a recovery.
+	// Headline states whether a recovery is needed, and summarizes the data loss.
 	Headline message.Message `json:"headline"`
-	// Lost are the nodes whose disks are gone, and Left those that have something: the newest first.
+	// Lost are the nodes whose disks are permanently lost. Survivors are the nodes with a usable
+	// data directory, most recent metadata first; if no recovery is needed, they are all nodes that
+	// are not lost.
 	Lost []cluster.NodeID `json:"lost"`
 	Left []cluster.NodeID `json:"left"`
-	// Copies are the data directories that were read.
+	// DataDirs are the data directories that were read.
 	Copies []DataDir `json:"copies"`
-	// Partitions are what each one keeps; empty if the copies do not tell.
+	// Partitions describes how much of each partition is preserved. It is empty if no recovery is
+	// needed or inputs are missing.
 	Partitions []RecoverablePartition `json:"partitions"`
-	// Steps are what to do. Nothing of it was done. Actions are the same as data, one for each step; empty if the steps are no recovery.
+	// Steps are the instructions for the operator; none has been executed. Actions has the
+	// machine-readable form of each step, and is empty if the steps are not a recovery.
 	Steps   []remediation.Step `json:"steps"`
 	Actions []Action           `json:"actions"`
 	Gaps    []analyze.Gap      `json:"gaps"`
 
-	// Files are what the steps need, by their names.
+	// Files are the contents of the documents and scripts that the steps need, by file name.
 	Files map[string][]byte `json:"-"`
 
-	captured *snapshots.Snapshot
-	left     []*DataDir // the first one begins
-	// kept says that the metadata store lives, and gets the new documents. Otherwise a new one is made.
-	kept bool
-	// services and rules are the newest ones.
-	services, rules *seed.Document
-	// trims are those of SkipGaps and of TrimLogs.
-	trims map[Kind][]trim
-	// servers and workers begin with what there is. Reduced says that they hold fewer copies than before.
-	servers, workers seed.Group
-	reduced          bool
+	capture  *snapshots.Snapshot
+	usedDirs []*DataDir // most recent metadata first; the first node starts first
+	// reuseStore is set if the existing metadata store survives and receives the new documents.
+	// Otherwise the recovery creates a new store.
+	reuseStore bool
+	// schemaRegistry and ruleBook are the newest versions found in any input; nil if none.
+	schemaRegistry, ruleBook *seed.Document
+	// trims holds the log trims of the SkipGaps and TrimLogs actions.
+	trims map[Kind][]logTrim
+	// logServers and workers are the nodes that the recovered cluster starts with.
+	// replicationReduced is set if their replication is lower than the original.
+	logServers, workers seed.Placement
+	replicationReduced  bool
 }
 
-// An Action is a step of a recovery.
+// An Action is the machine-readable form of one recovery step.
 type Action struct {
 	Kind Kind `json:"kind"`
-	// Nodes are those that it is done to. A cluster of which no disk is left has no ids yet.
+	// Nodes are the nodes that the action applies to. It is empty if only snapshots survive,
+	// because the nodes then have no ids yet.
 	Nodes []cluster.NodeID `json:"nodes,omitempty"`
-	// Answers says that the cluster answers again after it.
+	// RestoresAvailability is set on the action after which the cluster serves requests again.
 	Answers bool `json:"answers,omitempty"`
-	// Behind is the version that services or rules had before: a newer one counts. It is 0 if there were none.
+	// PreviousVersion is the version of the schema registry or rule book before the disaster, which
+	// the restored one must exceed; 0 if there was none.
 	Behind cluster.Version `json:"behind,omitempty"`
-	// Logs and Partitions are how many copies there are afterwards.
+	// LogReplication and PartitionReplication are the replication factors after a
+	// RestoreReplication action.
 	Logs       int `json:"log_copies,omitempty"`
 	Partitions int `json:"partition_copies,omitempty"`
 }
 
-// A Kind says what an action does.
+// An ActionKind identifies what an Action does.
 type Kind string
 
 // The kinds of actions, in their usual order.
 const (
-	WriteFiles     Kind = "write-files"
-	LookForDisks   Kind = "look-for-disks"
-	StopStrangers  Kind = "stop-strangers"
-	StopSurvivors  Kind = "stop-survivors"
-	KeepCopies     Kind = "keep-copies"
+	// WriteFiles writes the plan's documents and scripts to disk.
+	WriteFiles Kind = "write-files"
+	// ConfirmDisksLost asks the operator to confirm that no lost disk can be recovered.
+	LookForDisks Kind = "look-for-disks"
+	// StopReplacementServers stops the empty or newly provisioned servers in place of lost nodes.
+	StopStrangers Kind = "stop-strangers"
+	// StopSurvivors stops the nodes that still have their disks.
+	StopSurvivors Kind = "stop-survivors"
+	// SecureBackups stores the copied data in a safe place before anything is modified.
+	KeepCopies Kind = "keep-copies"
+	// RestoreBackups installs backups as the data directories of lost nodes.
 	RestoreBackups Kind = "restore-backups"
+	// DiscardCorruptPartitionStores moves corrupt partition databases out of the data directories.
 	MovePartitions Kind = "move-partitions"
+	// ChangeSettings updates restate.toml on all servers.
 	ChangeSettings Kind = "change-settings"
-	StartFirst     Kind = "start-first"
-	FillStore      Kind = "fill-store"
+	// StartFirst starts the bootstrap nodes in metadata migration mode.
+	StartFirst Kind = "start-first"
+	// FillStore writes the plan's documents to the metadata store.
+	FillStore Kind = "fill-store"
+	// StartSurvivors restarts the surviving nodes in normal mode.
 	StartSurvivors Kind = "start-survivors"
-	SkipGaps       Kind = "skip-gaps"
+	// SkipGaps trims logs up to existing snapshots, so that workers load these instead of waiting
+	// for lost records.
+	SkipGaps Kind = "skip-gaps"
+	// CreateSnapshots snapshots all partitions, for new nodes to start from.
 	SavePartitions Kind = "save-partitions"
-	TrimLogs       Kind = "trim-logs"
-	StartEmpty     Kind = "start-empty"
-	AddMembers     Kind = "add-members"
-	Register       Kind = "register-services"
-	MakeRules      Kind = "make-rules"
-	Replicate      Kind = "replicate"
-	Compare        Kind = "compare"
+	// TrimLogs trims logs so that lagging workers load the new snapshots.
+	TrimLogs Kind = "trim-logs"
+	// StartReplacements starts an empty server in place of each lost node.
+	StartEmpty Kind = "start-empty"
+	// AddMetadataMembers adds the lost metadata servers back to the Raft group.
+	AddMembers Kind = "add-members"
+	// RegisterServices registers the deployments again, because no schema registry could be
+	// recovered.
+	Register Kind = "register-services"
+	// RestoreRules recreates the rule book through the admin API.
+	MakeRules Kind = "make-rules"
+	// RestoreReplication restores the original log and partition replication.
+	Replicate Kind = "replicate"
+	// VerifyRecovery compares the recovered cluster with the plan.
+	Compare Kind = "compare"
 )
 
-// script is the name of the file that trims logs for an action.
-func (k Kind) script() string { return string(k) + ".sh" }
+// scriptName returns the file name of the log trimming script for an action of this kind.
+func (k Kind) scriptName() string { return string(k) + ".sh" }
 
-// A trim takes the records up to an LSN out of a log. A snapshot has them.
-type trim struct {
-	log   cluster.LogID
-	until cluster.LSN
+// A logTrim removes the records of a log up to and including trimPoint. A snapshot must cover these
+// records.
+type logTrim struct {
+	log       cluster.LogID
+	trimPoint cluster.LSN
 }
 
-// nodes are the registered nodes that are wanted, in ascending order; none if only snapshots are left.
-func (r *Plan) nodes(want func(*snapshots.Node) bool) []cluster.NodeID {
+// nodeIDs returns the ids of the registered nodes that match, in ascending order. It returns none
+// if only snapshots survive.
+func (r *Plan) nodeIDs(match func(*snapshots.Node) bool) []cluster.NodeID {
 	ids := []cluster.NodeID{}
-	for _, node := range r.captured.Nodes.Registered(want) {
+	for _, node := range r.capture.Nodes.Registered(match) {
 		ids = append(ids, node.ID)
 	}
 	return ids
 }
 
-// survivors are the nodes whose copies count and are wanted, the newest first.
-func (r *Plan) survivors(want func(*DataDir) bool) []cluster.NodeID {
+// survivorIDs returns the ids of the nodes whose used data directory matches, most recent metadata
+// first.
+func (r *Plan) survivorIDs(match func(*DataDir) bool) []cluster.NodeID {
 	ids := []cluster.NodeID{}
-	for _, c := range r.left {
-		if want(c) {
+	for _, c := range r.usedDirs {
+		if match(c) {
 			ids = append(ids, c.node.ID)
 		}
 	}
 	return ids
 }
 
-func every[T any](T) bool { return true }
+func matchAll[T any](T) bool { return true }
 
-// copyOf is the copy of a node that counts, or nil.
-func (r *Plan) copyOf(id cluster.NodeID) *DataDir {
-	if at := slices.IndexFunc(r.left, func(c *DataDir) bool { return c.node.ID == id }); at >= 0 {
-		return r.left[at]
+// dirOf returns the data directory that the plan uses for a node, or nil if there is none.
+func (r *Plan) dirOf(id cluster.NodeID) *DataDir {
+	if at := slices.IndexFunc(r.usedDirs, func(c *DataDir) bool { return c.node.ID == id }); at >= 0 {
+		return r.usedDirs[at]
 	}
 	return nil
 }
 
 func (r *Plan) isLost(n *snapshots.Node) bool { return slices.Contains(r.Lost, n.ID) }
 
-// replaced reports whether an empty server takes the place of a node.
-func (r *Plan) replaced(n *snapshots.Node) bool { return r.isLost(n) && r.copyOf(n.ID) == nil }
+// needsReplacement reports whether n is lost and has no backup, so that an empty server must take
+// its place.
+func (r *Plan) needsReplacement(n *snapshots.Node) bool { return r.isLost(n) && r.dirOf(n.ID) == nil }
 
-// anew reports whether nothing is left of the nodes, not even their ids: N1 begins a cluster alone.
-func (r *Plan) anew() bool { return len(r.left) == 0 && !r.kept }
+// startsFromScratch reports whether neither a data directory nor the metadata store survives. The
+// node ids are then lost, and N1 starts a cluster alone.
+func (r *Plan) startsFromScratch() bool { return len(r.usedDirs) == 0 && !r.reuseStore }
 
-// lostMembers are the metadata servers that the store has to do without, and gets back empty.
-func (r *Plan) lostMembers() []cluster.NodeID {
-	return r.nodes(func(n *snapshots.Node) bool { return r.kept && n.IsMetadataMember() && r.isLost(n) })
+// lostMetadataMembers returns the lost metadata servers that must be removed from a reused store
+// and added back with empty disks.
+func (r *Plan) lostMetadataMembers() []cluster.NodeID {
+	return r.nodeIDs(func(n *snapshots.Node) bool { return r.reuseStore && n.IsMetadataMember() && r.isLost(n) })
 }
 
-// emptied reports whether a node is there, but its log server began anew.
-func (r *Plan) emptied(n *snapshots.Node) bool {
-	c := r.copyOf(n.ID)
+// hasWipedLogStore reports whether n is a log server that has lost its records: its storage state
+// is data-loss, or its log store is blank.
+func (r *Plan) hasWipedLogStore(n *snapshots.Node) bool {
+	c := r.dirOf(n.ID)
 	if !n.Has(cluster.RoleLogServer) || c != nil && c.Records > 0 {
 		return false
 	}
-	return n.Storage == cluster.StorageDataLoss || c != nil && c.blank
+	return n.Storage == cluster.StorageDataLoss || c != nil && c.blankLogStore
 }
 
-// folders are those of the copies that have one of some uses.
-func (r *Plan) folders(uses ...CopyUse) (folders []string) {
+// dirPaths returns the paths of the data directories that have one of the given uses.
+func (r *Plan) dirPaths(uses ...CopyUse) (folders []string) {
 	for _, c := range r.Copies {
 		if slices.Contains(uses, c.Use) {
 			folders = append(folders, c.Folder)
@@ -162,7 +204,8 @@ func (r *Plan) folders(uses ...CopyUse) (folders []string) {
 	return folders
 }
 
-// logReplication is that of new segments, or else that of the newest one.
+// logReplication returns the configured replication for new log segments or, if there is none, that
+// of the last replicated segment.
 func logReplication(s *snapshots.Snapshot) (newest cluster.Replication) {
 	if s.Logs != nil && s.Logs.DefaultProvider != nil && s.Logs.DefaultProvider.Replication.Copies() > 0 {
 		return s.Logs.DefaultProvider.Replication

@@ -16,30 +16,35 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// An Outcome compares a cluster with the plan of its recovery.
+// A Verification is the result of comparing a recovered cluster with its recovery plan.
 type Outcome struct {
 	analyze.Heading
-	// Complete is false if something is missing that the plan promised, steps are left, or the capture does not tell.
+	// Complete is set if the capture shows that all partitions are available with the planned data,
+	// and no step remains.
 	Complete bool            `json:"complete"`
 	Headline message.Message `json:"headline"`
-	// Stopped are the partitions that do not answer, Short those that have less than the plan promised, and Unknown those of which the capture does not
-	// tell. All are in ascending order.
+	// Unavailable are the partitions that do not serve requests, BehindPlan those whose applied LSN
+	// is lower than planned, and Unknown those whose state the capture does not show. Each list is
+	// in ascending order.
 	Stopped []cluster.PartitionID `json:"stopped"`
 	Short   []cluster.PartitionID `json:"short"`
 	Unknown []cluster.PartitionID `json:"unknown"`
-	// Tell is what the users of partitions have to know, in sentences.
+	// UserNotices describe the data loss that the cluster's users need to know about.
 	Tell  []message.Message  `json:"tell"`
 	Steps []remediation.Step `json:"steps"`
 	Gaps  []analyze.Gap      `json:"gaps"`
 }
 
-// ErrOtherPlan says that a plan is not one for the cluster, or none at all.
+// ErrPlanMismatch is returned by Verify if the plan is malformed or belongs to another cluster.
 var ErrOtherPlan = errors.New("is no plan for this cluster")
 
-// Verify compares a cluster with a plan, which is the JSON of a Plan.
-func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error) {
+// Verify compares the capture s of a recovered cluster with planJSON, the JSON encoding of its
+// Plan. version is the version of restate-lint, for the report header. It returns ErrPlanMismatch
+// for a plan of another cluster, and an error that wraps analyze.ErrNoNodes if s has no nodes
+// configuration.
+func Verify(version string, s *snapshots.Snapshot, planJSON []byte) (*Outcome, error) {
 	var plan Plan
-	if err := json.Unmarshal(text, &plan); err != nil || len(plan.Partitions) == 0 || len(plan.Actions) != len(plan.Steps) {
+	if err := json.Unmarshal(planJSON, &plan); err != nil || len(plan.Partitions) == 0 || len(plan.Actions) != len(plan.Steps) {
 		return nil, ErrOtherPlan
 	}
 	planned := make(map[cluster.PartitionID]bool)
@@ -56,18 +61,18 @@ func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error
 	}
 	none := []cluster.PartitionID{}
 	r := &Outcome{Heading: analyze.NewHeading(version, s), Stopped: none, Short: none, Unknown: none, Gaps: analyze.GapsOf(s)}
-	now := remediation.Diagnose(s)
-	r.Steps = plan.unfinished(s)
-	var cut []cluster.PartitionID
+	status := remediation.Diagnose(s)
+	r.Steps = plan.unfinishedSteps(s)
+	var truncated []cluster.PartitionID
 	for _, p := range plan.Partitions {
 		if p.Cut {
-			cut = append(cut, p.Partition)
+			truncated = append(truncated, p.Partition)
 		}
 		applied := cluster.InvalidLSN
 		for _, processor := range s.Live.ProcessorsOf(p.Partition) {
 			applied = max(applied, processor.LastAppliedLSN)
 		}
-		switch state := now.Partitions.State(p.Partition); {
+		switch state := status.Partitions.State(p.Partition); {
 		case state == health.Stopped || s.Partitions != nil && s.Partitions.Get(p.Partition) == nil:
 			r.Stopped = append(r.Stopped, p.Partition)
 		case state == health.Undecided || applied == cluster.InvalidLSN:
@@ -82,35 +87,40 @@ func Verify(version string, s *snapshots.Snapshot, text []byte) (*Outcome, error
 		}
 	}
 	r.Headline = r.headline(len(plan.Partitions))
-	r.Tell, r.Complete = plan.losses(), len(r.Stopped)+len(r.Short)+len(r.Unknown)+len(r.Steps) == 0
-	if len(cut) > 0 {
-		r.Tell = append(r.Tell, message.Partitions(cut...).Format(nil, "Ask the users of {partition} to look at what they did last, and to do it again."))
+	r.Tell, r.Complete = plan.describeDataLoss(), len(r.Stopped)+len(r.Short)+len(r.Unknown)+len(r.Steps) == 0
+	if len(truncated) > 0 {
+		r.Tell = append(r.Tell, message.Partitions(truncated...).Format(nil,
+			"Ask the users of {partition} to look at what they did last, and to do it again."))
 	}
 	if len(r.Steps) == 0 {
-		r.Steps = now.Steps
-	} else { // and ask again
+		r.Steps = status.Steps
+	} else { // the last step of a plan is to verify again
 		r.Steps = append(r.Steps, plan.Steps[len(plan.Steps)-1])
 	}
 	return r, nil
 }
 
-// headline says how far the recovery of so many partitions is.
+// headline summarizes the progress of the recovery. partitions is the number of partitions in the
+// plan.
 func (r *Outcome) headline(partitions int) message.Message {
 	switch {
 	case len(r.Stopped) > 0:
 		return message.Partitions(r.Stopped...).Format(nil, "Not yet: {partition} {does|do} not answer.")
 	case len(r.Short) > 0:
-		return message.Partitions(r.Short...).Format(nil, "{Partition} {has|have} less than the plan promised. Keep all copies, and ask Restate's developers.")
+		return message.Partitions(r.Short...).Format(nil,
+			"{Partition} {has|have} less than the plan promised. Keep all copies, and ask Restate's developers.")
 	case len(r.Unknown) > 0:
 		return message.Partitions(r.Unknown...).Format(nil, "The capture does not show whether {partition} {answers|answer}.")
 	case len(r.Steps) > 0:
-		return say("All partitions answer, but the recovery is not complete: {} left.", wording.Counted(len(r.Steps), "step", "is", "are"))
+		return newMessage("All partitions answer, but the recovery is not complete: {} left.",
+			wording.Counted(len(r.Steps), "step", "is", "are"))
 	}
-	return say("The recovery is complete: {}, with everything that the plan promised.", wording.Counted(partitions, "partition", "answers", "answer"))
+	return newMessage("The recovery is complete: {}, with everything that the plan promised.",
+		wording.Counted(partitions, "partition", "answers", "answer"))
 }
 
-// unfinished are the steps of a plan that a cluster still needs, or of which its capture does not show that they are done.
-func (r *Plan) unfinished(s *snapshots.Snapshot) (steps []remediation.Step) {
+// unfinishedSteps returns the steps of the plan that the capture s does not show as done.
+func (r *Plan) unfinishedSteps(s *snapshots.Snapshot) (steps []remediation.Step) {
 	var processors []snapshots.ProcessorStatus
 	if s.Live != nil {
 		processors = s.Live.Processors
@@ -120,41 +130,46 @@ func (r *Plan) unfinished(s *snapshots.Snapshot) (steps []remediation.Step) {
 		return !slices.ContainsFunc(nodes, func(n sim.Node) bool { return n.ID == id && n.Runs == sim.Yes })
 	}
 	for i, a := range r.Actions {
-		left := false
+		pending := false
 		switch a.Kind {
 		case StartSurvivors, StartEmpty:
-			left = slices.ContainsFunc(a.Nodes, stopped)
+			pending = slices.ContainsFunc(a.Nodes, stopped)
 		case AddMembers:
-			left = len(s.Nodes.Registered(func(n *snapshots.Node) bool { return slices.Contains(a.Nodes, n.ID) && n.IsMetadataMember() })) < len(a.Nodes)
+			pending = len(s.Nodes.Registered(func(n *snapshots.Node) bool {
+				return slices.Contains(a.Nodes, n.ID) && n.IsMetadataMember()
+			})) < len(a.Nodes)
 		case FillStore, Register:
-			left = (a.Behind > 0 || a.Kind == Register) && !hasServices(s, processors, a.Behind)
+			pending = (a.Behind > 0 || a.Kind == Register) && !hasRestoredSchema(s, processors, a.Behind)
 		case MakeRules:
-			left = slices.ContainsFunc(processors, func(p snapshots.ProcessorStatus) bool { return p.Rules <= a.Behind })
+			pending = slices.ContainsFunc(processors, func(p snapshots.ProcessorStatus) bool { return p.Rules <= a.Behind })
 		case Replicate:
-			left = !hasCopies(s, a)
+			pending = !hasRestoredReplication(s, a)
 		default:
 		}
-		if left {
+		if pending {
 			steps = append(steps, r.Steps[i])
 		}
 	}
 	return steps
 }
 
-// hasServices reports whether a registry counts that is newer than a version. If a partition knows a newer one than the store, services answer 404.
-func hasServices(s *snapshots.Snapshot, processors []snapshots.ProcessorStatus, behind cluster.Version) bool {
+// hasRestoredSchema reports whether the cluster uses a schema registry newer than previous. It
+// returns false if a partition has a newer registry than the metadata store, because services then
+// respond with 404.
+func hasRestoredSchema(s *snapshots.Snapshot, processors []snapshots.ProcessorStatus, previous cluster.Version) bool {
 	var known cluster.Version
 	for _, p := range processors {
 		known = max(known, p.Services)
 	}
-	if s.Schema == nil { // restatectl cannot print each one
-		return !s.HasNoSchema() && known > behind
+	if s.Schema == nil { // restatectl cannot print every schema registry
+		return !s.HasNoSchema() && known > previous
 	}
-	return s.Schema.Version > behind && s.Schema.Version >= known
+	return s.Schema.Version > previous && s.Schema.Version >= known
 }
 
-// hasCopies reports whether the settings, the open segments and the partitions have as many copies as an action gives them.
-func hasCopies(s *snapshots.Snapshot, a Action) bool {
+// hasRestoredReplication reports whether the configuration, the open log segments and the running
+// partition processors all meet the replication factors of action a.
+func hasRestoredReplication(s *snapshots.Snapshot, a Action) bool {
 	for log := range s.Logs.All() {
 		if tail := log.Tail(); tail != nil && tail.Placement != nil && tail.Placement.Replication.Copies() < a.Logs {
 			return false

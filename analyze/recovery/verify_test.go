@@ -13,51 +13,58 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// A healthy cluster of four nodes is compared with plans. It has two copies of everything.
+// Verify compares single-action plans with a healthy four-node cluster whose logs and partitions
+// have a replication factor of 2.
 func TestVerify(t *testing.T) {
-	each := func(change func(*snapshots.ProcessorStatus)) func(*snapshots.Snapshot) {
+	forEachProcessor := func(change func(*snapshots.ProcessorStatus)) func(*snapshots.Snapshot) {
 		return func(s *snapshots.Snapshot) {
 			for i := range s.Live.Processors {
 				change(&s.Live.Processors[i])
 			}
 		}
 	}
-	services := func(stored, known cluster.Version) func(*snapshots.Snapshot) {
+	withSchemaVersions := func(stored, known cluster.Version) func(*snapshots.Snapshot) {
 		return func(s *snapshots.Snapshot) {
-			each(func(p *snapshots.ProcessorStatus) { p.Services = known })(s)
+			forEachProcessor(func(p *snapshots.ProcessorStatus) { p.Services = known })(s)
 			if stored > 0 {
 				s.Schema = &documents.Document{Version: stored}
 			}
 		}
 	}
-	const complete, left = "The recovery is complete", "1 step is left"
+	const complete, incomplete = "The recovery is complete", "1 step is left"
 	for _, test := range []struct {
-		name   string
-		action Action
-		change func(*snapshots.Snapshot)
-		says   string
+		name     string
+		action   Action
+		change   func(*snapshots.Snapshot)
+		wantText string
 	}{
 		{"the replacements run", Action{Kind: StartEmpty, Nodes: []cluster.NodeID{2, 3}}, nil, complete},
-		{"one of them runs", Action{Kind: StartEmpty, Nodes: []cluster.NodeID{2, 9}}, nil, left},
-		{"a survivor was forgotten", Action{Kind: StartSurvivors, Nodes: []cluster.NodeID{1, 9}}, nil, left},
-		{"the services are new", Action{Kind: FillStore, Behind: 2}, services(3, 3), complete},
-		{"only the partitions show it", Action{Kind: FillStore, Behind: 2}, services(0, 3), complete},
-		{"nothing shows it", Action{Kind: FillStore, Behind: 2}, services(0, 2), left},
-		{"the services are old", Action{Kind: FillStore, Behind: 2}, services(2, 2), left},
-		{"partitions know newer ones", Action{Kind: FillStore, Behind: 2}, services(3, 5), left},
-		{"none was registered", Action{Kind: Register}, services(0, 0), left},
-		{"the rules count", Action{Kind: MakeRules, Behind: 2}, each(func(p *snapshots.ProcessorStatus) { p.Rules = 3 }), complete},
-		{"old rules count", Action{Kind: MakeRules, Behind: 2}, each(func(p *snapshots.ProcessorStatus) { p.Rules = 2 }), left},
-		{"there are enough copies", Action{Kind: Replicate, Logs: 2, Partitions: 2}, nil, complete},
-		{"too few of partitions", Action{Kind: Replicate, Logs: 2, Partitions: 3}, nil, left},
-		{"a partition still has one", Action{Kind: Replicate, Partitions: 2}, func(s *snapshots.Snapshot) { s.Live.Processors = s.Live.Processors[1:] }, left},
+		{"a replacement is down", Action{Kind: StartEmpty, Nodes: []cluster.NodeID{2, 9}}, nil, incomplete},
+		{"a survivor was forgotten", Action{Kind: StartSurvivors, Nodes: []cluster.NodeID{1, 9}}, nil, incomplete},
+		{"schema registry restored", Action{Kind: FillStore, Behind: 2}, withSchemaVersions(3, 3), complete},
+		{"restored schema visible only in partitions", Action{Kind: FillStore, Behind: 2}, withSchemaVersions(0, 3), complete},
+		{"no evidence of a restored schema", Action{Kind: FillStore, Behind: 2}, withSchemaVersions(0, 2), incomplete},
+		{"schema registry not restored", Action{Kind: FillStore, Behind: 2}, withSchemaVersions(2, 2), incomplete},
+		{"partitions have a newer schema", Action{Kind: FillStore, Behind: 2}, withSchemaVersions(3, 5), incomplete},
+		{"no service registered", Action{Kind: Register}, withSchemaVersions(0, 0), incomplete},
+		{"rules restored", Action{Kind: MakeRules, Behind: 2},
+			forEachProcessor(func(p *snapshots.ProcessorStatus) { p.Rules = 3 }), complete},
+		{"rules not restored", Action{Kind: MakeRules, Behind: 2},
+			forEachProcessor(func(p *snapshots.ProcessorStatus) { p.Rules = 2 }), incomplete},
+		{"replication restored", Action{Kind: Replicate, Logs: 2, Partitions: 2}, nil, complete},
+		{"partition replication too low", Action{Kind: Replicate, Logs: 2, Partitions: 3}, nil, incomplete},
+		{"a partition has one replica", Action{Kind: Replicate, Partitions: 2},
+			func(s *snapshots.Snapshot) { s.Live.Processors = s.Live.Processors[1:] }, incomplete},
 		{"the metadata servers are back", Action{Kind: AddMembers, Nodes: []cluster.NodeID{2, 3}}, nil, complete},
-		{"one is on standby", Action{Kind: AddMembers, Nodes: []cluster.NodeID{2, 3}}, func(s *snapshots.Snapshot) { s.Nodes.Get(3).Metadata = cluster.MetadataStandby }, left},
-		{"a log still has one", Action{Kind: Replicate, Logs: 2}, func(s *snapshots.Snapshot) { s.Logs.Get(0).Tail().Placement.Replication.Node = 1 }, left},
-		{"the partitions say nothing", Action{Kind: Compare}, each(func(p *snapshots.ProcessorStatus) { p.LastAppliedLSN = cluster.InvalidLSN }), "The capture does not show"},
+		{"a metadata server is on standby", Action{Kind: AddMembers, Nodes: []cluster.NodeID{2, 3}},
+			func(s *snapshots.Snapshot) { s.Nodes.Get(3).Metadata = cluster.MetadataStandby }, incomplete},
+		{"a log has replication 1", Action{Kind: Replicate, Logs: 2},
+			func(s *snapshots.Snapshot) { s.Logs.Get(0).Tail().Placement.Replication.Node = 1 }, incomplete},
+		{"applied LSNs unknown", Action{Kind: Compare},
+			forEachProcessor(func(p *snapshots.ProcessorStatus) { p.LastAppliedLSN = cluster.InvalidLSN }), "The capture does not show"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			d := day{T: t}
+			d := disasterFixture{T: t}
 			captures, err := load.Find("../health/testdata/trials/A-1.txtar")
 			d.must(err)
 			s, err := captures[0].Read()
@@ -73,14 +80,14 @@ func TestVerify(t *testing.T) {
 			d.must(err)
 			outcome, err := Verify("", s, text)
 			d.must(err)
-			if !strings.Contains(outcome.Headline.String(), test.says) || outcome.Complete != (test.says == complete) {
-				t.Errorf("complete is %v, and it does not say %q: %s", outcome.Complete, test.says, outcome.Headline)
+			if !strings.Contains(outcome.Headline.String(), test.wantText) || outcome.Complete != (test.wantText == complete) {
+				t.Errorf("complete = %v, want headline with %q: %s", outcome.Complete, test.wantText, outcome.Headline)
 			}
 		})
 	}
 }
 
-func TestOwnersAreTextsInASavedPlan(t *testing.T) {
+func TestOwner_JSONRoundTrip(t *testing.T) {
 	owners := []Owner{{}, {0, true}, {12, true}}
 	saved, err := json.Marshal(owners)
 	if want := `["","N0","N12"]`; err != nil || string(saved) != want {

@@ -1,4 +1,5 @@
-// Package metadata writes the documents that a recovered cluster begins with.
+// Package seed generates the initial metadata documents of a recovered cluster, in the JSON format
+// that `restatectl metadata put` accepts. Package recovery decides what they contain.
 package seed
 
 import (
@@ -17,82 +18,102 @@ import (
 	"restate-lint/snapshots/stores/datadir"
 )
 
-// A Document is one to put into a metadata store.
+// A Document is a JSON value to write to the metadata store under Key.
 type Document struct {
 	Key  string
 	Text []byte
-	// Version is the newest one that somebody may know. The document needs a newer one.
+	// Version is the highest version that any node may have seen. The document must be written with
+	// a higher one.
 	Version cluster.Version
 }
 
-// A Group are nodes, and how many copies they hold.
-type Group struct {
+// A Placement is a set of nodes, and the replication across them.
+type Placement struct {
 	Nodes       []cluster.NodeID
 	Replication cluster.Replication
-	// Size is how many of them a new segment uses; 0 leaves that to Restate.
-	Size uint16
+	// TargetNodesetSize is the nodeset size for new log segments; 0 lets Restate choose.
+	TargetNodesetSize uint16
 }
 
-// A Partition goes on behind a record with a new segment of its log.
+// A Partition is the state from which a partition resumes. Its log continues with a new segment
+// after LastLSN.
 type Partition struct {
 	snapshots.Partition
-	// Behind is the last record that there is, and Index that of the new segment.
-	Behind cluster.LSN
-	Index  cluster.SegmentIndex
-	// Older are the segments that it still has to read. The first one need not be the first of the log.
-	Older []snapshots.Segment
-	// Known is what its store or snapshot has. It takes over nothing older.
-	Known datadir.Partition
-	// Workers are those that have that store; empty if all begin alike.
+	// LastLSN is the LSN of the last surviving record, and NewSegmentIndex is the index of the
+	// segment that follows it.
+	LastLSN         cluster.LSN
+	NewSegmentIndex cluster.SegmentIndex
+	// ReplaySegments are the old segments that the partition must still read. They need not start
+	// at the beginning of the log.
+	ReplaySegments []snapshots.Segment
+	// State is read from the partition store or snapshot that the partition starts from. The
+	// partition rejects older epochs and versions.
+	State datadir.Partition
+	// Workers are the nodes that have the partition store with State; empty if all workers start
+	// from the same state.
 	Workers []cluster.NodeID
 }
 
-// Begin returns the documents of partitions and their logs. Only the given nodes have something of them: an empty one has no say about older records.
-func Begin(partitions []Partition, servers, workers Group) []Document {
+// InitialDocuments returns the epoch metadata of each partition, followed by the logs configuration
+// and the partition table. The nodesets of old segments are reduced to logServers, so that an empty
+// replacement node takes no part in reading old records.
+func InitialDocuments(partitions []Partition, logServers, workers Placement) []Document {
 	var table, logs []any
 	var docs []Document
 	for _, p := range partitions {
-		table = append(table, []any{p.ID, map[string]any{"key_range": map[string]any{"start": p.Start, "end": p.End}, "cf_name": nil, "db_name": nil, "log_id": p.Log}})
+		table = append(table, []any{p.ID,
+			map[string]any{"key_range": map[string]any{"start": p.Start, "end": p.End}, "cf_name": nil, "db_name": nil, "log_id": p.Log}})
 		var chain []any
-		segment := func(base cluster.LSN, index cluster.SegmentIndex, on Group) {
+		appendSegment := func(base cluster.LSN, index cluster.SegmentIndex, placement Placement) {
 			params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":"%v:1","replication":%s,"nodeset":%s}`,
-				cluster.NewLogletID(p.Log, index), on.Nodes[0], text(scopes(on.Replication)), text(numbers(on.Nodes)))
-			chain = append(chain, []any{base, map[string]any{"created_at": nil, "index": index, "kind": snapshots.Replicated.String(), "params": params}})
+				cluster.NewLogletID(p.Log, index), placement.Nodes[0],
+				marshalJSON(replicationByScope(placement.Replication)), marshalJSON(plainNodeIDs(placement.Nodes)))
+			chain = append(chain, []any{base,
+				map[string]any{"created_at": nil, "index": index, "kind": snapshots.Replicated.String(), "params": params}})
 		}
-		for i := range p.Older {
-			here := slices.DeleteFunc(slices.Clone(p.Older[i].Placement.Nodeset), func(id cluster.NodeID) bool { return !slices.Contains(servers.Nodes, id) })
-			segment(p.Older[i].BaseLSN, p.Older[i].Index, Group{Nodes: here, Replication: cluster.Replication{Node: 1}})
+		for i := range p.ReplaySegments {
+			surviving := slices.DeleteFunc(slices.Clone(p.ReplaySegments[i].Placement.Nodeset), func(id cluster.NodeID) bool {
+				return !slices.Contains(logServers.Nodes, id)
+			})
+			appendSegment(p.ReplaySegments[i].BaseLSN, p.ReplaySegments[i].Index,
+				Placement{Nodes: surviving, Replication: cluster.Replication{Node: 1}})
 		}
-		segment(p.Behind+1, p.Index, servers)
+		appendSegment(p.LastLSN+1, p.NewSegmentIndex, logServers)
 		logs = append(logs, []any{p.Log, map[string]any{"chain": chain}})
 		if len(p.Workers) == 0 {
 			p.Workers = workers.Nodes
 		}
-		docs = append(docs, document(fmt.Sprint("pp_epoch_", p.ID), p.Known.Version, map[string]any{
-			"epoch": p.Known.Epoch, "leader_metadata": nil, "next": nil,
+		docs = append(docs, newDocument(fmt.Sprint("pp_epoch_", p.ID), p.State.Version, map[string]any{
+			"epoch": p.State.Epoch, "leader_metadata": nil, "next": nil,
 			"current": map[string]any{
-				"version": p.Known.Replicas + 1, "replica_set": numbers(p.Workers), "replication": workers.Replication.String(), "context": struct{}{}, "modified_at": 1,
+				"version": p.State.Replicas + 1, "replica_set": plainNodeIDs(p.Workers),
+				"replication": workers.Replication.String(), "context": struct{}{}, "modified_at": 1,
 			},
 		}))
 	}
 	return append(docs,
-		document(string(documents.BifrostConfig), 0, map[string]any{"logs": logs, "modified_at": nil, "config": map[string]any{
-			"default_provider": map[string]any{"replicated": map[string]any{"replication_property": servers.Replication.String(), "target_nodeset_size": servers.Size}},
+		newDocument(string(documents.BifrostConfig), 0, map[string]any{"logs": logs, "modified_at": nil, "config": map[string]any{
+			"default_provider": map[string]any{"replicated": map[string]any{
+				"replication_property": logServers.Replication.String(),
+				"target_nodeset_size":  logServers.TargetNodesetSize,
+			}},
 		}}),
-		document(string(documents.PartitionTable), 0, map[string]any{
+		newDocument(string(documents.PartitionTable), 0, map[string]any{
 			"num_partitions": len(partitions), "partitions": table, "replication": map[string]any{"limit": workers.Replication.String()},
 		}))
 }
 
-// scopes is how a segment has its replication: {"node": 2}.
-func scopes(replication cluster.Replication) map[string]uint8 {
+// replicationByScope converts replication to the form used in segment parameters, such as {"node":
+// 2}.
+func replicationByScope(replication cluster.Replication) map[string]uint8 {
 	scopes := map[string]uint8{"node": replication.Node, "zone": replication.Zone, "region": replication.Region}
 	maps.DeleteFunc(scopes, func(_ string, factor uint8) bool { return factor == 0 })
 	return scopes
 }
 
-// numbers are ids as metadata has them. Reports print them in another way.
-func numbers(ids []cluster.NodeID) []uint32 {
+// plainNodeIDs converts ids to the plain numbers used in metadata, because a NodeID has a different
+// JSON form for reports.
+func plainNodeIDs(ids []cluster.NodeID) []uint32 {
 	list := make([]uint32, len(ids))
 	for i, id := range ids {
 		list[i] = uint32(id)
@@ -100,19 +121,21 @@ func numbers(ids []cluster.NodeID) []uint32 {
 	return list
 }
 
-func text(value any) []byte {
-	text, _ := json.Marshal(value) // it holds nothing that cannot be encoded
+func marshalJSON(value any) []byte {
+	text, _ := json.Marshal(value) // cannot fail for the types used in this package
 	return text
 }
 
-func document(key string, version cluster.Version, fields map[string]any) Document {
+func newDocument(key string, version cluster.Version, fields map[string]any) Document {
 	fields["version"] = 1
 	text, _ := json.MarshalIndent(fields, "", "  ")
 	return Document{key, text, version}
 }
 
-// Rules returns the rules of a rule book as the admin API takes them, and the same ones with another description: each change gives a newer book.
-func Rules(book []byte) (rules, changed []byte) {
+// RuleRequests converts a rule book in JSON to two request bodies for the admin API: its rules, and
+// the same rules with another description. Sending them alternately increases the version of the
+// rule book.
+func RuleRequests(book []byte) (rules, changed []byte) {
 	var all, others []any
 	for _, entry := range gjson.GetBytes(book, "rules").Array() {
 		rule, _ := entry.Get("1").Value().(map[string]any)
@@ -126,15 +149,21 @@ func Rules(book []byte) (rules, changed []byte) {
 		other["description"] = "being recovered"
 		all, others = append(all, rule), append(others, other)
 	}
-	if len(all) == 0 { // a rule without effect makes a newer book, too
+	if len(all) == 0 { // a disabled rule has no effect, but still increases the version
 		rule := map[string]any{"pattern": "*", "disabled": true, "limits": struct{}{}}
-		all, others = []any{rule}, []any{map[string]any{"pattern": "*", "disabled": true, "limits": struct{}{}, "description": "being recovered"}}
+		all, others = []any{rule}, []any{map[string]any{
+			"pattern":     "*",
+			"disabled":    true,
+			"limits":      struct{}{},
+			"description": "being recovered",
+		}}
 	}
-	return text(all), text(others)
+	return marshalJSON(all), marshalJSON(others)
 }
 
-// StartAnew changes nodes_config: log servers get other states, and no node keeps the metadata any more.
-func StartAnew(text []byte, states map[cluster.NodeID]cluster.StorageState) ([]byte, error) {
+// RewriteNodesConfig returns the nodes_config JSON in text with the given storage states applied,
+// and with every metadata server set to standby.
+func RewriteNodesConfig(text []byte, states map[cluster.NodeID]cluster.StorageState) ([]byte, error) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
 	var document map[string]any
@@ -149,7 +178,7 @@ func StartAnew(text []byte, states map[cluster.NodeID]cluster.StorageState) ([]b
 		}
 		entry, _ := pair[1].(map[string]any)
 		node, _ := entry["Node"].(map[string]any)
-		if node == nil { // it was removed
+		if node == nil { // tombstone of a removed node
 			continue
 		}
 		node["metadata_server_config"] = map[string]any{"metadata_server_state": cluster.MetadataStandby}
