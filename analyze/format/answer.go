@@ -2,34 +2,38 @@ package format
 
 import "strings"
 
-// An Answer is what a command says to a question. A format writes it: see Format.Answer.
+// An Answer is the printable result of a command other than check, such as whatif or diff. Write it
+// with Format.WriteAnswer or TextOptions.Render.
 type Answer struct {
-	// values are what programs get: a JSON document for each.
-	values []any
-	// build makes the page that people get.
-	build func(*page)
-	// noNews is true if it is not worth a comment on a pull request. Markdown writes nothing then.
-	noNews bool
+	// jsonValues are written by the JSON format, one document for each value.
+	jsonValues []any
+	// buildPage adds the content for the human-readable formats to an empty page.
+	buildPage func(*page)
+	// skipComment is set if the answer does not merit a pull request comment. The Markdown format
+	// then writes nothing.
+	skipComment bool
 }
 
-// answer is a value with its page. The texts of the value are clean when show sees them.
-func answer[T any](value *T, show func(*page, *T)) Answer {
-	return Answer{values: []any{value}, build: func(p *page) { show(p, cleaned(value)) }}
+// newAnswer returns an Answer whose JSON form is value and whose page is built by show. show
+// receives a sanitized copy of value.
+func jsonAnswerCase[T any](value *T, show func(*page, *T)) Answer {
+	return Answer{jsonValues: []any{value}, buildPage: func(p *page) { show(p, sanitizedCopy(value)) }}
 }
 
-func (a Answer) page(t Text) *page {
+func (a Answer) toPage(t Text) *page {
 	p := &page{Text: t}
-	a.build(p)
+	a.buildPage(p)
 	return p
 }
 
-// Gist is the answer without its reasons, in a line or a few. A list stays whole.
+// Summary returns the headlines of the answer as plain text, without the details. An answer that
+// has no headline, such as a list, is returned in full.
 func (a Answer) Gist() string {
-	if lines := a.page(Text{}).gist(); len(lines) > 0 {
+	if lines := a.toPage(Text{}).headlines(); len(lines) > 0 {
 		return strings.ReplaceAll(strings.Join(lines, "\n"), hardSpace, " ")
 	}
 	return strings.TrimSpace(Text{}.Of(a))
 }
 
-// Of is an answer as a terminal shows it.
-func (t Text) Of(a Answer) string { return string(asText(a.page(t))) }
+// Render returns the answer formatted for a terminal.
+func (t Text) Of(a Answer) string { return string(renderText(a.toPage(t))) }

@@ -19,15 +19,15 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// An answer is one of the commands that answer a question about a capture. It fails where the snapshot lacks what the
-// answer needs.
-type answer struct {
+// A jsonAnswerCase pairs a command's JSON output with its schema file. write returns an error if
+// the capture lacks the documents that the command needs.
+type jsonAnswerCase struct {
 	name   string
 	schema string
 	write  func(io.Writer, *snapshots.Snapshot) error
 }
 
-var answers = []answer{
+var jsonAnswerCases = []jsonAnswerCase{
 	{"whatif", "whatif.schema.json", func(w io.Writer, s *snapshots.Snapshot) error {
 		a, err := whatif.NewWhatIf("1.2.3", s, rules.All(), []string{"N1"})
 		if err != nil {
@@ -77,33 +77,34 @@ var answers = []answer{
 	}},
 }
 
-func (a answer) follows(t *testing.T, schema *jsonschema.Schema, s *snapshots.Snapshot) {
+func (a jsonAnswerCase) assertMatchesSchema(t *testing.T, schema *jsonschema.Schema, s *snapshots.Snapshot) {
 	t.Helper()
 	var out bytes.Buffer
 	if err := a.write(&out, s); err != nil {
 		t.Fatalf("%s: %v", a.name, err)
 	}
-	validate(t, schema, out.Bytes())
+	assertValidJSON(t, schema, out.Bytes())
 }
 
-func TestAnswersAboutEveryCaptureFollowTheirSchemas(t *testing.T) {
-	for _, a := range answers {
-		schema := schema(t, a.schema)
-		eachCapture(t, func(t *testing.T, s *snapshots.Snapshot) { a.follows(t, schema, s) })
+func TestAnswerJSON_MatchesSchemaForEveryCapture(t *testing.T) {
+	for _, a := range jsonAnswerCases {
+		schema := loadSchema(t, a.schema)
+		forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) { a.assertMatchesSchema(t, schema, s) })
 	}
 }
 
-// Documents may be missing, and an entry of the nodes configuration may be one that nobody can read.
-func TestAnswersThatLackEvidenceFollowTheirSchemas(t *testing.T) {
+// The output must match its schema when documents are missing or an entry of the nodes
+// configuration is unreadable.
+func TestAnswerJSON_MatchesSchemaWithMissingEvidence(t *testing.T) {
 	const nodes = `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[[1,{"Node":{"name":"n1","current_generation":[1,1],"address":"http://n1/","roles":["log-server","worker","metadata-server"],"log_server_config":{"storage_state":"read-write"}}}],[2,"Tombstone"],[3,ENTRY]]}`
 	const logs = `{"version":1,"logs":[[0,{"chain":[[1,{"index":0,"kind":"replicated","params":"{\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":2},\"nodeset\":[1,2,3,7]}"}]]}]]}`
 	readable := regexp.MustCompile("ENTRY").ReplaceAllString(nodes, `"Tombstone"`)
 	unreadable := regexp.MustCompile("ENTRY").ReplaceAllString(nodes, `{"Witness":{}}`)
-	for _, a := range answers {
-		schema := schema(t, a.schema)
+	for _, a := range jsonAnswerCases {
+		schema := loadSchema(t, a.schema)
 		for _, texts := range [][]string{{readable}, {readable, logs}, {unreadable}, {unreadable, logs}} {
 			if texts[0] == unreadable && (a.name == "survey" || a.name == "replication") {
-				continue // they answer nothing then
+				continue // these commands return an error for an unreadable node entry
 			}
 			files := fstest.MapFS{"nodes_config.json": {Data: []byte(texts[0])}}
 			names := []string{"nodes_config.json"}
@@ -112,7 +113,7 @@ func TestAnswersThatLackEvidenceFollowTheirSchemas(t *testing.T) {
 				names = append(names, "bifrost_config.json")
 			}
 			s, _ := load.Read("case", files, names...)
-			a.follows(t, schema, s)
+			a.assertMatchesSchema(t, schema, s)
 		}
 	}
 }

@@ -1,6 +1,12 @@
-// Package format turns reports and answers into what people and machines read: one format in a file.
+// Package format renders the results of package analyze and its subpackages as text, Markdown,
+// HTML, JSON and the formats of CI systems.
 //
-// Every text that comes from a capture passes through Clean or EscapeJSON before it is printed. Both are in this file.
+// A report of the check command is streamed through the Printer of a Format; see Formats. The
+// result of any other command is wrapped in an Answer. The human-readable formats share one
+// intermediate representation, a page of blocks.
+//
+// Captures are untrusted: every string from a capture passes through Sanitize, or the equivalent
+// JSON escaping, before it is printed.
 package format
 
 import (
@@ -19,22 +25,25 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// longest bounds a text from a capture, in bytes. What a person can use is much shorter.
-const longest = 8 << 10
+// maxTextBytes is the length above which Sanitize truncates a string. Legitimate names and messages
+// are much shorter.
+const maxTextBytes = 8 << 10
 
-// Clean makes a text from a capture safe for a terminal, a web page and one line. What could move the cursor, break the line,
-// change the direction of writing or hide itself becomes an escape such as \n, \x1b or \u202e, and so do bytes that are not
-// UTF-8. The hard spaces of untrusted texts stay. What the log of a GitHub workflow takes for a command ("::name::" at the start of a line, "##[name]" anywhere) is
-// broken up by an escape. A text of unreasonable length is cut in the middle.
+// Sanitize makes an untrusted string safe to print on one line of a terminal or web page.
+//
+// Control characters, bidirectional overrides, invisible characters and invalid UTF-8 become
+// escapes such as \n, \x1b or \u202e. Non-breaking spaces are kept. GitHub workflow commands
+// ("::name::" at the start of a line, "##[name]" anywhere) are disarmed by an escape. A string
+// longer than 8 KiB is truncated in the middle.
 func Clean(text string) string {
-	if len(text) > longest {
-		text = text[:longest/2] + "…" + text[len(text)-longest/2:]
+	if len(text) > maxTextBytes {
+		text = text[:maxTextBytes/2] + "…" + text[len(text)-maxTextBytes/2:]
 	}
-	if isCommand(text) {
-		text = workflowCommand().ReplaceAllString(text, `${1}\x3a:${2}`)
-		text = strings.ReplaceAll(text, legacyCommand, `#\x23[`)
+	if hasWorkflowCommand(text) {
+		text = workflowCommandPattern().ReplaceAllString(text, `${1}\x3a:${2}`)
+		text = strings.ReplaceAll(text, legacyCommandPrefix, `#\x23[`)
 	}
-	if utf8.ValidString(text) && !strings.ContainsFunc(text, harmful) {
+	if utf8.ValidString(text) && !strings.ContainsFunc(text, isUnsafeRune) {
 		return text
 	}
 	var b strings.Builder
@@ -42,7 +51,7 @@ func Clean(text string) string {
 		switch {
 		case r == utf8.RuneError && !strings.HasPrefix(text[i:], string(r)):
 			fmt.Fprintf(&b, `\x%02x`, text[i])
-		case harmful(r):
+		case isUnsafeRune(r):
 			escape := strconv.QuoteRuneToASCII(r)
 			b.WriteString(escape[1 : len(escape)-1])
 		default:
@@ -52,25 +61,28 @@ func Clean(text string) string {
 	return b.String()
 }
 
-// legacyCommand starts a command in the log of a GitHub workflow, wherever it stands.
-const legacyCommand = "##["
+// legacyCommandPrefix starts a GitHub workflow command anywhere in a line of the workflow's log.
+const legacyCommandPrefix = "##["
 
-// workflowCommand finds "::name" where a line may start: a long text is broken at its spaces.
-var workflowCommand = text.LazyRegexp(`(^|\s)::([A-Za-z])`)
+// workflowCommandPattern matches "::name" at the start of a string or after a space, because line
+// wrapping can turn any space into the start of a line.
+var workflowCommandPattern = text.LazyRegexp(`(^|\s)::([A-Za-z])`)
 
-func isCommand(text string) bool {
-	return strings.Count(text, "::") > 1 && workflowCommand().MatchString(text) || strings.Contains(text, legacyCommand)
+func hasWorkflowCommand(text string) bool {
+	return strings.Count(text, "::") > 1 && workflowCommandPattern().MatchString(text) || strings.Contains(text, legacyCommandPrefix)
 }
 
-// harmful reports whether a character does anything but show itself. Private use areas do, and all spaces but the common and the hard one.
-func harmful(r rune) bool {
+// isUnsafeRune reports whether r must be escaped before printing: control, invisible and
+// private-use characters, and all spaces except the ASCII and the non-breaking space.
+func isUnsafeRune(r rune) bool {
 	return r < ' ' || r > '~' && string(r) != text.HardSpace && (!strconv.IsPrint(r) || text.Invisible(r))
 }
 
-// EscapeJSON escapes in a JSON text what Clean would, in the way of JSON: readers get the same values.
-func EscapeJSON(text []byte) []byte {
-	text = bytes.ReplaceAll(text, []byte(legacyCommand), []byte(`\u0023#[`))
-	escape := func(r rune) bool { return r != '\n' && harmful(r) }
+// escapeJSON applies the protections of Sanitize to encoded JSON. It uses JSON escapes, so the
+// decoded values do not change.
+func escapeJSON(text []byte) []byte {
+	text = bytes.ReplaceAll(text, []byte(legacyCommandPrefix), []byte(`\u0023#[`))
+	escape := func(r rune) bool { return r != '\n' && isUnsafeRune(r) }
 	if !bytes.ContainsFunc(text, escape) {
 		return text
 	}
@@ -87,17 +99,19 @@ func EscapeJSON(text []byte) []byte {
 	return b.Bytes()
 }
 
-// MarshalJSON is json.MarshalIndent with the characters of EscapeJSON escaped, and those of HTML as they are.
+// MarshalJSON is like json.MarshalIndent, but escapes characters that are unsafe on a terminal and
+// leaves <, > and & unescaped.
 func MarshalJSON(value any, prefix, indent string) ([]byte, error) {
 	var b bytes.Buffer
 	encoder := json.NewEncoder(&b)
 	encoder.SetEscapeHTML(false)
 	encoder.SetIndent(prefix, indent)
 	err := encoder.Encode(value)
-	return EscapeJSON(bytes.TrimSuffix(b.Bytes(), []byte("\n"))), err
+	return escapeJSON(bytes.TrimSuffix(b.Bytes(), []byte("\n"))), err
 }
 
-// EncodeJSON writes a value as every JSON report is written: indented by two spaces, with a newline at the end.
+// EncodeJSON writes value to w in the style of all JSON reports: escaped as by MarshalJSON,
+// indented by two spaces, and followed by a newline.
 func EncodeJSON(w io.Writer, value any) error {
 	text, err := MarshalJSON(value, "", "  ")
 	if err != nil {
@@ -107,18 +121,21 @@ func EncodeJSON(w io.Writer, value any) error {
 	return err
 }
 
-// cleaned is a copy of a value in which Clean was applied to every text. Unexported fields stay as they are.
-func cleaned[T any](value *T) *T {
+// sanitizedCopy returns a deep copy of value with Sanitize applied to every string. Unexported
+// fields and maps are shared with value and are not sanitized.
+func sanitizedCopy[T any](value *T) *T {
 	result := *value
-	cleanIn(reflect.ValueOf(&result).Elem())
+	sanitizeValue(reflect.ValueOf(&result).Elem())
 	return &result
 }
 
-func cleanIn(v reflect.Value) {
+func sanitizeValue(v reflect.Value) {
 	switch v.Type() {
-	case reflect.TypeFor[*text.Source](), reflect.TypeFor[*snapshots.Snapshot](), reflect.TypeFor[text.Untrusted](): // nothing of them is printed as it is
+	// these types are never printed unescaped
+	case reflect.TypeFor[*text.Source](), reflect.TypeFor[*snapshots.Snapshot](), reflect.TypeFor[text.Untrusted]():
 		return
-	case reflect.TypeFor[[]cluster.NodeID](): // no text, and a large difference has a million
+	// contains no strings, and a large diff has a million of these slices
+	case reflect.TypeFor[[]cluster.NodeID]():
 		return
 	}
 	switch v.Kind() {
@@ -127,14 +144,14 @@ func cleanIn(v reflect.Value) {
 	case reflect.Struct:
 		for i := range v.NumField() {
 			if field := v.Field(i); field.CanSet() {
-				cleanIn(field)
+				sanitizeValue(field)
 			}
 		}
 	case reflect.Slice:
 		list := reflect.MakeSlice(v.Type(), v.Len(), v.Len())
 		reflect.Copy(list, v)
 		for i := range list.Len() {
-			cleanIn(list.Index(i))
+			sanitizeValue(list.Index(i))
 		}
 		if !v.IsNil() {
 			v.Set(list)
@@ -143,7 +160,7 @@ func cleanIn(v reflect.Value) {
 		if !v.IsNil() {
 			target := reflect.New(v.Type().Elem())
 			target.Elem().Set(v.Elem())
-			cleanIn(target.Elem())
+			sanitizeValue(target.Elem())
 			v.Set(target)
 		}
 	}

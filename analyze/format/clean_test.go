@@ -7,16 +7,17 @@ import (
 	"unicode/utf8"
 )
 
-func TestCleanShowsWhatCouldDoHarm(t *testing.T) {
+func TestSanitize_EscapesUnsafeCharacters(t *testing.T) {
 	tests := map[string]string{
-		"":                          "",
-		"n1.example.com:5122":       "n1.example.com:5122",
-		"größe 大きさ ✓ e\u0301":       "größe 大きさ ✓ e\u0301",
-		"\x1b[2J\x1b]0;title\x07":   `\x1b[2J\x1b]0;title\a`,
-		"a\nb\r\nc\td":              `a\nb\r\nc\td`,
-		"\x00\x7f":                  `\x00\x7f`,
-		"\u009b31m":                 `\u009b31m`,              // a control sequence in one character
-		"admin\u202enimda\u2066":    `admin\u202enimda\u2066`, // reversed
+		"":                        "",
+		"n1.example.com:5122":     "n1.example.com:5122",
+		"größe 大きさ ✓ e\u0301":     "größe 大きさ ✓ e\u0301",
+		"\x1b[2J\x1b]0;title\x07": `\x1b[2J\x1b]0;title\a`,
+		"a\nb\r\nc\td":            `a\nb\r\nc\td`,
+		"\x00\x7f":                `\x00\x7f`,
+		// the single-character control sequence introducer
+		"\u009b31m":                 `\u009b31m`,
+		"admin\u202enimda\u2066":    `admin\u202enimda\u2066`, // bidirectional override
 		"zero\u200bwidth\ufeff":     `zero\u200bwidth\ufeff`,
 		"line\u2028paragraph\u2029": `line\u2028paragraph\u2029`,
 		"bad \xff\xc3(":             `bad \xff\xc3(`,
@@ -36,15 +37,15 @@ func TestCleanShowsWhatCouldDoHarm(t *testing.T) {
 	}
 }
 
-func TestCleanBoundsTheLength(t *testing.T) {
+func TestSanitize_LimitsLength(t *testing.T) {
 	for _, text := range []string{strings.Repeat("a", 1<<20), strings.Repeat("\x1b", 1<<20), strings.Repeat("ä", 1<<20)} {
-		if got := Clean(text); len(got) > 4*longest+16 || !strings.Contains(got, "…") {
+		if got := Clean(text); len(got) > 4*maxTextBytes+16 || !strings.Contains(got, "…") {
 			t.Errorf("Clean of %d bytes has %d", len(text), len(got))
 		}
 	}
 }
 
-func FuzzClean(f *testing.F) {
+func FuzzSanitize(f *testing.F) {
 	for _, seed := range []string{"n1", "\x1b[2J", "a\nb", "\u202e", "\xff", "\u2028"} {
 		f.Add(seed)
 	}
@@ -58,7 +59,7 @@ func FuzzClean(f *testing.F) {
 				t.Errorf("%q has %U", got, r)
 			}
 		}
-		if again := Clean(got); again != got && len(got) <= longest {
+		if again := Clean(got); again != got && len(got) <= maxTextBytes {
 			t.Errorf("cleaned twice, %q becomes %q", got, again)
 		}
 	})

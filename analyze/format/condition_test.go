@@ -12,12 +12,14 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// What nobody saw is never said to work or to be dead, and what hurts users most comes first.
-func TestReportsSayNoMoreThanWasSeen(t *testing.T) {
+// A report never calls an unobserved node or subsystem working or dead, and leads with the greatest
+// impact on users.
+func TestReport_ClaimsOnlyObservedState(t *testing.T) {
 	const gray = "../health/testdata/gray/"
 	for _, test := range []struct{ capture, text, never, page string }{
 		{"data directories", "NOT SEEN RUNNING. These are data directories.", "FINE|can be lost", ">3 configured</b><span>Not seen</span>"},
-		{"one of the data directories", "metadata    3 configured      not seen\n  logs        1 configured      not seen\n", "alive|writable", ">1 configured</b>"},
+		{"one of the data directories",
+			"metadata    3 configured      not seen\n  logs        1 configured      not seen\n", "alive|writable", ">1 configured</b>"},
 		{gray + "one-link-cut-3-n2-dead.txtar", "error    N2 and N3 do not answer\n", "are dead", `<em class="amber">no answer</em>`},
 		{gray + "one-link-cut-3-n2-dead.txtar", "OUTAGE as N1 sees it: ", "are dead", "back if it starts: 0, 1, 2 and 3"},
 		{gray + "renamed-node-1-renamed.txtar", "N3 is dead.", "do not answer", ">partition 3 and metadata<"},
@@ -35,7 +37,8 @@ func TestReportsSayNoMoreThanWasSeen(t *testing.T) {
 			t.Fatal(err)
 		}
 		if test.capture == "one of the data directories" {
-			if err := os.WriteFile(folder+"/n1/.cluster-marker", []byte(`{"cluster_name":"torn","max_version":"1.7.12","current_version":"1.7.12"}`), 0o600); err != nil {
+			if err := os.WriteFile(folder+"/n1/.cluster-marker",
+				[]byte(`{"cluster_name":"torn","max_version":"1.7.12","current_version":"1.7.12"}`), 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -43,9 +46,9 @@ func TestReportsSayNoMoreThanWasSeen(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		report := report(t, s)
+		report := checkedReport(t, s)
 		report.Captures[0].FillLayout()
-		text := string(printedOf(t, format.Formats()[0], report))
+		text := string(renderReport(t, format.Formats()[0], report))
 		if !strings.Contains(text, test.text) {
 			t.Errorf("%s: want %q in\n%s", test.capture, test.text, text)
 		}
@@ -54,7 +57,7 @@ func TestReportsSayNoMoreThanWasSeen(t *testing.T) {
 				t.Errorf("%s: %q in\n%s", test.capture, word, text)
 			}
 		}
-		if page := html.UnescapeString(string(pageOf(t, report))); !strings.Contains(page, test.page) {
+		if page := html.UnescapeString(string(renderHTML(t, report))); !strings.Contains(page, test.page) {
 			t.Errorf("%s: want %q on the page", test.capture, test.page)
 		}
 	}

@@ -13,155 +13,171 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// Describe shows what was captured. Big clusters are cut unless Text.All is set.
-func Describe(d *analyze.Description) Answer { return answer(d, (*page).description) }
+// Describe formats the description of a capture. Long tables are truncated unless
+// TextOptions.ShowAll is set.
+func Describe(d *analyze.Description) Answer { return jsonAnswerCase(d, (*page).addDescription) }
 
-func (p *page) description(d *analyze.Description) {
-	p.inventory(d.ClusterName, &d.Inventory)
+func (p *page) addDescription(d *analyze.Description) {
+	p.addInventory(d.ClusterName, &d.Inventory)
 	if d.Sources != nil {
-		p.sources(d)
+		p.addSources(d)
 	}
 	if d.Nodes != nil {
-		p.nodes(d)
+		p.addNodeTable(d)
 	}
 	if d.Logs != nil {
-		p.logs(d)
+		p.addLogTable(d)
 	}
 	if d.Partitions != nil {
-		p.partitions(d)
+		p.addPartitionTable(d)
 	}
 	if len(d.Services) > 0 {
-		p.services(d)
+		p.addServiceTable(d)
 	}
 	if d.Log != nil {
-		p.chain(d.Log)
+		p.addLogChain(d.Log)
 	}
 	if d.Loglet != nil {
-		p.loglet(d.Loglet)
+		p.addLoglet(d.Loglet)
 	}
 	gaps := d.Gaps
-	if d.Sources == nil && d.Nodes == nil && d.Logs == nil && d.Partitions == nil && d.Services == nil { // one log or loglet needs two documents only
+	// the view of one log or loglet depends only on the nodes and logs configurations
+	if d.Sources == nil && d.Nodes == nil && d.Logs == nil && d.Partitions == nil && d.Services == nil {
 		gaps = slices.DeleteFunc(gaps, func(gap analyze.Gap) bool {
 			return gap.Source == "" && gap.Kind != string(documents.NodesConfig) && gap.Kind != string(documents.BifrostConfig)
 		})
 	}
-	p.gaps(gaps)
+	p.addGaps(gaps)
 }
 
-const allShows = "--all shows them"
+const showAllHint = "--all shows them"
 
-func (p *page) sources(d *analyze.Description) {
-	p.title("documents")
-	table(p, []string{"DOCUMENT", "VERSION", "BYTES", "SOURCE", "OF", "REMARK"}, d.Sources, func(s *analyze.SourceDescription) []string {
-		remark := cmp.Or(when(s.Instead != "", s.Instead.String()+" is used"), when(!s.Complete, "incomplete"))
-		return cells(s.Kind, positive(cluster.Version(s.Version)), wording.Thousands(int(s.Bytes)), s.Source, s.Store, remark)
-	}, allShows)
+func (p *page) addSources(d *analyze.Description) {
+	p.addSection("documents")
+	addTable(p, []string{"DOCUMENT", "VERSION", "BYTES", "SOURCE", "OF", "REMARK"}, d.Sources, func(s *analyze.SourceDescription) []string {
+		remark := cmp.Or(textIf(s.Instead != "", s.Instead.String()+" is used"), textIf(!s.Complete, "incomplete"))
+		return formatCells(s.Kind, formatNonZero(cluster.Version(s.Version)), wording.Thousands(int(s.Bytes)), s.Source, s.Store, remark)
+	}, showAllHint)
 	if len(d.Stores) == 0 {
 		return
 	}
-	p.title("stores")
-	table(p, []string{"STORE", "KIND", "FORMAT", "BYTES", "KEYS", "OLDER-VALUES", "OTHER-KEYS", "LOGLETS", "PROBLEMS"}, d.Stores, func(s *analyze.StoreDescription) []string {
-		return []string{s.Store.String(), s.Kind, s.Format, wording.Thousands(int(s.Bytes)), positive(s.Values), positive(s.History), positive(s.Others), positive(s.Loglets), positive(s.Problems)}
-	}, allShows)
+	p.addSection("stores")
+	header := []string{"STORE", "KIND", "FORMAT", "BYTES", "KEYS", "OLDER-VALUES", "OTHER-KEYS", "LOGLETS", "PROBLEMS"}
+	addTable(p, header, d.Stores, func(s *analyze.StoreDescription) []string {
+		return []string{s.Store.String(), s.Kind, s.Format, wording.Thousands(int(s.Bytes)), formatNonZero(s.Values),
+			formatNonZero(s.History), formatNonZero(s.Others), formatNonZero(s.Loglets), formatNonZero(s.Problems)}
+	}, showAllHint)
 	for _, store := range d.Stores {
 		if len(store.Members) > 0 {
-			p.title("metadata servers")
-			table(p, []string{"DIRECTORY", "NODE", "NAME", "CLUSTER", "LAST-ENTRY", "TERM", "BYTES", "REMARK"}, store.Members, serverRow, allShows)
+			p.addSection("metadata servers")
+			addTable(p, []string{"DIRECTORY", "NODE", "NAME", "CLUSTER", "LAST-ENTRY", "TERM", "BYTES", "REMARK"},
+				store.Members, metadataServerRow, showAllHint)
 		}
 	}
 }
 
-func serverRow(m *analyze.MetadataServerDescription) []string {
-	remarks := listed(", ", when(m.Used, "used"), when(m.Foreign, "of another cluster"), when(m.Differs, "differs"),
-		when(m.Behind > 0, fmt.Sprint(m.Behind, " behind")), when(m.Torn, "ends within a record"), when(m.Standby, "standby"))
-	return cells(m.Directory, positive(m.Node), m.NodeName, m.ClusterName, m.LastEntry, m.Term, wording.Thousands(int(m.Bytes)), remarks)
+func metadataServerRow(m *analyze.MetadataServerDescription) []string {
+	remarks := joinNonEmpty(", ", textIf(m.Used, "used"), textIf(m.Foreign, "of another cluster"), textIf(m.Differs, "differs"),
+		textIf(m.Behind > 0, fmt.Sprint(m.Behind, " behind")), textIf(m.Torn, "ends within a record"), textIf(m.Standby, "standby"))
+	return formatCells(m.Directory, formatNonZero(m.Node), m.NodeName, m.ClusterName, m.LastEntry, m.Term,
+		wording.Thousands(int(m.Bytes)), remarks)
 }
 
-// part prints the heading of what one kind of document says.
-func (p *page) part(title string, kind documents.Kind, documents []analyze.Document) {
+// addDocumentTitle starts a section. The title includes the version of the captured document of the
+// given kind.
+func (p *page) addDocumentTitle(title string, kind documents.Kind, documents []analyze.Document) {
 	for _, d := range documents {
 		if d.Kind == string(kind) && d.Version > 0 {
 			title += fmt.Sprintf(" (%s v%d)", d.Kind, d.Version)
 		}
 	}
-	p.title(title)
+	p.addSection(title)
 }
 
-func (p *page) nodes(d *analyze.Description) {
-	p.part("nodes", documents.NodesConfig, d.Documents)
-	names := []string{"NODE", "NAME", "CLASS", "LIVE", "GEN", "STORAGE", "WORKER", "METADATA", "LOCATION", "RELEASE", "IN-OPEN", "IN-SEALED", "SEQUENCES", "ROLES", "ADDRESS"}
-	table(p, names, d.Nodes, func(n *analyze.NodeDescription) []string {
+func (p *page) addNodeTable(d *analyze.Description) {
+	p.addDocumentTitle("nodes", documents.NodesConfig, d.Documents)
+	names := []string{"NODE", "NAME", "CLASS", "LIVE", "GEN", "STORAGE", "WORKER", "METADATA", "LOCATION", "RELEASE",
+		"IN-OPEN", "IN-SEALED", "SEQUENCES", "ROLES", "ADDRESS"}
+	addTable(p, names, d.Nodes, func(n *analyze.NodeDescription) []string {
 		use := make([]string, 3)
 		if n.Use != nil {
-			use = cells(n.Use.Open, n.Use.Sealed, n.Use.Sequencer)
+			use = formatCells(n.Use.Open, n.Use.Sealed, n.Use.Sequencer)
 		}
-		state := cells(n.Node, n.Name, n.Class, n.Liveness, positive(n.Generation), n.StorageState, n.WorkerState, n.MetadataState, n.Location, positive(n.Release))
-		return slices.Concat(state, use, cells(wording.Joined(n.Roles, ","), n.Address))
-	}, allShows)
+		state := formatCells(n.Node, n.Name, n.Class, n.Liveness, formatNonZero(n.Generation), n.StorageState,
+			n.WorkerState, n.MetadataState, n.Location, formatNonZero(n.Release))
+		return slices.Concat(state, use, formatCells(wording.Joined(n.Roles, ","), n.Address))
+	}, showAllHint)
 }
 
-func (p *page) logs(d *analyze.Description) {
-	p.part("logs", documents.BifrostConfig, d.Documents)
+func (p *page) addLogTable(d *analyze.Description) {
+	p.addDocumentTitle("logs", documents.BifrostConfig, d.Documents)
 	if provider := d.Provider; provider != nil {
-		size := cmp.Or(positive(provider.TargetNodesetSize), "automatic")
-		p.below(2, "new segments: ", provider.Kind, when(provider.Replication != "", ", replication "+provider.Replication+", nodeset size "+size))
+		size := cmp.Or(formatNonZero(provider.TargetNodesetSize), "automatic")
+		p.addIndented(2, "new segments: ", provider.Kind,
+			textIf(provider.Replication != "", ", replication "+provider.Replication+", nodeset size "+size))
 	}
 	names := []string{"LOG", "SEGMENTS", "HEAD-LSN", "TAIL", "FROM-LSN", "STATE", "KIND", "LOGLET", "REPLICATION", "SEQUENCER", "NODESET"}
-	table(p, names, d.Logs, func(log *analyze.LogDescription) []string {
+	addTable(p, names, d.Logs, func(log *analyze.LogDescription) []string {
 		if tail := log.Tail; tail != nil {
-			return append(cells(log.Log, log.Segments, log.HeadLSN, tail.Segment, tail.FromLSN), p.segmentCells(tail)...)
+			return append(formatCells(log.Log, log.Segments, log.HeadLSN, tail.Segment, tail.FromLSN), p.segmentCells(tail)...)
 		}
-		return append(cells(log.Log, log.Segments), make([]string, len(names)-2)...)
+		return append(formatCells(log.Log, log.Segments), make([]string, len(names)-2)...)
 	}, "--all shows them, --log N one with its chain")
 }
 
-func (p *page) services(d *analyze.Description) {
-	p.part("services", documents.SchemaRegistry, d.Documents)
-	table(p, []string{"SERVICE", "SINCE-REVISION", "DEPLOYMENT", "ENDPOINT", "OLDER-DEPLOYMENTS"}, d.Services, func(s *analyze.ServiceDescription) []string {
-		var older []string
-		for _, by := range s.Older[:min(len(s.Older), membersShown)] {
-			older = append(older, fmt.Sprintf("%s (revision %d)", by.Deployment, by.Revision))
-		}
-		if more := len(s.Older) - len(older); more > 0 {
-			older = append(older, fmt.Sprintf("%d more", more))
-		}
-		return []string{s.Service.String(), positive(s.Revision), s.Deployment.String(), s.Endpoint.String(), strings.Join(older, ", ")}
-	}, allShows)
+func (p *page) addServiceTable(d *analyze.Description) {
+	p.addDocumentTitle("services", documents.SchemaRegistry, d.Documents)
+	addTable(p, []string{"SERVICE", "SINCE-REVISION", "DEPLOYMENT", "ENDPOINT", "OLDER-DEPLOYMENTS"}, d.Services,
+		func(s *analyze.ServiceDescription) []string {
+			var older []string
+			for _, by := range s.Older[:min(len(s.Older), maxMembersShown)] {
+				older = append(older, fmt.Sprintf("%s (revision %d)", by.Deployment, by.Revision))
+			}
+			if more := len(s.Older) - len(older); more > 0 {
+				older = append(older, fmt.Sprintf("%d more", more))
+			}
+			return []string{s.Service.String(), formatNonZero(s.Revision), s.Deployment.String(), s.Endpoint.String(),
+				strings.Join(older, ", ")}
+		}, showAllHint)
 }
 
-func (p *page) chain(log *analyze.LogDescription) {
-	p.title(fmt.Sprintf("log %d", log.Log), ": ", wording.Count(log.Segments, "segment"))
-	// The newest segments matter most, so a long chain is cut at its head.
+func (p *page) addLogChain(log *analyze.LogDescription) {
+	p.addSection(fmt.Sprintf("log %d", log.Log), ": ", wording.Count(log.Segments, "segment"))
+	// The newest segments matter most, so the oldest segments of a long chain are omitted.
 	chain := log.Chain
-	if older := len(chain) - rowsShown; older > 0 && !p.All {
+	if older := len(chain) - maxTableRows; older > 0 && !p.All {
 		chain = chain[older:]
-		p.below(2, "… ", wording.Count(older, "older segment"), ": ", allShows)
+		p.addIndented(2, "… ", wording.Count(older, "older segment"), ": ", showAllHint)
 	}
-	table(p, []string{"SEGMENT", "FROM-LSN", "TO-LSN", "STATE", "KIND", "LOGLET", "REPLICATION", "SEQUENCER", "NODESET"}, chain, func(s *analyze.SegmentDescription) []string {
-		to := cmp.Or(when(s.ToLSN != nil && *s.ToLSN < s.FromLSN, "empty"), cells(s.ToLSN)[0], "…")
-		return append(cells(s.Segment, s.FromLSN, to), p.segmentCells(s)...)
+	header := []string{"SEGMENT", "FROM-LSN", "TO-LSN", "STATE", "KIND", "LOGLET", "REPLICATION", "SEQUENCER", "NODESET"}
+	addTable(p, header, chain, func(s *analyze.SegmentDescription) []string {
+		to := cmp.Or(textIf(s.ToLSN != nil && *s.ToLSN < s.FromLSN, "empty"), formatCells(s.ToLSN)[0], "…")
+		return append(formatCells(s.Segment, s.FromLSN, to), p.segmentCells(s)...)
 	}, "")
 }
 
-// segmentCells are what tables of segments have in common: state, kind, loglet, replication, sequencer, nodeset.
+// segmentCells returns the cells that all segment tables share: state, kind, loglet, replication,
+// sequencer and nodeset.
 func (p *page) segmentCells(s *analyze.SegmentDescription) []string {
-	nodeset := cmp.Or(when(s.Defect != "", "cannot be decoded: "+s.Defect), p.memberList(s.Nodeset))
-	return cells(s.State, s.Kind, s.Loglet, s.Replication, runWithRelation(s.Sequencer), nodeset)
+	nodeset := cmp.Or(textIf(s.Defect != "", "cannot be decoded: "+s.Defect), p.formatMembers(s.Nodeset))
+	return formatCells(s.State, s.Kind, s.Loglet, s.Replication, formatNodeGeneration(s.Sequencer), nodeset)
 }
 
-// runWithRelation is "N1:2" for a current one, and "N1:2 (older generation)" otherwise.
-func runWithRelation(s *analyze.SequencerDescription) string {
+// formatNodeGeneration returns "N1:2" for the current generation of a node, a labelled form such as
+// "N1:2 (older generation)" otherwise, and "" for nil.
+func formatNodeGeneration(s *analyze.SequencerDescription) string {
 	if s == nil {
 		return ""
 	}
-	return s.Node.String() + when(s.Relation != analyze.CurrentGeneration, bracketed(string(s.Relation)))
+	return s.Node.String() + textIf(s.Relation != analyze.CurrentGeneration, parenthesize(string(s.Relation)))
 }
 
-// membersShown is how many members of a nodeset are listed in a table. Of a larger one, only the unusual ones are.
-const membersShown = 16
+// maxMembersShown limits the nodeset members in a table cell. Of a larger nodeset, only the members
+// with a label such as "removed" are listed.
+const maxMembersShown = 16
 
-// memberList is "[N1, N3, N4 (removed)]": the usual members have no label.
-func (p *page) memberList(members []analyze.MemberDescription) string {
+// formatMembers returns a list such as "[N1, N3, N4 (removed)]". Active members have no label.
+func (p *page) formatMembers(members []analyze.MemberDescription) string {
 	if members == nil {
 		return ""
 	}
@@ -171,8 +187,8 @@ func (p *page) memberList(members []analyze.MemberDescription) string {
 	}
 	var list []string
 	for _, m := range members {
-		label := when(m.Label != usual.String(), bracketed(m.Label))
-		if p.All || len(list) < membersShown && (label != "" || len(members) <= membersShown) {
+		label := textIf(m.Label != usual.String(), parenthesize(m.Label))
+		if p.All || len(list) < maxMembersShown && (label != "" || len(members) <= maxMembersShown) {
 			list = append(list, m.Node.String()+label)
 		}
 	}
@@ -182,30 +198,33 @@ func (p *page) memberList(members []analyze.MemberDescription) string {
 	return "[" + strings.Join(list, ", ") + "]"
 }
 
-func (p *page) partitions(d *analyze.Description) {
-	p.part("partitions", documents.PartitionTable, d.Documents)
+func (p *page) addPartitionTable(d *analyze.Description) {
+	p.addDocumentTitle("partitions", documents.PartitionTable, d.Documents)
 	names := []string{"PARTITION", "LOG", "EPOCH", "LEADER", "REPLICATION", "REPLICAS", "NEXT", "POLICIES", "FIRST-KEY", "LAST-KEY"}
-	table(p, names, d.Partitions, func(partition *analyze.PartitionDescription) []string {
-		return cells(partition.Partition, partition.Log, positive(partition.Epoch), runWithRelation(partition.Leader), partition.Replication,
-			p.memberList(partition.ReplicaSet), p.memberList(partition.Next), policies(partition.Policies), partition.FirstKey, partition.LastKey)
-	}, allShows)
+	addTable(p, names, d.Partitions, func(partition *analyze.PartitionDescription) []string {
+		return formatCells(partition.Partition, partition.Log, formatNonZero(partition.Epoch),
+			formatNodeGeneration(partition.Leader), partition.Replication,
+			p.formatMembers(partition.ReplicaSet), p.formatMembers(partition.Next), formatPolicies(partition.Policies),
+			partition.FirstKey, partition.LastKey)
+	}, showAllHint)
 }
 
-// policies is "placement frozen (hardware swap), leader pinned to N4".
-func policies(described *analyze.PolicyDescription) string {
+// formatPolicies returns a partition's policies, such as "placement frozen (hardware swap), leader
+// pinned to N4", or "" for nil.
+func formatPolicies(described *analyze.PolicyDescription) string {
 	if described == nil {
 		return ""
 	}
 	frozen := func(what string, reason *text.Untrusted) string {
-		return when(reason != nil, what+" frozen"+bracketed(cells(reason)[0]))
+		return textIf(reason != nil, what+" frozen"+parenthesize(formatCells(reason)[0]))
 	}
-	return listed(", ", frozen("placement", described.PlacementFrozen), frozen("leadership", described.LeadershipFrozen),
-		when(described.LeaderPinnedTo != "", "leader pinned to "+described.LeaderPinnedTo))
+	return joinNonEmpty(", ", frozen("placement", described.PlacementFrozen), frozen("leadership", described.LeadershipFrozen),
+		textIf(described.LeaderPinnedTo != "", "leader pinned to "+described.LeaderPinnedTo))
 }
 
-func (p *page) loglet(l *analyze.LogletDescription) {
-	p.title("loglet "+l.Loglet.String(), fmt.Sprintf(" (raw %d)", l.Raw))
-	fact := func(name, text string) { p.fact(12, name, labelsKept(text)) }
+func (p *page) addLoglet(l *analyze.LogletDescription) {
+	p.addSection("loglet "+l.Loglet.String(), fmt.Sprintf(" (raw %d)", l.Raw))
+	fact := func(name, text string) { p.addField(12, name, bindLabels(text)) }
 	for _, use := range l.Uses {
 		lsns := fmt.Sprintf("LSN %d to …", use.FromLSN)
 		if use.ToLSN != nil && *use.ToLSN < use.FromLSN {
@@ -216,7 +235,7 @@ func (p *page) loglet(l *analyze.LogletDescription) {
 		fact("used in", fmt.Sprintf("log %d, segment %d, %s, %s", use.Log, use.Segment, use.State, lsns))
 	}
 	fact("kind", l.Kind.String())
-	sequencer := runWithRelation(l.Sequencer)
+	sequencer := formatNodeGeneration(l.Sequencer)
 	if l.Sequencer != nil && l.Sequencer.Configured.Generation > 0 {
 		sequencer += ", the nodes configuration has " + l.Sequencer.Configured.String()
 	}
@@ -224,46 +243,51 @@ func (p *page) loglet(l *analyze.LogletDescription) {
 	fact("replication", l.Replication)
 	fact("undecodable", l.Defect)
 	if len(l.Nodeset) > 0 {
-		p.blank()
-		whole := &page{Text: Text{All: true}} // a nodeset has at most 128 members
-		table(whole, []string{"MEMBER", "CLASS", "NAME", "STORAGE", "LOCATION", "COUNTS", "MAY-WRITE", "MAY-ANSWER"}, l.Nodeset, func(m *analyze.MemberDescription) []string {
-			return cells(m.Node, m.Class, m.Name, m.StorageState, m.Location, m.Effective, m.AcceptsWrites, m.MayAnswer)
+		p.addBlankLine()
+		// a nodeset has at most 128 members, so the table is never truncated
+		whole := &page{Text: Text{All: true}}
+		header := []string{"MEMBER", "CLASS", "NAME", "STORAGE", "LOCATION", "COUNTS", "MAY-WRITE", "MAY-ANSWER"}
+		addTable(whole, header, l.Nodeset, func(m *analyze.MemberDescription) []string {
+			return formatCells(m.Node, m.Class, m.Name, m.StorageState, m.Location, m.Effective, m.AcceptsWrites, m.MayAnswer)
 		}, "")
 		p.blocks = append(p.blocks, whole.blocks...)
 	}
 	if l.Quorums != nil {
-		p.quorums(l)
+		p.addQuorums(l)
 	}
 }
 
-// majorityWords say what an f-majority means for the loglet.
-var majorityWords = map[cluster.FMajority]string{
+// fMajorityDescriptions explain what each result of the f-majority check means for a loglet.
+var fMajorityDescriptions = map[cluster.FMajority]string{
 	cluster.Success:         "possible: it can be sealed and its tail be found",
 	cluster.SuccessWithRisk: "possible only by counting members that lost data: records may be missed",
 	cluster.BestEffort:      "not possible, although every member that may have records can answer: it cannot be sealed, nor its tail be found",
 	cluster.None:            "not possible: it cannot be sealed, nor its tail be found",
 }
 
-func (p *page) quorums(l *analyze.LogletDescription) {
+func (p *page) addQuorums(l *analyze.LogletDescription) {
 	q := l.Quorums
 	fact := func(name string, good bool, text string) {
 		if good {
-			p.fact(12, name, text)
+			p.addField(12, name, text)
 		} else if text != "" {
-			p.item(2, 12, name, boldRed.of(text))
+			p.addItem(2, 12, name, boldRedStyle.span(text))
 		}
 	}
 	if now := q.Now; now != nil {
-		p.paragraph("as captured:")
-		can := map[bool]string{true: "possible", false: "not possible"}
-		fact("write quorum", now.WriteQuorum, can[now.WriteQuorum]+": "+wording.Counted(len(now.Storing), "member", "takes records", "take records"))
-		fact("f-majority", now.FMajority, can[now.FMajority])
+		p.addParagraph("as captured:")
+		possibility := map[bool]string{true: "possible", false: "not possible"}
+		fact("write quorum", now.WriteQuorum,
+			possibility[now.WriteQuorum]+": "+wording.Counted(len(now.Storing), "member", "takes records", "take records"))
+		fact("f-majority", now.FMajority, possibility[now.FMajority])
 	}
-	p.paragraph("by configuration, if the process of every registered member runs:")
-	fact("effective", len(q.Missing) == 0, fmt.Sprintf("%d of %s count: %s", len(q.Effective), wording.Count(len(l.Nodeset), "member"), cmp.Or(wording.And(q.Effective), "none")))
+	p.addParagraph("by configuration, if the process of every registered member runs:")
+	fact("effective", len(q.Missing) == 0,
+		fmt.Sprintf("%d of %s count: %s", len(q.Effective), wording.Count(len(l.Nodeset), "member"),
+			cmp.Or(wording.And(q.Effective), "none")))
 	if len(q.Missing) > 0 {
 		fact("missing", false, fmt.Sprintf("replication %s cannot be met: %s", l.Replication, strings.Join(q.Missing, ", ")))
 	}
-	fact("write quorum", q.WriteQuorum, cmp.Or(when(q.WriteQuorum, "possible"), "not possible: no record can be written"))
-	fact("f-majority", q.FMajority == cluster.Success, majorityWords[q.FMajority])
+	fact("write quorum", q.WriteQuorum, cmp.Or(textIf(q.WriteQuorum, "possible"), "not possible: no record can be written"))
+	fact("f-majority", q.FMajority == cluster.Success, fMajorityDescriptions[q.FMajority])
 }

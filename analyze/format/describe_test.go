@@ -15,9 +15,9 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-var everything = analyze.View{Nodes: true, Logs: true, Partitions: true}
+var fullView = analyze.View{Nodes: true, Logs: true, Partitions: true}
 
-func describe(t *testing.T, s *snapshots.Snapshot, view analyze.View) *analyze.Description {
+func mustDescribe(t *testing.T, s *snapshots.Snapshot, view analyze.View) *analyze.Description {
 	t.Helper()
 	d, err := analyze.Describe("1.2.3", s, view)
 	if err != nil {
@@ -29,17 +29,18 @@ func describe(t *testing.T, s *snapshots.Snapshot, view analyze.View) *analyze.D
 func describeText(t *testing.T, text format.Text, s *snapshots.Snapshot, view analyze.View) []byte {
 	t.Helper()
 	var out bytes.Buffer
-	out.WriteString(text.Of(format.Describe(describe(t, s, view))))
+	out.WriteString(text.Of(format.Describe(mustDescribe(t, s, view))))
 	return out.Bytes()
 }
 
-// open reads the metadata of a capture, or one document of it.
-func open(t *testing.T, capture string) *snapshots.Snapshot {
+// openCapture loads the metadata directory of a test capture, or a single document if capture ends
+// in ".json".
+func openCapture(t *testing.T, capture string) *snapshots.Snapshot {
 	t.Helper()
 	if filepath.Ext(capture) != ".json" {
 		capture += "/metadata"
 	}
-	s, err := load.Open(filepath.FromSlash(captures + capture))
+	s, err := load.Open(filepath.FromSlash(capturesDir + capture))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,10 +59,10 @@ func TestDescribe(t *testing.T) {
 		golden, capture string
 		view            analyze.View
 	}{
-		{"describe-unknown-node.txt", "unknown-node-1.7.12/b-tail-segment", everything},
-		{"describe-removed-node.txt", "removed-node-1.7.12/4-tombstone", everything},
-		{"describe-zones.txt", "zone-aware-1.7.12/4-impossible-replication", everything},
-		{"describe-local.txt", "upgrade-single-local-1.5.3-to-1.7.12/4-mixed-providers", everything},
+		{"describe-unknown-node.txt", "unknown-node-1.7.12/b-tail-segment", fullView},
+		{"describe-removed-node.txt", "removed-node-1.7.12/4-tombstone", fullView},
+		{"describe-zones.txt", "zone-aware-1.7.12/4-impossible-replication", fullView},
+		{"describe-local.txt", "upgrade-single-local-1.5.3-to-1.7.12/4-mixed-providers", fullView},
 		{"describe-params-not-json.txt", "patched-faults-1.7.12/10-bifrost-params-not-json", viewLog(0)},
 		{"describe-log-removed-node.txt", "removed-node-1.7.12/4-tombstone", viewLog(3)},
 		{"describe-log-sealed.txt", "zone-aware-1.7.12/4-impossible-replication", viewLog(2)},
@@ -72,13 +73,14 @@ func TestDescribe(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.golden, func(t *testing.T) {
-			assertGolden(t, test.golden, describeText(t, format.Text{}, open(t, test.capture), test.view))
+			assertGolden(t, test.golden, describeText(t, format.Text{}, openCapture(t, test.capture), test.view))
 		})
 	}
 }
 
-// sequencers has a segment for everything that a sequencer may be, and loglets that are no replicated ones.
-const sequencers = `{"version": 3, "logs": [[0, {"chain": [
+// sequencersConfig is a logs configuration with a segment for every state of a sequencer, and with
+// loglets that are not replicated.
+const sequencersConfig = `{"version": 3, "logs": [[0, {"chain": [
   [1, {"index": 0, "kind": "replicated", "params": "{\"loglet_id\":0,\"sequencer\":\"N1:2\",\"replication\":{\"node\":2},\"nodeset\":[1,3]}"}],
   [5, {"index": 1, "kind": "replicated", "params": "{\"loglet_id\":1,\"sequencer\":\"N1:1\",\"replication\":{\"node\":2},\"nodeset\":[1,3]}"}],
   [5, {"index": 2, "kind": "replicated", "params": "{\"loglet_id\":2,\"sequencer\":\"N1:9\",\"replication\":{\"node\":2},\"nodeset\":[1,3]}"}],
@@ -91,8 +93,8 @@ const sequencers = `{"version": 3, "logs": [[0, {"chain": [
 ]}], [1, {"chain": []}]]}
 `
 
-func TestDescribeOfEverySequencerAndKind(t *testing.T) {
-	s, err := load.Read("small", fstest.MapFS{"n": {Data: []byte(nodesConfig)}, "b": {Data: []byte(sequencers)}}, "n", "b")
+func TestDescribe_EverySequencerStateAndLogletKind(t *testing.T) {
+	s, err := load.Read("small", fstest.MapFS{"n": {Data: []byte(nodesConfig)}, "b": {Data: []byte(sequencersConfig)}}, "n", "b")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,17 +109,17 @@ func TestDescribeOfEverySequencerAndKind(t *testing.T) {
 	assertGolden(t, "describe-sequencers.txt", text)
 }
 
-func TestDescribeWithoutANodesConfigurationJudgesNobody(t *testing.T) {
-	s, err := load.Read("small", fstest.MapFS{"b": {Data: []byte(sequencers)}}, "b")
+func TestDescribe_ClassifiesNoNodeWithoutNodesConfiguration(t *testing.T) {
+	s, err := load.Read("small", fstest.MapFS{"b": {Data: []byte(sequencersConfig)}}, "b")
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := describeText(t, format.Text{}, s, everything)
+	text := describeText(t, format.Text{}, s, fullView)
 	text = append(text, describeText(t, format.Text{}, s, viewLoglet(0, 3))...)
 	assertGolden(t, "describe-without-nodes.txt", text)
 }
 
-func TestDescribeOfABigClusterIsCut(t *testing.T) {
+func TestDescribe_TruncatesLargeCluster(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(`{"version": 3, "logs": [`)
 	for log := range 500 {
@@ -134,23 +136,25 @@ func TestDescribeOfABigClusterIsCut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	assertGolden(t, "describe-big.txt", append(describeText(t, format.Text{}, s, everything), describeText(t, format.Text{}, s, viewLog(7))...))
-	all := describeText(t, format.Text{All: true}, s, everything)
+	assertGolden(t, "describe-big.txt",
+		append(describeText(t, format.Text{}, s, fullView), describeText(t, format.Text{}, s, viewLog(7))...))
+	all := describeText(t, format.Text{All: true}, s, fullView)
 	if n := bytes.Count(all, []byte("replicated  ")); n != 500 {
 		t.Errorf("with All, %d of 500 logs are shown", n)
 	}
 }
 
-func TestDescribeSaysWhatIsNotThere(t *testing.T) {
+func TestDescribe_RejectsUnknownLogOrLoglet(t *testing.T) {
 	log := cluster.LogID(9)
 	tests := []struct {
 		s    *snapshots.Snapshot
 		view analyze.View
 		want string
 	}{
-		{open(t, "removed-node-1.7.12/4-tombstone"), analyze.View{Log: &log}, "log 9 is not in the capture, which has 4 logs"},
-		{open(t, "removed-node-1.7.12/4-tombstone"), viewLoglet(0, 1), "loglet 0_1 is not in the capture, which has 4 logs"},
-		{open(t, "removed-node-1.7.12/4-tombstone/metadata/nodes_config.json"), viewLoglet(0, 1), "loglet 0_1: no bifrost_config was captured"},
+		{openCapture(t, "removed-node-1.7.12/4-tombstone"), analyze.View{Log: &log}, "log 9 is not in the capture, which has 4 logs"},
+		{openCapture(t, "removed-node-1.7.12/4-tombstone"), viewLoglet(0, 1), "loglet 0_1 is not in the capture, which has 4 logs"},
+		{openCapture(t, "removed-node-1.7.12/4-tombstone/metadata/nodes_config.json"), viewLoglet(0, 1),
+			"loglet 0_1: no bifrost_config was captured"},
 	}
 	for _, test := range tests {
 		if _, err := analyze.Describe("1", test.s, test.view); err == nil || err.Error() != test.want {
@@ -159,31 +163,35 @@ func TestDescribeSaysWhatIsNotThere(t *testing.T) {
 	}
 }
 
-func TestDescribeOfHostileTextDoesNoHarm(t *testing.T) {
-	d := describe(t, open(t, "unknown-node-1.7.12/b-tail-segment"), everything)
-	log, loglet := describe(t, open(t, "unknown-node-1.7.12/b-tail-segment"), viewLog(1)), describe(t, open(t, "unknown-node-1.7.12/b-tail-segment"), viewLoglet(1, 2))
+func TestDescribe_SanitizesHostileText(t *testing.T) {
+	d := mustDescribe(t, openCapture(t, "unknown-node-1.7.12/b-tail-segment"), fullView)
+	log, loglet := mustDescribe(t, openCapture(t, "unknown-node-1.7.12/b-tail-segment"), viewLog(1)), mustDescribe(t,
+		openCapture(t, "unknown-node-1.7.12/b-tail-segment"), viewLoglet(1, 2))
 	d.Log, d.Loglet = log.Log, loglet.Loglet
-	d.ClusterName = hostile
-	d.Nodes[0].Name, d.Nodes[0].Address, d.Nodes[0].Location, d.Nodes[0].StorageState = hostile, hostile, cluster.Location{Region: hostile}, hostile
-	d.Nodes[0].WorkerState, d.Nodes[0].MetadataState, d.Nodes[0].Roles, d.Nodes[0].Release = hostile, hostile, []cluster.Role{hostile}, cluster.Release{Major: 1, Pre: hostile}
-	d.Logs[0].Tail.Defect, d.Logs[0].Tail.Replication = hostile, hostile
-	d.Log.Chain[0].Defect = hostile
-	d.Loglet.Defect, d.Loglet.Replication = hostile, hostile
-	d.Loglet.Nodeset[0].Name, d.Loglet.Nodeset[0].Label, d.Loglet.Nodeset[0].Location = hostile, hostile, cluster.Location{Region: hostile}
-	d.Partitions[0].Replication, d.Partitions[0].ReplicaSet[0].Label = hostile, hostile
+	d.ClusterName = hostileText
+	d.Nodes[0].Name, d.Nodes[0].Address, d.Nodes[0].Location, d.Nodes[0].StorageState = hostileText, hostileText, cluster.Location{Region: hostileText}, hostileText
+	d.Nodes[0].WorkerState, d.Nodes[0].MetadataState, d.Nodes[0].Roles, d.Nodes[0].Release = hostileText, hostileText, []cluster.Role{hostileText}, cluster.Release{
+		Major: 1,
+		Pre:   hostileText,
+	}
+	d.Logs[0].Tail.Defect, d.Logs[0].Tail.Replication = hostileText, hostileText
+	d.Log.Chain[0].Defect = hostileText
+	d.Loglet.Defect, d.Loglet.Replication = hostileText, hostileText
+	d.Loglet.Nodeset[0].Name, d.Loglet.Nodeset[0].Label, d.Loglet.Nodeset[0].Location = hostileText, hostileText, cluster.Location{Region: hostileText}
+	d.Partitions[0].Replication, d.Partitions[0].ReplicaSet[0].Label = hostileText, hostileText
 	var text, json bytes.Buffer
 	text.WriteString(format.Text{}.Of(format.Describe(d)))
-	harmless(t, text.Bytes())
+	assertTerminalSafe(t, text.Bytes())
 	if err := format.EncodeJSON(&json, d); err != nil {
 		t.Fatal(err)
 	}
-	harmless(t, json.Bytes())
+	assertTerminalSafe(t, json.Bytes())
 }
 
-func TestDescriptionOfEveryCaptureFollowsItsSchema(t *testing.T) {
-	schema := schema(t, "description.schema.json")
-	eachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
-		views := []analyze.View{everything, {}}
+func TestDescribe_MatchesSchemaForEveryCapture(t *testing.T) {
+	schema := loadSchema(t, "description.schema.json")
+	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
+		views := []analyze.View{fullView, {}}
 		for log := range s.Logs.All() {
 			views = append(views, viewLog(log.ID))
 			for i := range log.Segments {
@@ -194,7 +202,7 @@ func TestDescriptionOfEveryCaptureFollowsItsSchema(t *testing.T) {
 			}
 		}
 		for i, view := range views {
-			d := describe(t, s, view)
+			d := mustDescribe(t, s, view)
 			if i == 0 {
 				if err := d.Hash(); err != nil {
 					t.Fatal(err)
@@ -204,19 +212,21 @@ func TestDescriptionOfEveryCaptureFollowsItsSchema(t *testing.T) {
 			if err := format.EncodeJSON(&out, d); err != nil {
 				t.Fatal(err)
 			}
-			validate(t, schema, out.Bytes())
+			assertValidJSON(t, schema, out.Bytes())
 		}
 	})
 }
 
-func TestDescriptionOfStoresFollowsItsSchema(t *testing.T) {
-	schema := schema(t, "description.schema.json")
-	for _, store := range []string{"stores/datadir/testdata/killed-cluster", "internal/rocksdb/testdata/log-server-killed", "internal/rocksdb/testdata/raft-crash", "internal/etcd/testdata/killed.tar.gz", "internal/objectstore/testdata/bucket"} {
+func TestDescribe_MatchesSchemaForStores(t *testing.T) {
+	schema := loadSchema(t, "description.schema.json")
+	for _, store := range []string{"stores/datadir/testdata/killed-cluster",
+		"internal/rocksdb/testdata/log-server-killed", "internal/rocksdb/testdata/raft-crash",
+		"internal/etcd/testdata/killed.tar.gz", "internal/objectstore/testdata/bucket"} {
 		s, err := load.Open("../../snapshots/" + store)
 		if s == nil {
 			t.Fatal(store, err)
 		}
-		d := describe(t, s, analyze.View{Documents: true})
+		d := mustDescribe(t, s, analyze.View{Documents: true})
 		if err := d.Hash(); err != nil {
 			t.Fatal(err)
 		}
@@ -224,13 +234,13 @@ func TestDescriptionOfStoresFollowsItsSchema(t *testing.T) {
 		if err := format.EncodeJSON(&out, d); err != nil || len(d.Stores) == 0 {
 			t.Fatal(store, err)
 		}
-		validate(t, schema, out.Bytes())
+		assertValidJSON(t, schema, out.Bytes())
 	}
 }
 
 func TestDescribeJSON(t *testing.T) {
 	var out bytes.Buffer
-	if err := format.EncodeJSON(&out, describe(t, open(t, "unknown-node-1.7.12/b-tail-segment"), viewLoglet(1, 2))); err != nil {
+	if err := format.EncodeJSON(&out, mustDescribe(t, openCapture(t, "unknown-node-1.7.12/b-tail-segment"), viewLoglet(1, 2))); err != nil {
 		t.Fatal(err)
 	}
 	assertGolden(t, "describe-loglet.json", out.Bytes())

@@ -13,33 +13,35 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// Diff says what happened to a cluster between two captures.
+// Diff formats the changes to a cluster between two captures.
 func Diff(d *statediff.Diff) Answer {
-	a := answer(d, (*page).diff)
-	a.noNews = !d.Any()
+	a := jsonAnswerCase(d, (*page).addDiff)
+	a.skipComment = !d.Any()
 	return a
 }
 
-func (p *page) diff(d *statediff.Diff) {
-	p.inventory(d.ClusterName, &d.Inventory)
-	p.blank()
-	p.anotherCluster(d.Difference)
-	if conditionText(d.Before) == conditionText(d.After) {
-		p.change("Before and after:", d.After).Main = true
+func (p *page) addDiff(d *statediff.Diff) {
+	p.addInventory(d.ClusterName, &d.Inventory)
+	p.addBlankLine()
+	p.addClusterMismatch(d.Difference)
+	if statusSentence(d.Before) == statusSentence(d.After) {
+		p.addAlignedStatus("Before and after:", d.After).IsHeadline = true
 	} else {
-		p.change("Before:", d.Before)
-		p.change("After:", d.After).Main = true
+		p.addAlignedStatus("Before:", d.Before)
+		p.addAlignedStatus("After:", d.After).IsHeadline = true
 	}
 	different := d.Any()
 	for i := range d.Events {
-		if e := &d.Events[i]; e.Fact == "run" { // a node that restarted may be dead again
+		// do not report the restart of a node that is unresponsive again
+		if e := &d.Events[i]; e.Fact == "run" {
 			e.Entities = slices.DeleteFunc(e.Entities, func(node *statediff.FactChange) bool {
 				return slices.Contains(d.After.Unresponsive, cluster.NodeID(node.ID))
 			})
 		}
 	}
-	d.Events = slices.DeleteFunc(d.Events, func(e statediff.Event) bool { return e.Kind == "condition" || len(e.Entities) == 0 }) // was said
-	p.difference(d.Difference)
+	// the change of status is already printed above
+	d.Events = slices.DeleteFunc(d.Events, func(e statediff.Event) bool { return e.Kind == "condition" || len(e.Entities) == 0 })
+	p.addDifference(d.Difference)
 	if !different {
 		same := "No difference."
 		if len(d.Events) > 0 {
@@ -47,49 +49,59 @@ func (p *page) diff(d *statediff.Diff) {
 		} else if len(d.Unseen) > 0 {
 			same = "No difference in what both captures show."
 		}
-		p.paragraph(same).Main = true
+		p.addParagraph(same).IsHeadline = true
 	}
 	if !slices.ContainsFunc(d.Events, func(e statediff.Event) bool { return e.Kind == "service" }) {
-		p.stillServed(d.Services)
+		p.addOlderDeployments(d.Services)
 	}
 }
 
-// stillServed names the deployments of services that also have older ones. Somebody may have tried to go back to these.
-func (p *page) stillServed(services []analyze.ServiceDescription) {
-	var still []string
+// addOlderDeployments lists the current deployment of each service that also has older deployments.
+// The operator may have tried to roll back to one of them without effect.
+func (p *page) addOlderDeployments(services []analyze.ServiceDescription) {
+	var lines []string
 	for _, service := range services {
 		if len(service.Older) > 0 {
-			still = append(still, fmt.Sprintf("%s is still served by %s, since revision %d.", service.Service, service.Deployment, service.Revision))
+			lines = append(lines, fmt.Sprintf("%s is still served by %s, since revision %d.", service.Service,
+				service.Deployment, service.Revision))
 		}
 	}
-	if len(still) > 0 {
-		p.title("Services with older deployments")
-		for _, line := range p.capped(still, namesShown) {
-			p.below(2, line).whole = true
+	if len(lines) > 0 {
+		p.addSection("Services with older deployments")
+		for _, entry := range p.truncateList(lines, maxNamesShown) {
+			p.addIndented(2, entry).noWrap = true
 		}
-		p.below(2, "To go back to an older one: ", code.of("restate deployments register --force URI")).whole = true
+		p.addIndented(2, "To go back to an older one: ", codeStyle.span("restate deployments register --force URI")).noWrap = true
 	}
 }
 
-// Difference says what happened to a cluster, and which problems differ.
-func Difference(d *statediff.Difference) Answer { return answer(d, (*page).differenceAlone) }
-
-func (p *page) differenceAlone(d *statediff.Difference) {
-	p.anotherCluster(d)
-	p.difference(d)
+// Difference formats the events and changed findings between two cluster states, without the
+// inventory and status that Diff adds.
+func Difference(d *statediff.Difference) Answer {
+	return jsonAnswerCase(d, (*page).addStandaloneDifference)
 }
 
-func (p *page) anotherCluster(d *statediff.Difference) {
+func (p *page) addStandaloneDifference(d *statediff.Difference) {
+	p.addClusterMismatch(d)
+	p.addDifference(d)
+}
+
+func (p *page) addClusterMismatch(d *statediff.Difference) {
 	if d.Headline != "" {
-		p.say(boldRed.of(d.Headline)).Main = true
+		p.addLine(boldRedStyle.span(d.Headline)).IsHeadline = true
 	}
 }
 
-func (p *page) change(label string, c *remediation.Diagnosis) *block {
-	return p.add(block{Kind: paragraphBlock, width: len("Before:"), Name: phrase(label), Words: phrase(coloured(c), after(c))})
+func (p *page) addAlignedStatus(label string, c *remediation.Diagnosis) *block {
+	return p.addBlock(block{
+		Kind:       paragraphBlock,
+		labelWidth: len("Before:"),
+		Label:      joinSpans(label),
+		Body:       joinSpans(styledStatusLabel(c), headlineSuffix(c)),
+	})
 }
 
-var changeTitles = map[statediff.ChangeKind]string{
+var changeKindTitles = map[statediff.ChangeKind]string{
 	statediff.New:    "New problems",
 	statediff.Graver: "Worse than before",
 	statediff.Seen:   "Found now, but the evidence was not captured before",
@@ -98,45 +110,47 @@ var changeTitles = map[statediff.ChangeKind]string{
 	statediff.Gone:   "Solved",
 }
 
-func (p *page) difference(d *statediff.Difference) {
+func (p *page) addDifference(d *statediff.Difference) {
 	var rows [][2]string
 	for i := range d.Events {
 		if e := &d.Events[i]; e.Weight != statediff.Growth {
-			who, what := happened(e)
+			who, what := describeEvent(e)
 			rows = append(rows, [2]string{who, what})
 		}
 	}
-	p.pairs("What happened", rows)
+	p.addPairsSection("What happened", rows)
 	for _, kind := range statediff.ChangeKinds {
-		p.changed(kind, d.Of(kind))
+		p.addChangedFindings(kind, d.Of(kind))
 	}
 	if len(d.Unseen) > 0 {
-		p.blank()
-		p.labelled(0, "Not captured any more:", strings.Join(p.capped(d.Unseen, gapsShown), ", "))
+		p.addBlankLine()
+		p.addLabelled(0, "Not captured any more:", strings.Join(p.truncateList(d.Unseen, maxGapsShown), ", "))
 	}
 }
 
-// changed prints the problems that differ in one way. Those that are solved need neither places nor steps.
-func (p *page) changed(kind statediff.ChangeKind, findings []lint.Finding) {
+// addChangedFindings adds a section for the findings with one kind of change. Resolved findings are
+// listed without positions and steps.
+func (p *page) addChangedFindings(kind statediff.ChangeKind, findings []lint.Finding) {
 	if len(findings) == 0 {
 		return
 	}
-	p.title(changeTitles[kind])
+	p.addSection(changeKindTitles[kind])
 	r := &analyze.Result{Findings: findings}
 	if kind != statediff.Gone {
-		p.problemsOf(r.Problems(), Text{ShowSuppressed: true}.suppressed(r))
+		p.addProblems(r.Problems(), Text{ShowSuppressed: true}.visibleSuppressed(r))
 		return
 	}
 	for _, problem := range r.Problems() {
-		p.graded(plain, problem.Severity, together(problem.Causes))
+		p.addSeverityItem(plainStyle, problem.Severity, combinedTitle(problem.Causes))
 	}
 }
 
-// namesShown is how many entities, or ranges of them, an event names.
-const namesShown = 6
+// maxNamesShown limits the entities, or ranges of ids, that one line or list of a diff names.
+const maxNamesShown = 6
 
-// happened is an event in two parts: "N4", "partitions 0-2, 7" or "312 of 512 partitions", and what happened to them.
-func happened(e *statediff.Event) (who, what string) {
+// describeEvent returns the two columns of a diff event: the affected entities ("N4", "partitions
+// 0-2, 7" or "312 of 512 partitions") and the change.
+func describeEvent(e *statediff.Event) (subject, description string) {
 	var names []string
 	var numbers []uint32
 	for _, changed := range e.Entities {
@@ -149,11 +163,12 @@ func happened(e *statediff.Event) (who, what string) {
 	switch {
 	case e.Kind == "condition":
 		return "cluster", e.What
-	case len(names) > namesShown:
+	case len(names) > maxNamesShown:
 		return wording.Thousands(len(e.Entities)) + " of " + wording.Count(e.Of, e.Kind), e.What
 	case e.Kind == "node":
 		return list, e.What
-	case e.Kind == "setting" || e.Kind == "deployment": // the names are too long for a column
+	// these names are too long for the first column
+	case e.Kind == "setting" || e.Kind == "deployment":
 		return kind, list + " " + e.What
 	}
 	return strings.TrimSpace(kind + " " + list), e.What

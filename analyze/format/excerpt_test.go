@@ -11,7 +11,7 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// lineAt reads a text and returns the line at the first place of a needle, as a finding's excerpt starts from.
+// lineAt loads content as a source and returns the line at the first occurrence of needle.
 func lineAt(t *testing.T, content, needle string) text.Line {
 	t.Helper()
 	document := `{"version":1,"logs":[]}` + "\n"
@@ -30,38 +30,41 @@ func lineAt(t *testing.T, content, needle string) text.Line {
 	return lines[0]
 }
 
-func TestExcerptShowsTheLineWithoutItsIndentation(t *testing.T) {
-	content, caret := excerpt(lineAt(t, "before\n\t\t    \"nodeset\": [1, 2, 9]\r\nbehind", "9"))
+func TestCutExcerpt_RemovesIndentation(t *testing.T) {
+	content, caret := cutExcerpt(lineAt(t, "before\n\t\t    \"nodeset\": [1, 2, 9]\r\nbehind", "9"))
 	if content != `"nodeset": [1, 2, 9]` || content[caret:] != "9]" {
 		t.Errorf("got %q with the caret at %d", content, caret)
 	}
 }
 
-func TestExcerptCutsLongLinesAroundThePosition(t *testing.T) {
+func TestCutExcerpt_TruncatesLongLinesAroundPosition(t *testing.T) {
 	long := strings.Repeat(`{"node": 1}, `, 100)
-	content, caret := excerpt(lineAt(t, long+`HERE`+long, "HERE"))
-	if columns(content) > excerptWidth || !strings.HasPrefix(content, `… {"node"`) && !strings.HasPrefix(content, `… 1}`) || !strings.HasSuffix(content, " …") {
-		t.Errorf("got %q of %d columns", content, columns(content))
+	content, caret := cutExcerpt(lineAt(t, long+`HERE`+long, "HERE"))
+	if displayWidth(content) > excerptWidth ||
+		!strings.HasPrefix(content, `… {"node"`) && !strings.HasPrefix(content, `… 1}`) || !strings.HasSuffix(content, " …") {
+		t.Errorf("got %q of %d columns", content, displayWidth(content))
 	}
 	if runes := []rune(content); string(runes[caret:caret+4]) != "HERE" {
 		t.Errorf("the caret points at %q", string(runes[caret:]))
 	}
 }
 
-// The caret must stand under the position whatever stands before it: count the columns of what is before it.
-func TestExcerptPutsTheCaretUnderThePosition(t *testing.T) {
+// The caret column must equal the display width of the preceding text, including tabs, wide
+// characters and escapes.
+func TestCutExcerpt_AlignsCaretWithPosition(t *testing.T) {
 	for _, before := range []string{
 		"", "plain ", "\ttab\ttab ", "ä ö ", "大きい ", "e\u0301\u0302 ", "\x1b[31m ", "bad \xff ", "\u202e ",
-		strings.Repeat("大", 200), strings.Repeat("ä", 400), strings.Repeat("\x1b", 300), strings.Repeat("a", 5000), strings.Repeat("\xff", 500),
+		strings.Repeat("大", 200), strings.Repeat("ä", 400), strings.Repeat("\x1b", 300), strings.Repeat("a", 5000),
+		strings.Repeat("\xff", 500),
 	} {
 		line := lineAt(t, before+"@"+before, "@")
-		content, caret := excerpt(line)
+		content, caret := cutExcerpt(line)
 		left, _, ok := strings.Cut(content, "@")
-		if !ok || columns(left) != caret {
+		if !ok || displayWidth(left) != caret {
 			t.Errorf("behind %.20q…: %q has the caret at column %d", before, content, caret)
 		}
-		if columns(content) > excerptWidth {
-			t.Errorf("behind %.20q…: %q has %d columns", before, content, columns(content))
+		if displayWidth(content) > excerptWidth {
+			t.Errorf("behind %.20q…: %q has %d columns", before, content, displayWidth(content))
 		}
 		if Clean(content) != content {
 			t.Errorf("behind %.20q…: %q is not clean", before, content)
@@ -69,21 +72,21 @@ func TestExcerptPutsTheCaretUnderThePosition(t *testing.T) {
 	}
 }
 
-func TestExcerptOfNothingIsEmpty(t *testing.T) {
-	if content, caret := excerpt(text.Line{}); content != "" || caret != 0 {
+func TestCutExcerpt_EmptyLine(t *testing.T) {
+	if content, caret := cutExcerpt(text.Line{}); content != "" || caret != 0 {
 		t.Errorf("got %q, %d", content, caret)
 	}
 }
 
-func TestColumns(t *testing.T) {
+func TestDisplayWidth(t *testing.T) {
 	for content, want := range map[string]int{"abc": 3, "äöü": 3, "大きい": 6, "e\u0301": 1, "✓…·": 3, "\x1b[1;31mred\x1b[0m": 3} {
-		if got := columns(content); got != want {
+		if got := displayWidth(content); got != want {
 			t.Errorf("columns(%q) = %d, want %d", content, got, want)
 		}
 	}
 }
 
-func TestWrapBreaksAtSpacesOnly(t *testing.T) {
+func TestWrap_BreaksAtSpacesOnly(t *testing.T) {
 	tests := []struct {
 		content string
 		width   int
@@ -114,10 +117,10 @@ func TestWrapBreaksAtSpacesOnly(t *testing.T) {
 		content, width := strings.Join(words, " "), 1+random.IntN(12)
 		lines := Wrap(content, width)
 		for i, line := range lines {
-			if strings.HasPrefix(line, " ") || columns(line) > width && strings.Contains(line, " ") {
+			if strings.HasPrefix(line, " ") || displayWidth(line) > width && strings.Contains(line, " ") {
 				t.Fatalf("Wrap(%q, %d) has the line %q", content, width, line)
 			}
-			if first, _, _ := strings.Cut(line, " "); i > 0 && columns(lines[i-1])+1+columns(first) <= width {
+			if first, _, _ := strings.Cut(line, " "); i > 0 && displayWidth(lines[i-1])+1+displayWidth(first) <= width {
 				t.Fatalf("Wrap(%q, %d) breaks too early: %q", content, width, lines)
 			}
 		}

@@ -2,6 +2,7 @@ package format_test
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"encoding/xml"
 	"errors"
@@ -32,16 +33,16 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// everyKind is a report with two captures, of which one is a real capture, in which there is some of everything: findings
-// of every severity, suppressed ones, several with one cause, one about something that is not there, rules in every state,
-// gaps and failures.
-func everyKind(t testing.TB) *analyze.Report {
+// comprehensiveReport returns a report on one real and one synthetic capture. It has findings of
+// every severity, suppressed findings, findings with a common cause, a finding without a position,
+// rules in every state, gaps and failures.
+func comprehensiveReport(t testing.TB) *analyze.Report {
 	t.Helper()
-	s, err := load.Open(filepath.FromSlash(captures + "removed-node-1.7.12/4-tombstone"))
+	s, err := load.Open(filepath.FromSlash(capturesDir + "removed-node-1.7.12/4-tombstone"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	captured := analyze.Check(s, chosenRules(), analyze.Options{})
+	captured := analyze.Check(s, fixedRuleSet(), analyze.Options{})
 	captured.Suppress(func(f *lint.Finding) *lint.Suppression {
 		if f.Subject.Log == nil || *f.Subject.Log != 3 {
 			return nil
@@ -52,13 +53,28 @@ func everyKind(t testing.TB) *analyze.Report {
 	note := smallFinding(small, 1, 0)
 	note.Rule, note.Severity, note.At, note.Subject = "role-missing", lint.Note, text.Position{}, lint.Subject{}
 	note.Fingerprint = "role-missing@cluster"
-	add(small, smallFinding(small, 0, 0), note)
+	addFindings(small, smallFinding(small, 0, 0), note)
 	small.Outcomes = append(small.Outcomes,
-		analyze.Outcome{Rule: "metadata-corrupt", Severity: lint.Error, State: analyze.Crashed, Crash: "index out of range [3] with length 3"},
-		analyze.Outcome{Rule: "deployment-address-local", Severity: lint.Note, State: analyze.Undecided, Missing: []documents.Kind{"schema_registry"}},
+		analyze.Outcome{
+			Rule:     "metadata-corrupt",
+			Severity: lint.Error,
+			State:    analyze.Crashed,
+			Crash:    "index out of range [3] with length 3",
+		},
+		analyze.Outcome{
+			Rule:     "deployment-address-local",
+			Severity: lint.Note,
+			State:    analyze.Undecided,
+			Missing:  []documents.Kind{"schema_registry"},
+		},
 		analyze.Outcome{Rule: "node-dead", Severity: lint.Warning, State: analyze.NotApplicable},
 	)
-	small.Gaps = append(small.Gaps, analyze.Gap{Kind: "partition_table", Source: "metadata/partition_table.json", Reason: "not JSON", Damaged: true})
+	small.Gaps = append(small.Gaps, analyze.Gap{
+		Kind:    "partition_table",
+		Source:  "metadata/partition_table.json",
+		Reason:  "not JSON",
+		Damaged: true,
+	})
 	for _, r := range []*analyze.Result{captured, small} {
 		if err := errors.Join(r.Locate(), r.Hash()); err != nil {
 			t.Fatal(err)
@@ -79,9 +95,9 @@ func everyKind(t testing.TB) *analyze.Report {
 	return report
 }
 
-// chosenRules find something of every severity in the capture, or are in another state. There are always the same: a new rule
-// changes no golden.
-func chosenRules() (some []*lint.Rule) {
+// fixedRuleSet returns rules that cover every severity and several outcomes on the test capture.
+// The list is fixed so that adding a rule changes no golden file.
+func fixedRuleSet() (some []*lint.Rule) {
 	for _, id := range []string{
 		"advertised-address-unreachable", "metadata-corrupt", "nodeset-removed-node", "no-snapshot-repository", "removed-too-early",
 		"role-missing", "secrets-in-snapshot", "snapshot-unusable", "trim-gap",
@@ -91,65 +107,84 @@ func chosenRules() (some []*lint.Rule) {
 	return some
 }
 
-// suffixes are those of the goldens, by format.
-var suffixes = map[string]string{
-	"text": "txt", "json": "json", "ndjson": "ndjson", "sarif": "sarif", "junit": "xml", "github": "github.txt", "gitlab": "gitlab.json", "markdown": "md", "html": "html",
+// goldenSuffixes maps each format name to the extension of its golden file.
+var goldenSuffixes = map[string]string{
+	"text": "txt", "json": "json", "ndjson": "ndjson", "sarif": "sarif", "junit": "xml", "github": "github.txt",
+	"gitlab": "gitlab.json", "markdown": "md", "html": "html",
 }
 
-// few are the rules that SARIF describes in these tests. That of all rules is validated elsewhere.
-var few = []*lint.Rule{rules.Find("metadata-corrupt"), rules.Find("removed-too-early")}
+// documentedRules are the rules whose documentation the SARIF output includes in these tests.
+var documentedRules = []*lint.Rule{rules.Find("metadata-corrupt"), rules.Find("removed-too-early")}
 
-func TestEveryFormatOfEverything(t *testing.T) {
-	report := everyKind(t)
+func TestFormats_ComprehensiveReport(t *testing.T) {
+	report := comprehensiveReport(t)
 	for _, f := range format.Formats() {
 		if f.Name == "json" {
-			continue // it has goldens of its own
+			continue // JSON has its own golden files
 		}
 		var first, second bytes.Buffer
 		for _, out := range []*bytes.Buffer{&first, &second} {
-			options := format.Options{Tool: report.Tool, Rules: few, FailOn: func(*analyze.Result) lint.Severity { return lint.Warning }, Text: format.Text{Named: true}}
+			options := format.Options{
+				Tool:   report.Tool,
+				Rules:  documentedRules,
+				FailOn: func(*analyze.Result) lint.Severity { return lint.Warning },
+				Text:   format.Text{Named: true},
+			}
 			if f.Name == "html" {
-				options.Rules = rules.All() // the page documents the rule of each finding
+				options.Rules = rules.All() // the HTML page documents the rule of each finding
 			}
 			if err := printAll(f.New(out, options), report); err != nil {
 				t.Fatal(err)
 			}
 		}
 		if f.Name == "text" {
-			continue // likewise
+			continue // text has its own golden files
 		}
 		if !bytes.Equal(first.Bytes(), second.Bytes()) {
 			t.Errorf("%s: other bytes the second time", f.Name)
 		}
 		got := first.Bytes()
 		if f.Name == "html" {
-			got = hashes.ReplaceAll(unread.ReplaceAll(got, []byte("$1$2")), nil)
+			got = cspHashPattern.ReplaceAll(unreviewedContentPattern.ReplaceAll(got, []byte("$1$2")), nil)
 		}
-		assertGolden(t, "everything."+suffixes[f.Name], got)
-		wellFormed(t, f.Name, first.Bytes(), report)
+		assertGolden(t, "everything."+goldenSuffixes[f.Name], got)
+		assertWellFormed(t, f.Name, first.Bytes(), report)
 	}
 }
 
-// hostileTexts are what nodes, clusters and files might be named by somebody who means harm.
+// hostileTexts are injection attempts that an attacker could use as node, cluster or file names.
 var hostileTexts = []string{
-	"<script>alert(1)</script>", "]]>", "<![CDATA[", "-->", "&amp;&#64;&bogus;", "\x1b[2J", "::error::pwned", " ::add-mask::x", "##[error]pwned",
-	"%0A::error::pwned", "a|b", "a\nb", "\r\n\r\n# heading", "`code`", "``", "\\`", "@mention", "a@b.example", "@@", "#123 !4 org/repo#5 GH-6", "\xff\xfe\xc3(",
+	"<script>alert(1)</script>", "]]>", "<![CDATA[", "-->", "&amp;&#64;&bogus;", "\x1b[2J", "::error::pwned",
+	" ::add-mask::x", "##[error]pwned",
+	"%0A::error::pwned", "a|b", "a\nb", "\r\n\r\n# heading", "`code`", "``", "\\`", "@mention", "a@b.example", "@@",
+	"#123 !4 org/repo#5 GH-6", "\xff\xfe\xc3(",
 	"\u202eevil\u2066", "\u200b", "[link](http://example.com)", "![image](x)", "http://example.com www.example.com", "<http://example.com>",
-	"{0} {1}", "](1)", `\`, `"`, `'"><img src=x onerror=y>`, "~~strike~~ **bold** _under_ __dunder__", "$x$", "| --- |", "    code", "- item", "1. item", "12) item", "+ item", "> quote", "# heading", "---", "===", "[ ] task", "- [x] task",
-	"\x00", "\ufffe\uffff", "../../etc/passwd", "/etc/passwd", "C:\\x", "javascript:alert(1)", "a,b:c=d", "a::b", strings.Repeat("long ", 1800), "", " ", "\t",
-	hostile,
+	"{0} {1}", "](1)", `\`, `"`, `'"><img src=x onerror=y>`, "~~strike~~ **bold** _under_ __dunder__", "$x$",
+	"| --- |", "    code", "- item", "1. item", "12) item", "+ item", "> quote", "# heading", "---", "===", "[ ] task", "- [x] task",
+	"\x00", "\ufffe\uffff", "../../etc/passwd", "/etc/passwd", "C:\\x", "javascript:alert(1)", "a,b:c=d", "a::b",
+	strings.Repeat("long ", 1800), "", " ", "\t",
+	hostileText,
 }
 
-// hostileReport has one text in every place that may hold text of a capture.
+// hostileReport returns a report with content in every field that can hold text from a capture.
 func hostileReport(t testing.TB, content string) *analyze.Report {
 	r := smallResult(t)
-	named := cmpOr(content, "x")
+	named := cmp.Or(content, "x")
 	r.Name, r.ClusterName = text.Untrusted(named), text.Untrusted(content)
 	r.Documents = append(r.Documents, analyze.Document{Kind: content, Source: text.Untrusted(named), Version: 1})
-	r.Gaps = append(r.Gaps, analyze.Gap{Kind: content, Source: text.Untrusted(content), Reason: content, Damaged: true}, analyze.Gap{Kind: content, Reason: content})
+	r.Gaps = append(r.Gaps, analyze.Gap{Kind: content, Source: text.Untrusted(content), Reason: content, Damaged: true}, analyze.Gap{
+		Kind:   content,
+		Reason: content,
+	})
 	for i := range 5 {
 		f := smallFinding(r, i, 0)
-		f.Subject = lint.Subject{Node: new(cluster.NodeID), NodeName: text.Untrusted(content), Document: content, Deployment: content, Part: fmt.Sprint(i)}
+		f.Subject = lint.Subject{
+			Node:       new(cluster.NodeID),
+			NodeName:   text.Untrusted(content),
+			Document:   content,
+			Deployment: content,
+			Part:       fmt.Sprint(i),
+		}
 		f.Fingerprint = f.Rule + "@" + f.Subject.Entity()
 		f.Title, f.Nodeset, f.Observed, f.Expected, f.Why = named, content, content, content, content
 		f.At = text.Position{File: text.Untrusted(content), Line: 3, Column: 7, Pointer: "/" + content}
@@ -158,11 +193,22 @@ func hostileReport(t testing.TB, content string) *analyze.Report {
 		if i == 4 {
 			f.Suppressed = &lint.Suppression{By: lint.ByConfiguration, Reason: named, Owner: content, Expires: "2027-01-31"}
 		}
-		add(r, f)
+		addFindings(r, f)
 	}
 	r.Outcomes = append(r.Outcomes,
-		analyze.Outcome{Rule: "metadata-corrupt", Severity: lint.Error, State: analyze.Crashed, Missing: []documents.Kind{}, Crash: content},
-		analyze.Outcome{Rule: "node-dead", Severity: lint.Error, State: analyze.Undecided, Missing: []documents.Kind{documents.Kind(content), "nodes_config"}})
+		analyze.Outcome{
+			Rule:     "metadata-corrupt",
+			Severity: lint.Error,
+			State:    analyze.Crashed,
+			Missing:  []documents.Kind{},
+			Crash:    content,
+		},
+		analyze.Outcome{
+			Rule:     "node-dead",
+			Severity: lint.Error,
+			State:    analyze.Undecided,
+			Missing:  []documents.Kind{documents.Kind(content), "nodes_config"},
+		})
 	r.Outcomes[0].Missing = []documents.Kind{}
 	rooted := *r
 	rooted.Name, rooted.Path, rooted.Findings = text.Untrusted(named+"2"), content, r.Findings[:1]
@@ -174,14 +220,7 @@ func hostileReport(t testing.TB, content string) *analyze.Report {
 	return report
 }
 
-func cmpOr(a, b string) string {
-	if a == "" {
-		return b
-	}
-	return a
-}
-
-// Every format is escaped for where it goes.
+// FuzzFormats checks that every format escapes hostile text correctly for its own syntax.
 func FuzzFormats(f *testing.F) {
 	for _, hostile := range hostileTexts {
 		f.Add(hostile)
@@ -197,22 +236,25 @@ func FuzzFormats(f *testing.F) {
 func checkFormat(t *testing.T, f format.Format, report *analyze.Report) {
 	t.Helper()
 	var out bytes.Buffer
-	if err := printAll(f.New(&out, format.Options{Tool: report.Tool, Rules: few}), report); err != nil {
+	if err := printAll(f.New(&out, format.Options{Tool: report.Tool, Rules: documentedRules}), report); err != nil {
 		t.Fatal(err)
 	}
-	wellFormed(t, f.Name, out.Bytes(), report)
+	assertWellFormed(t, f.Name, out.Bytes(), report)
 }
 
-// wellFormed checks that a report in some format is what readers of that format take it for, and nothing beside.
-func wellFormed(t *testing.T, name string, out []byte, report *analyze.Report) {
+// assertWellFormed checks that out is valid in the named format and contains no injected markup,
+// commands or control characters.
+func assertWellFormed(t *testing.T, name string, out []byte, report *analyze.Report) {
 	t.Helper()
-	harmless(t, out)
+	assertTerminalSafe(t, out)
 	if name != "github" {
-		givesNoCommand(t, out)
+		assertNoWorkflowCommand(t, out)
 	}
 	checks := map[string]func(*testing.T, []byte, *analyze.Report){
-		"text": func(*testing.T, []byte, *analyze.Report) {}, "json": wellFormedJSON, "ndjson": wellFormedNDJSON, "sarif": wellFormedSARIF, "junit": wellFormedJUnit,
-		"github": wellFormedGitHub, "gitlab": wellFormedGitLab, "markdown": wellFormedMarkdown, "html": wellFormedHTML,
+		"text": func(*testing.T, []byte, *analyze.Report) {}, "json": assertWellFormedJSON,
+		"ndjson": assertWellFormedNDJSON, "sarif": assertWellFormedSARIF, "junit": assertWellFormedJUnit,
+		"github": assertWellFormedGitHub, "gitlab": assertWellFormedGitLab, "markdown": assertWellFormedMarkdown,
+		"html": assertWellFormedHTML,
 	}
 	checks[name](t, out, report)
 	if t.Failed() {
@@ -220,36 +262,36 @@ func wellFormed(t *testing.T, name string, out []byte, report *analyze.Report) {
 	}
 }
 
-// workflowCommand is what the runner of GitHub's workflows executes.
-var workflowCommand = regexp.MustCompile(`^\s*::[A-Za-z][^: ]*( .*?)?::|##\[`)
+// workflowCommandPattern matches the lines that the GitHub Actions runner executes as commands.
+var workflowCommandPattern = regexp.MustCompile(`^\s*::[A-Za-z][^: ]*( .*?)?::|##\[`)
 
-// givesNoCommand checks that the log of a workflow may have it.
-func givesNoCommand(t *testing.T, out []byte) {
+// assertNoWorkflowCommand checks that out is safe to print in the log of a GitHub workflow.
+func assertNoWorkflowCommand(t *testing.T, out []byte) {
 	for line := range strings.Lines(string(out)) {
-		if workflowCommand.MatchString(line) {
+		if workflowCommandPattern.MatchString(line) {
 			t.Errorf("a workflow command: %q", line)
 		}
 	}
 }
 
-func wellFormedJSON(t *testing.T, out []byte, _ *analyze.Report) {
+func assertWellFormedJSON(t *testing.T, out []byte, _ *analyze.Report) {
 	var read analyze.Report
 	if err := json.Unmarshal(out, &read); err != nil {
 		t.Error(err)
 	}
 }
 
-// A table has the same columns in every row.
-func wellFormedNDJSON(t *testing.T, out []byte, report *analyze.Report) {
+// assertWellFormedNDJSON checks that every row has all columns and that every finding has a row.
+func assertWellFormedNDJSON(t *testing.T, out []byte, report *analyze.Report) {
 	findings := 0
 	for line := range bytes.Lines(out) {
 		decoder := json.NewDecoder(bytes.NewReader(line))
 		decoder.DisallowUnknownFields()
-		var row format.Row
+		var row format.NDJSONRow
 		if err := decoder.Decode(&row); err != nil || bytes.Count(line, []byte(`":`)) < 13 {
 			t.Errorf("%v in %s", err, line)
 		}
-		if row.Row == "finding" || row.Row == "suppressed" {
+		if row.Kind == "finding" || row.Kind == "suppressed" {
 			findings++
 		}
 	}
@@ -261,8 +303,9 @@ func wellFormedNDJSON(t *testing.T, out []byte, report *analyze.Report) {
 	}
 }
 
-// decodedIsHarmless looks at the texts of a document as its readers will show them.
-func decodedIsHarmless(t *testing.T, value any) {
+// assertDecodedTextSafe checks that no string in a decoded JSON value has control or format
+// characters other than newline.
+func assertDecodedTextSafe(t *testing.T, value any) {
 	switch value := value.(type) {
 	case string:
 		if strings.ContainsFunc(value, func(r rune) bool { return r != '\n' && (unicode.IsControl(r) || unicode.Is(unicode.Cf, r)) }) {
@@ -270,20 +313,20 @@ func decodedIsHarmless(t *testing.T, value any) {
 		}
 	case []any:
 		for _, inner := range value {
-			decodedIsHarmless(t, inner)
+			assertDecodedTextSafe(t, inner)
 		}
 	case map[string]any:
 		for key, inner := range value {
-			decodedIsHarmless(t, key)
-			decodedIsHarmless(t, inner)
+			assertDecodedTextSafe(t, key)
+			assertDecodedTextSafe(t, inner)
 		}
 	}
 }
 
-// The schemas are compiled once.
+// Compiled schemas, cached across tests.
 var compiledSARIF, compiledGitLab *jsonschema.Schema
 
-func wellFormedSARIF(t *testing.T, out []byte, report *analyze.Report) {
+func assertWellFormedSARIF(t *testing.T, out []byte, report *analyze.Report) {
 	if compiledSARIF == nil {
 		compiledSARIF = sarifSchema(t)
 	}
@@ -294,7 +337,7 @@ func wellFormedSARIF(t *testing.T, out []byte, report *analyze.Report) {
 	if err := compiledSARIF.Validate(document); err != nil {
 		t.Error(err)
 	}
-	decodedIsHarmless(t, document)
+	assertDecodedTextSafe(t, document)
 	var log struct {
 		Runs []struct {
 			Results []struct {
@@ -307,7 +350,7 @@ func wellFormedSARIF(t *testing.T, out []byte, report *analyze.Report) {
 			}
 		}
 	}
-	names := make(map[text.Untrusted]bool) // each has a run
+	names := make(map[text.Untrusted]bool) // each distinct capture name has one run
 	for _, r := range report.Captures {
 		names[r.Name] = true
 	}
@@ -327,11 +370,13 @@ func wellFormedSARIF(t *testing.T, out []byte, report *analyze.Report) {
 				t.Errorf("suppressed: %q", r.Message.Text)
 			}
 			for _, l := range slices.Concat(r.Locations, r.RelatedLocations) {
-				if uri := l.PhysicalLocation.ArtifactLocation.URI; strings.HasPrefix(uri, "/") || strings.Contains("/"+uri+"/", "/../") || regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]*:`).MatchString(uri) {
+				if uri := l.PhysicalLocation.ArtifactLocation.URI; strings.HasPrefix(uri, "/") ||
+					strings.Contains("/"+uri+"/", "/../") || regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]*:`).MatchString(uri) {
 					t.Errorf("%q leads elsewhere", uri)
 				}
 			}
-			// A link leads to a related location of this result, and there is one for each.
+			// The message has one link for each related location, and no other links or
+			// placeholders.
 			links := regexp.MustCompile(`(^|[^\\])(\\\\)*\]\(`).FindAllStringSubmatch(r.Message.Text, -1)
 			if len(links) != len(r.RelatedLocations) || regexp.MustCompile(`(^|[^{])\{[0-9]+\}`).MatchString(r.Message.Text) {
 				t.Errorf("%d links to %d locations, or a placeholder: %q", len(links), len(r.RelatedLocations), r.Message.Text)
@@ -343,17 +388,17 @@ func wellFormedSARIF(t *testing.T, out []byte, report *analyze.Report) {
 	}
 }
 
-func wellFormedJUnit(t *testing.T, out []byte, report *analyze.Report) {
+func assertWellFormedJUnit(t *testing.T, out []byte, report *analyze.Report) {
 	tests, want := 0, len(report.Failures)
 	for _, r := range report.Captures {
-		want += 1 + len(r.Outcomes) // and the condition
+		want += 1 + len(r.Outcomes) // one extra test case for the cluster status
 		for _, gap := range r.Gaps {
 			if gap.Source != "" && !gap.Null {
 				want++
 			}
 		}
 	}
-	// This is what the schema of Jenkins (junit-10.xsd) knows, as far as it is used.
+	// The elements and attributes of the Jenkins schema (junit-10.xsd) that the output may use.
 	type element struct{ in, attributes []string }
 	known := map[string]element{
 		"testsuites": {[]string{""}, []string{"name"}},
@@ -389,12 +434,12 @@ func wellFormedJUnit(t *testing.T, out []byte, report *analyze.Report) {
 				tests++
 			}
 			for _, attribute := range token.Attr {
-				decodedIsHarmless(t, attribute.Value)
+				assertDecodedTextSafe(t, attribute.Value)
 			}
 		case xml.EndElement:
 			inside = inside[:len(inside)-1]
 		case xml.CharData:
-			decodedIsHarmless(t, string(token))
+			assertDecodedTextSafe(t, string(token))
 		case xml.Comment, xml.Directive:
 			t.Errorf("%T", token)
 		}
@@ -404,18 +449,19 @@ func wellFormedJUnit(t *testing.T, out []byte, report *analyze.Report) {
 	}
 }
 
-func wellFormedGitHub(t *testing.T, out []byte, report *analyze.Report) {
+func assertWellFormedGitHub(t *testing.T, out []byte, report *analyze.Report) {
 	annotations := 0
 	for line := range strings.Lines(string(out)) {
 		line = strings.TrimSuffix(line, "\n")
 		if !strings.HasPrefix(line, "::") {
-			if workflowCommand.MatchString(line) || !regexp.MustCompile(`^(capture |configuration |[0-9]+ captures?: )`).MatchString(line) {
+			if workflowCommandPattern.MatchString(line) ||
+				!regexp.MustCompile(`^(capture |configuration |[0-9]+ captures?: )`).MatchString(line) {
 				t.Errorf("the line %q", line)
 			}
 			continue
 		}
 		annotations++
-		head, data, ok := strings.Cut(line[2:], "::") // as the runner does
+		head, data, ok := strings.Cut(line[2:], "::") // split the command as the GitHub runner does
 		name, list, _ := strings.Cut(head, " ")
 		if !ok || !slices.Contains([]string{"error", "warning", "notice"}, name) || !strings.Contains(","+list, ",title=") || data == "" {
 			t.Errorf("the command %q", line)
@@ -426,7 +472,7 @@ func wellFormedGitHub(t *testing.T, out []byte, report *analyze.Report) {
 			}
 		}
 		unescaped := strings.NewReplacer("%0A", "\n", "%25", "%", "%3A", ":", "%2C", ",").Replace(head + data)
-		decodedIsHarmless(t, unescaped)
+		assertDecodedTextSafe(t, unescaped)
 	}
 	most := len(report.Failures) + 1
 	for _, r := range report.Captures {
@@ -455,18 +501,18 @@ const gitlabSchema = `{
 	}
 }`
 
-func wellFormedGitLab(t *testing.T, out []byte, _ *analyze.Report) {
+func assertWellFormedGitLab(t *testing.T, out []byte, _ *analyze.Report) {
 	if compiledGitLab == nil {
-		compiledGitLab = compile(t, []byte(gitlabSchema))
+		compiledGitLab = compileStrictSchema(t, []byte(gitlabSchema))
 	}
-	validate(t, compiledGitLab, out)
+	assertValidJSON(t, compiledGitLab, out)
 	var issues []struct{ Fingerprint, Description, Severity string }
 	if err := json.Unmarshal(out, &issues); err != nil {
 		t.Fatal(err)
 	}
 	seen := make(map[string]bool)
 	for _, issue := range issues {
-		decodedIsHarmless(t, issue.Description)
+		assertDecodedTextSafe(t, issue.Description)
 		if seen[issue.Fingerprint] {
 			t.Errorf("two issues have the fingerprint %s", issue.Fingerprint)
 		}
@@ -474,32 +520,34 @@ func wellFormedGitLab(t *testing.T, out []byte, _ *analyze.Report) {
 	}
 }
 
-// verdicts are those of a condition.
-var verdicts = regexp.MustCompile(`^(WORKING|CONFIGURATION IS FINE|DEGRADED|OUTAGE|UNDECIDED)(, DATA (AT RISK|LOST))?$`)
+// statusLabelPattern matches the status labels of a cluster.
+var statusLabelPattern = regexp.MustCompile(`^(WORKING|CONFIGURATION IS FINE|DEGRADED|OUTAGE|UNDECIDED)(, DATA (AT RISK|LOST))?$`)
 
-// labels are the other words that a report stresses.
-var labels = regexp.MustCompile(`^(error|warning|note|Danger:|[0-9]+ (error|warning|note)s?|CRASHED\\\[metadata-corrupt\\\])$`)
+// emphasizedLabelPattern matches the text, other than status labels, that a Markdown report may
+// emphasize.
+var emphasizedLabelPattern = regexp.MustCompile(`^(error|warning|note|Danger:|[0-9]+ (error|warning|note)s?|CRASHED\\\[metadata-corrupt\\\])$`)
 
-// parser reads GitHub's dialect of Markdown.
-var parser = goldmark.New(goldmark.WithExtensions(extension.GFM)).Parser()
+// markdownParser parses GitHub Flavored Markdown.
+var markdownParser = goldmark.New(goldmark.WithExtensions(extension.GFM)).Parser()
 
-func wellFormedMarkdown(t *testing.T, out []byte, report *analyze.Report) {
-	page := parser.Parse(mdtext.NewReader(out))
+func assertWellFormedMarkdown(t *testing.T, out []byte, report *analyze.Report) {
+	page := markdownParser.Parse(mdtext.NewReader(out))
 	headings := 0
 	err := ast.Walk(page, func(node ast.Node, entering bool) (ast.WalkStatus, error) {
 		if !entering {
 			return ast.WalkContinue, nil
 		}
 		switch node := node.(type) {
-		case *ast.RawHTML, *ast.HTMLBlock, *ast.Link, *ast.Image, *ast.AutoLink, *ast.Blockquote, *tables.Strikethrough, *tables.TaskCheckBox:
-			t.Errorf("%v in line %q", node.Kind(), lineOf(out, node))
+		case *ast.RawHTML, *ast.HTMLBlock, *ast.Link, *ast.Image, *ast.AutoLink, *ast.Blockquote,
+			*tables.Strikethrough, *tables.TaskCheckBox:
+			t.Errorf("%v in line %q", node.Kind(), enclosingBlockText(out, node))
 		case *ast.Heading:
 			headings++
 			if node.Parent() != page {
 				t.Errorf("a heading in a %v", node.Parent().Kind())
 			}
 		case *ast.List:
-			// What belongs to an item follows its words, and has no list of its own.
+			// Lists nest at most one level deep, and a nested list follows the text of its item.
 			if parent := node.Parent(); parent != page && (parent.Parent().Parent() != page || node.PreviousSibling() == nil) {
 				t.Errorf("a list in a %v", node.Parent().Kind())
 			}
@@ -508,11 +556,12 @@ func wellFormedMarkdown(t *testing.T, out []byte, report *analyze.Report) {
 		case *ast.CodeSpan, *ast.FencedCodeBlock:
 			return ast.WalkSkipChildren, nil
 		case *ast.Emphasis:
-			if words := textOf(out, node); !verdicts.MatchString(words) && !labels.MatchString(words) {
+			if words := directText(out, node); !statusLabelPattern.MatchString(words) && !emphasizedLabelPattern.MatchString(words) {
 				t.Errorf("emphasis on %q", words)
 			}
 		case *ast.Text:
-			if segment := string(node.Segment.Value(out)); strings.Contains(segment, "@") || regexp.MustCompile(`#[0-9]`).MatchString(segment) {
+			if segment := string(node.Segment.Value(out)); strings.Contains(segment, "@") ||
+				regexp.MustCompile(`#[0-9]`).MatchString(segment) {
 				t.Errorf("a mention in %q", segment)
 			}
 		case *tables.Table:
@@ -526,7 +575,8 @@ func wellFormedMarkdown(t *testing.T, out []byte, report *analyze.Report) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// goldmark cuts and fills the rows of a table to its width: the bars have to be counted in the text.
+	// goldmark truncates and pads table rows to the header's width, so count the separators in the
+	// raw text.
 	width := 0
 	for line := range strings.Lines(string(out)) {
 		if !strings.HasPrefix(line, "|") {
@@ -548,8 +598,8 @@ func wellFormedMarkdown(t *testing.T, out []byte, report *analyze.Report) {
 	}
 }
 
-// textOf is what stands directly in a node.
-func textOf(out []byte, node ast.Node) string {
+// directText returns the text of the direct children of a Markdown node.
+func directText(out []byte, node ast.Node) string {
 	words := ""
 	for child := node.FirstChild(); child != nil; child = child.NextSibling() {
 		if child, ok := child.(*ast.Text); ok {
@@ -559,7 +609,7 @@ func textOf(out []byte, node ast.Node) string {
 	return words
 }
 
-func lineOf(out []byte, node ast.Node) string {
+func enclosingBlockText(out []byte, node ast.Node) string {
 	for node != nil && node.Type() != ast.TypeBlock {
 		node = node.Parent()
 	}
@@ -569,7 +619,7 @@ func lineOf(out []byte, node ast.Node) string {
 	return string(node.Lines().Value(out))
 }
 
-// printAll gives a whole report to a printer, and returns the first error.
+// printAll passes every result of report to p and ends the report. It returns the first error.
 func printAll(p format.Printer, report *analyze.Report) error {
 	total := format.Tally{Remarks: report.Remarks, Failures: report.Failures}
 	for _, r := range report.Captures {

@@ -10,9 +10,10 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// gitlabFormat is a list of issues. GitLab compares it with that of the target branch, by fingerprint, and takes what
-// is missing for fixed: what could not be decided is an issue as well, so that it does not just vanish. What a cause explains is no issue of its own.
-var gitlabFormat = Format{Name: "gitlab", Usage: "GitLab's code quality report", print: gathered(gitlabIssues, writeGitLab)}
+// gitlabFormat writes a GitLab code quality report. GitLab compares fingerprints with the target
+// branch and considers absent issues fixed, so undecided rules are reported as issues too. The
+// effects of a problem are part of the issue of its cause.
+var gitlabFormat = Format{Name: "gitlab", Usage: "GitLab's code quality report", makePrinter: collectingPrinter(gitlabIssues, writeGitLab)}
 
 type gitlabIssue struct {
 	Description string `json:"description"`
@@ -27,28 +28,33 @@ type gitlabIssue struct {
 	} `json:"location"`
 }
 
-// gitlabSeverities are those that GitLab knows.
+// gitlabSeverities are GitLab's severity levels in ascending order.
 var gitlabSeverities = []string{"info", "minor", "major", "critical", "blocker"}
 
-func gitlabIssues(_ Options, r *analyze.Result, notes []note) (issues []gitlabIssue) {
+func gitlabIssues(_ Options, r *analyze.Result, notes []captureNote) (issues []gitlabIssue) {
 	add := func(check, fingerprint string, severity lint.Severity, urgent bool, at text.Position, text string) {
-		issue := gitlabIssue{Description: text, Check: check, Fingerprint: fingerprintHash(r.Name, fingerprint), Severity: []string{"info", "info", "major", "critical"}[severity]}
+		issue := gitlabIssue{
+			Description: text,
+			Check:       check,
+			Fingerprint: fingerprintHash(r.Name, fingerprint),
+			Severity:    []string{"info", "info", "major", "critical"}[severity],
+		}
 		if urgent {
 			issue.Severity = "blocker"
 		}
-		line, _ := lineOf(r, at)
-		issue.Location.Path, issue.Location.Lines.Begin = filePath(r, at.File), max(line, 1)
+		line, _ := enclosingBlockText(r, at)
+		issue.Location.Path, issue.Location.Lines.Begin = reportedPath(r, at.File), max(line, 1)
 		issues = append(issues, issue)
 	}
 	for _, n := range notes {
-		if n.severity > 0 || n.check == undecidedCheck {
-			add(string(n.check), n.fingerprint, n.severity, n.severity == lint.Error, text.Position{File: n.file}, n.text)
+		if n.severity > 0 || n.kind == undecidedNote {
+			add(string(n.kind), n.fingerprint, n.severity, n.severity == lint.Error, text.Position{File: n.file}, n.text)
 		}
 	}
 	for _, problem := range r.Problems() {
 		for _, f := range problem.Causes {
-			text := strings.Join(append([]string{f.Message + within(r, f)}, consequences(problem)...), "; causes: ")
-			add(f.Rule, f.Fingerprint, problem.Severity, problem.Outage, placeOf(r, f), withStep(text, firstStep(f.Steps)))
+			text := strings.Join(append([]string{f.Message + archivePosSuffix(r, f)}, effectLines(problem)...), "; causes: ")
+			add(f.Rule, f.Fingerprint, problem.Severity, problem.Outage, findingPos(r, f), appendStep(text, firstStepText(f.Steps)))
 		}
 	}
 	return issues

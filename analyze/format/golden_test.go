@@ -10,13 +10,15 @@ import (
 	"github.com/sebdah/goldie/v2"
 )
 
-// asserted are the goldens that this run has looked at.
-var asserted = make(map[string]bool)
+// assertedGoldens records the golden files that this run compared, so that TestMain can report
+// unused ones.
+var assertedGoldens = make(map[string]bool)
 
-// assertGolden compares a larger output with the file of that name in testdata/golden, which -update writes anew.
+// assertGolden compares got with the named file in testdata/golden. The -update flag rewrites the
+// file.
 func assertGolden(t *testing.T, name string, got []byte) {
 	t.Helper()
-	asserted[name] = true
+	assertedGoldens[name] = true
 	if os.Getenv("CI") != "" && flag.Lookup("update").Value.String() == "true" {
 		t.Fatal("goldens are not to be updated in continuous integration")
 	}
@@ -32,7 +34,7 @@ func TestMain(m *testing.M) {
 	if whole := flag.Lookup("test.run").Value.String() == "" && flag.Lookup("test.skip").Value.String() == ""; whole && code == 0 {
 		files, _ := filepath.Glob("testdata/golden/*")
 		for _, file := range files {
-			if !asserted[filepath.Base(file)] {
+			if !assertedGoldens[filepath.Base(file)] {
 				fmt.Println(file, "is compared by no test")
 				code = 1
 			}

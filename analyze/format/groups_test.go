@@ -9,7 +9,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-func TestTitlesOfSeveralFindingsBecomeOne(t *testing.T) {
+func TestCombinedTitle(t *testing.T) {
 	for _, test := range []struct{ subjects, titles, together, want string }{
 		{"N3", "N3 (a) is dead", "are dead", "N3 (a) is dead"},
 		{"N3 N5", "N3 is dead|N5 is dead", "are dead", "N3 and N5 are dead"},
@@ -17,37 +17,39 @@ func TestTitlesOfSeveralFindingsBecomeOne(t *testing.T) {
 		{"N4 N5", "N4 left: 1 log needs it|N5 left: 2 logs need it", "", "N4 left: 1 log needs it. N5 left: 2 logs need it"},
 		{"2 0 1 7", "Log 2 is sealed|Log 0 is sealed|Log 1 is sealed|Log 7 is sealed", "are sealed", "Logs 0-2, 7 are sealed"},
 		{"p0 p1", "Partition 0 has no leader|Partition 1 has no leader", "have no leader", "Partitions 0-1 have no leader"},
-		{"p0 p1", "Partition 0 is down: log 0 cannot be written|Partition 1 is down: log 1 cannot be written", "", "Partition 0 is down: log 0 cannot be written, and 1 more: partition 1"},
+		{"p0 p1", "Partition 0 is down: log 0 cannot be written|Partition 1 is down: log 1 cannot be written", "",
+			"Partition 0 is down: log 0 cannot be written, and 1 more: partition 1"},
 		{"0/1 0/2", "Log 0, segment 1 has no copy|Log 0, segment 2 has no copy", "", "Log 0, segment 1 has no copy, and 1 more: log 0"},
 		{strings.Repeat("N1 ", 99), strings.Repeat("N1 is dead|", 99), "", "N1 is dead, and 98 more: N1"},
 	} {
 		var findings []*lint.Finding
 		titles, forms := strings.Split(test.titles, "|"), strings.Split(test.together, "|")
-		for i, subject := range subjects(t, test.subjects) {
+		for i, subject := range parseSubjects(t, test.subjects) {
 			findings = append(findings, &lint.Finding{Title: titles[i], PluralPhrase: forms[i%len(forms)], Subject: subject})
 		}
-		if got := together(findings); got != test.want {
+		if got := combinedTitle(findings); got != test.want {
 			t.Errorf("%.60s: got %q, want %q", test.titles, got, test.want)
 		}
 	}
 }
 
-// subjects reads "log/segment", "log", "pN" for a partition, "NN" for a node, or any document.
-func subjects(t *testing.T, words string) (list []lint.Subject) {
+// parseSubjects parses space-separated subjects: "0/3" is a segment of a log, "0" a log, "p1" a
+// partition, "N1" a node, and any other word a document.
+func parseSubjects(t *testing.T, words string) (list []lint.Subject) {
 	t.Helper()
 	for _, word := range strings.Fields(words) {
 		var s lint.Subject
 		var log, segment, partition, node uint32
 		switch {
-		case scan(word, "N%d", &node):
+		case scanMatches(word, "N%d", &node):
 			s.Node = new(cluster.NodeID(node))
-		case scan(word, "p%d", &partition):
+		case scanMatches(word, "p%d", &partition):
 			id := cluster.PartitionID(partition)
 			s.Partition = &id
-		case strings.Contains(word, "/") && scan(word, "%d/%d", &log, &segment):
+		case strings.Contains(word, "/") && scanMatches(word, "%d/%d", &log, &segment):
 			l, i := cluster.LogID(log), cluster.SegmentIndex(segment)
 			s.Log, s.Segment = &l, &i
-		case scan(word, "%d", &log):
+		case scanMatches(word, "%d", &log):
 			l := cluster.LogID(log)
 			s.Log = &l
 		default:
@@ -58,12 +60,12 @@ func subjects(t *testing.T, words string) (list []lint.Subject) {
 	return list
 }
 
-func scan(text, format string, into ...any) bool {
+func scanMatches(text, format string, into ...any) bool {
 	n, err := fmt.Sscanf(text, format, into...)
 	return err == nil && n == len(into)
 }
 
-func TestEntitiesAreListedCompactly(t *testing.T) {
+func TestFormatSubjects_UsesRanges(t *testing.T) {
 	tests := []struct{ subjects, want string }{
 		{"0/3 0/4 0/5 0/9", "log 0"},
 		{"0/1 1/1 2/1 5/1", "logs 0-2, 5"},
@@ -78,10 +80,10 @@ func TestEntitiesAreListedCompactly(t *testing.T) {
 	}
 	for _, test := range tests {
 		var findings []*lint.Finding
-		for _, s := range subjects(t, test.subjects) {
+		for _, s := range parseSubjects(t, test.subjects) {
 			findings = append(findings, &lint.Finding{Subject: s})
 		}
-		if got := entities(findings); got != test.want {
+		if got := formatSubjects(findings); got != test.want {
 			t.Errorf("%s: got %q, want %q", test.subjects, got, test.want)
 		}
 	}

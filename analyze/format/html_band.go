@@ -12,167 +12,182 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A band is a picture of what happened: a lane for each partition and node, and numbered events. All places are per cent of its time.
-type band struct {
+// A timelineChart is the template data of the SVG chart of a timeline: lanes for partitions and
+// nodes, and numbered events. Horizontal offsets are percentages of the time range.
+type timelineChart struct {
 	*timeline.Timeline
-	Span   string
-	Height int // of all lanes
-	Lanes  []lane
-	Pins   []pin
-	Ticks  []tick
-	// Told are the numbered events, and More the others.
-	Told, More []bandEvent
+	TimeRange string
+	Height    int // total height of the lanes, in pixels
+	Lanes     []chartLane
+	Pins      []eventPin
+	Ticks     []axisTick
+	// NumberedEvents have a pin in the chart. OtherEvents are only listed below it.
+	NumberedEvents, OtherEvents []chartEvent
 }
 
-type bandEvent struct {
+type chartEvent struct {
 	timeline.Event
 	Clock string
 }
 
-// Harmed reports whether some partition did not answer.
-func (b *band) Harmed() bool {
+// HasUnavailablePartition reports whether any partition was unavailable during the timeline.
+func (b *timelineChart) HasUnavailablePartition() bool {
 	return slices.ContainsFunc(b.Partitions, func(p timeline.Partition) bool { return len(p.Silent) > 0 })
 }
 
-// Key explains the marks that are drawn.
-func (b *band) Key() (key []mark) {
-	for _, m := range []mark{
-		{Class: "ok", Title: "works"}, {Class: "no", Title: "does not answer"}, {Class: "off", Title: "down"}, {Class: "up", Title: "starting"},
+// Legend returns a sample mark for each class that occurs in the chart.
+func (b *timelineChart) Legend() (key []laneMark) {
+	for _, m := range []laneMark{
+		{Class: "ok", Title: "works"}, {Class: "no", Title: "does not answer"}, {Class: "off", Title: "down"},
+		{Class: "up", Title: "starting"},
 		{Class: "ice", Title: "frozen or cut off"}, {Class: "un", Title: "not known"},
 	} {
-		same := func(drawn mark) bool { return drawn.Class == m.Class }
-		if slices.ContainsFunc(b.Lanes, func(l lane) bool { return slices.ContainsFunc(l.Marks, same) }) {
+		same := func(drawn laneMark) bool { return drawn.Class == m.Class }
+		if slices.ContainsFunc(b.Lanes, func(l chartLane) bool { return slices.ContainsFunc(l.Marks, same) }) {
 			key = append(key, m)
 		}
 	}
 	return key
 }
 
-// A lane is one line of the picture. A heading, and a gap between lanes, has no marks.
-type lane struct {
+// A chartLane is one row of a timeline chart. Heading and spacer rows have no marks.
+type chartLane struct {
 	Label, Detail, Title string
-	// Kind is "head" for a heading, "gap" for a gap, and empty for a lane.
-	Kind           string
-	Height, Middle int
-	otherwise      string // the class of the time between the marks, unless it is "ok"
-	Marks          []mark
+	// Kind is the CSS class of the row: "head" for a heading, "gap" for a spacer, and empty for a
+	// lane with marks.
+	Kind            string
+	Height, CenterY int
+	backgroundClass string // CSS class of the time between marks; empty means "ok"
+	Marks           []laneMark
 }
 
-// A mark is how something was for some time. Its class says how.
-type mark struct {
-	Class, Title, Length string
-	From, Width          float64
-	// Place is where the length stands: "on" the mark, right "behind" it, left "before" it, or nowhere.
-	Place string
+// A laneMark is an interval in which a partition or node was in one state. Class is the CSS class
+// of that state.
+type laneMark struct {
+	Class, Title, DurationLabel string
+	From, Width                 float64
+	// LabelPlacement is where DurationLabel is drawn: "on" the mark, "behind" (right of) it,
+	// "before" (left of) it, or nowhere if empty.
+	LabelPlacement string
 }
 
-// Bar is true for a bar, and false for a line.
-func (m mark) Bar() bool { return m.Class == "no" || m.Class == "off" }
+// IsBar reports whether the mark is drawn as a bar instead of a line.
+func (m laneMark) IsBar() bool { return m.Class == "no" || m.Class == "off" }
 
-// End is where the mark ends.
-func (m mark) End() float64 { return m.From + m.Width }
+// End returns the offset of the mark's right edge, in percent.
+func (m laneMark) End() float64 { return m.From + m.Width }
 
-// A pin is the number of an event. At is where the event is, and Shown where there is room for the number.
-type pin struct {
-	Number    int
-	At, Shown float64
+// An eventPin marks a numbered event in the chart. Offset is the position of the event's time.
+// LabelOffset is the position of its number, moved to avoid overlaps.
+type eventPin struct {
+	Number              int
+	Offset, LabelOffset float64
 }
 
-type tick struct {
-	At   float64
-	Text string
+type axisTick struct {
+	Offset float64
+	Text   string
 }
 
-// The sizes of the picture, in pixels; the stylesheet has the same.
+// Row heights of the chart in pixels, which must match page.css, and limits on its content.
 const (
 	laneHeight    = 26
 	headingHeight = 34
 	gapHeight     = 8
 
-	lanesShown    = 8
-	nodesWithLane = 6
-	pinsShown     = 12
+	maxPartitionLanes = 8
+	maxNodeLanes      = 6
+	maxEventPins      = 12
 )
 
-// bandOf returns nil if there is nothing to draw.
-func bandOf(t *timeline.Timeline, events []timeline.Event) *band {
+// newTimelineChart lays out a chart of t with the given events. It returns nil if t covers no time.
+func newTimelineChart(t *timeline.Timeline, events []timeline.Event) *timelineChart {
 	if t.To <= t.From {
 		return nil
 	}
-	b := &band{Timeline: t}
-	b.Span = t.From.UTC().Format("2 January 2006, 15:04:05") + " to " + t.To.UTC().Format(time.TimeOnly) + " UTC"
-	b.heading("Partitions")
-	b.partitions()
+	b := &timelineChart{Timeline: t}
+	b.TimeRange = t.From.UTC().Format("2 January 2006, 15:04:05") + " to " + t.To.UTC().Format(time.TimeOnly) + " UTC"
+	b.addHeading("Partitions")
+	b.addPartitionLanes()
 	if len(t.NoMajority) > 0 {
-		b.Lanes = append(b.Lanes, lane{Kind: "gap", Height: gapHeight})
-		b.add(lane{Label: "Metadata", Detail: "majority"}, t.From, b.marks("off", "The metadata store had no majority", t.NoMajority))
+		b.Lanes = append(b.Lanes, chartLane{Kind: "gap", Height: gapHeight})
+		b.addLane(chartLane{Label: "Metadata", Detail: "majority"}, t.From,
+			b.newMarks("off", "The metadata store had no majority", t.NoMajority))
 	}
-	b.heading("Nodes")
-	b.nodes()
+	b.addHeading("Nodes")
+	b.addNodeLanes()
 	for i := range b.Lanes {
-		b.Lanes[i].Middle = b.Height + laneHeight/2
+		b.Lanes[i].CenterY = b.Height + laneHeight/2
 		b.Height += b.Lanes[i].Height
 	}
-	b.events(events)
-	b.ticks()
+	b.addEvents(events)
+	b.addTicks()
 	return b
 }
 
-func (b *band) heading(text string) {
-	b.Lanes = append(b.Lanes, lane{Label: text, Kind: "head", Height: headingHeight})
+func (b *timelineChart) addHeading(text string) {
+	b.Lanes = append(b.Lanes, chartLane{Label: text, Kind: "head", Height: headingHeight})
 }
 
-func (b *band) at(t timeline.Time) float64 {
+func (b *timelineChart) offsetOf(t timeline.Time) float64 {
 	return 100 * float64(min(max(t, b.From), b.To)-b.From) / float64(b.To-b.From)
 }
 
-// mark is one that has its length beside it.
-func (b *band) mark(class, what string, from, to timeline.Time, atLeast bool) mark {
-	m := mark{Class: class, From: b.at(from), Width: b.at(cmp.Or(to, b.To)) - b.at(from), Length: wording.Length(cmp.Or(to, b.To) - from)}
-	m.Title = fmt.Sprintf("%s from %s to %s (%s)", what, b.Clock(from), b.Clock(to), m.Length)
+// newMark returns a mark with a duration label. A zero to means that the interval has not ended.
+// atLeast means that the duration is a lower bound.
+func (b *timelineChart) newMark(class, what string, from, to timeline.Time, atLeast bool) laneMark {
+	m := laneMark{
+		Class:         class,
+		From:          b.offsetOf(from),
+		Width:         b.offsetOf(cmp.Or(to, b.To)) - b.offsetOf(from),
+		DurationLabel: wording.Length(cmp.Or(to, b.To) - from),
+	}
+	m.Title = fmt.Sprintf("%s from %s to %s (%s)", what, b.Clock(from), b.Clock(to), m.DurationLabel)
 	if to == 0 {
 		m.Title = fmt.Sprintf("%s from %s on", what, b.Clock(from))
-		m.Length += ", lasts"
+		m.DurationLabel += ", lasts"
 	} else if atLeast {
-		m.Length = "≥ " + m.Length
+		m.DurationLabel = "≥ " + m.DurationLabel
 	}
 	return m
 }
 
-// place finds room for the length, between the marks before and behind.
-func (m *mark) place(before, behind float64) {
-	switch room := 3 + 2.2*float64(len([]rune(m.Length))); {
+// placeLabel chooses a placement for the duration label that fits between the offsets previousEnd
+// and nextStart.
+func (m *laneMark) placeLabel(previousEnd, nextStart float64) {
+	switch room := 3 + 2.2*float64(len([]rune(m.DurationLabel))); {
 	case m.Width >= room:
-		m.Place = "on"
-	case m.End()+room <= behind:
-		m.Place = "behind"
-	case m.From-room >= before:
-		m.Place = "before"
+		m.LabelPlacement = "on"
+	case m.End()+room <= nextStart:
+		m.LabelPlacement = "behind"
+	case m.From-room >= previousEnd:
+		m.LabelPlacement = "before"
 	}
 }
 
-func (b *band) marks(class, what string, intervals []timeline.Interval) (marks []mark) {
+func (b *timelineChart) newMarks(class, what string, intervals []timeline.Interval) (marks []laneMark) {
 	for _, i := range intervals {
-		marks = append(marks, b.mark(class, what, i.From, i.To, i.AtLeast))
+		marks = append(marks, b.newMark(class, what, i.From, i.To, i.AtLeast))
 	}
 	return marks
 }
 
-// add adds a lane, and fills the time between its marks.
-func (b *band) add(l lane, since timeline.Time, marks []mark) {
+// addLane appends l with the given marks, and fills the gaps between them with the lane's
+// background class, starting at since.
+func (b *timelineChart) addLane(l chartLane, since timeline.Time, marks []laneMark) {
 	l.Height = laneHeight
-	slices.SortStableFunc(marks, func(x, y mark) int { return cmp.Compare(x.From, y.From) })
-	at := b.at(since)
-	for i, m := range append(marks, mark{From: 100}) {
-		if m.Length != "" {
+	slices.SortStableFunc(marks, func(x, y laneMark) int { return cmp.Compare(x.From, y.From) })
+	at := b.offsetOf(since)
+	for i, m := range append(marks, laneMark{From: 100}) {
+		if m.DurationLabel != "" {
 			next := 100.0
-			if k := slices.IndexFunc(marks[i+1:], func(m mark) bool { return m.Length != "" }); k >= 0 {
+			if k := slices.IndexFunc(marks[i+1:], func(m laneMark) bool { return m.DurationLabel != "" }); k >= 0 {
 				next = marks[i+1+k].From
 			}
-			m.place(at, next)
+			m.placeLabel(at, next)
 		}
 		if m.From > at {
-			l.Marks = append(l.Marks, mark{Class: cmp.Or(l.otherwise, "ok"), From: at, Width: m.From - at})
+			l.Marks = append(l.Marks, laneMark{Class: cmp.Or(l.backgroundClass, "ok"), From: at, Width: m.From - at})
 		}
 		at = max(at, m.End())
 		if m.Class != "" {
@@ -182,8 +197,9 @@ func (b *band) add(l lane, since timeline.Time, marks []mark) {
 	b.Lanes = append(b.Lanes, l)
 }
 
-// partitions draws a lane for each of a few partitions. Of many, those that were silent at the same time share one.
-func (b *band) partitions() {
+// addPartitionLanes adds a lane for each partition. Above maxPartitionLanes, partitions that were
+// unavailable at the same times share a lane.
+func (b *timelineChart) addPartitionLanes() {
 	type group struct {
 		ids     []cluster.PartitionID
 		first   *timeline.Partition
@@ -194,10 +210,10 @@ func (b *band) partitions() {
 	for i := range b.Partitions {
 		p := &b.Partitions[i]
 		key := fmt.Sprint(p.ID)
-		if len(b.Partitions) > lanesShown {
+		if len(b.Partitions) > maxPartitionLanes {
 			key = ""
 			for _, s := range slices.Concat(p.Silent, p.Unknown) {
-				key += fmt.Sprintf("%.0f-%.0f ", b.at(s.From), b.at(cmp.Or(s.To, b.To)))
+				key += fmt.Sprintf("%.0f-%.0f ", b.offsetOf(s.From), b.offsetOf(cmp.Or(s.To, b.To)))
 			}
 		}
 		g := known[key]
@@ -211,102 +227,120 @@ func (b *band) partitions() {
 		}
 		g.ids = append(g.ids, p.ID)
 	}
-	if len(b.Partitions) > lanesShown {
+	if len(b.Partitions) > maxPartitionLanes {
 		slices.SortStableFunc(groups, func(x, y *group) int {
 			return cmp.Or(cmp.Compare(y.longest, x.longest), cmp.Compare(len(x.first.Unknown), len(y.first.Unknown)))
 		})
 	}
 	for i, g := range groups {
-		if i == lanesShown-1 && len(groups) > lanesShown { // the last lane takes the rest
+		// the last lane takes all remaining partitions
+		if i == maxPartitionLanes-1 && len(groups) > maxPartitionLanes {
 			for _, rest := range groups[i+1:] {
 				g.ids = append(g.ids, rest.ids...)
 			}
 			slices.Sort(g.ids)
 		}
-		l := lane{Label: wording.Numbers(g.ids), Title: wording.Numbered("partition", g.ids)}
+		l := chartLane{Label: wording.Numbers(g.ids), Title: wording.Numbered("partition", g.ids)}
 		if len(l.Label) > 14 {
 			l.Label, l.Detail = fmt.Sprintf("%d of %d", len(g.ids), len(b.Partitions)), l.Label
 		}
-		marks := b.marks("no", wording.Sentence(l.Title)+" did not answer", g.first.Silent)
+		marks := b.newMarks("no", wording.Sentence(l.Title)+" did not answer", g.first.Silent)
 		for _, u := range g.first.Unknown {
-			marks = append(marks, mark{Class: "un", From: b.at(u.From), Width: b.at(cmp.Or(u.To, b.To)) - b.at(u.From), Title: "No log says who led it"})
+			marks = append(marks, laneMark{
+				Class: "un",
+				From:  b.offsetOf(u.From),
+				Width: b.offsetOf(cmp.Or(u.To, b.To)) - b.offsetOf(u.From),
+				Title: "No log says who led it",
+			})
 		}
-		b.add(l, cmp.Or(g.first.Since, b.From), marks)
-		if i == lanesShown-1 {
+		b.addLane(l, cmp.Or(g.first.Since, b.From), marks)
+		if i == maxPartitionLanes-1 {
 			break
 		}
 	}
 }
 
-// nodes draws a lane for each of a few nodes. Of many, those that always ran share one.
-func (b *band) nodes() {
-	var always []cluster.NodeID
-	var silent []timeline.Node
+// addNodeLanes adds a lane for each node. Above maxNodeLanes, the nodes that were never down share
+// a lane.
+func (b *timelineChart) addNodeLanes() {
+	var alwaysUp []cluster.NodeID
+	var withoutLog []timeline.Node
 	for _, n := range b.Nodes {
 		switch {
 		case !n.Log:
-			silent = append(silent, n)
-		case len(n.Away) == 0 && len(b.Nodes) > nodesWithLane:
-			always = append(always, n.ID)
+			withoutLog = append(withoutLog, n)
+		case len(n.Away) == 0 && len(b.Nodes) > maxNodeLanes:
+			alwaysUp = append(alwaysUp, n.ID)
 		default:
-			b.node(n)
+			b.addNodeLane(n)
 		}
 	}
-	if len(always) > 0 {
-		b.add(lane{Label: wording.And(always[:min(len(always), 3)]), Title: wording.And(always), Detail: "and others"}, b.From, nil)
+	if len(alwaysUp) > 0 {
+		b.addLane(chartLane{
+			Label:  wording.And(alwaysUp[:min(len(alwaysUp), 3)]),
+			Title:  wording.And(alwaysUp),
+			Detail: "and others",
+		}, b.From, nil)
 	}
-	for _, n := range silent {
-		b.node(n)
+	for _, n := range withoutLog {
+		b.addNodeLane(n)
 	}
 }
 
-func (b *band) node(n timeline.Node) {
+func (b *timelineChart) addNodeLane(n timeline.Node) {
 	id := n.ID.String()
-	l := lane{Label: id, Detail: n.Name, Title: strings.TrimSpace(id + " " + n.Name)}
-	var marks []mark
+	l := chartLane{Label: id, Detail: n.Name, Title: strings.TrimSpace(id + " " + n.Name)}
+	var marks []laneMark
 	for _, away := range n.Away {
 		class, what := "off", id+" was down"
 		if away.Cause.Paused() {
 			class, what = "ice", id+" did not answer"
 		}
-		marks = append(marks, b.mark(class, what, away.From, away.To, away.AtLeast))
+		marks = append(marks, b.newMark(class, what, away.From, away.To, away.AtLeast))
 		if away.Up > away.To && away.To != 0 {
-			marks = append(marks, mark{Class: "up", From: b.at(away.To), Width: b.at(away.Up) - b.at(away.To), Title: id + " was starting"})
+			marks = append(marks, laneMark{
+				Class: "up",
+				From:  b.offsetOf(away.To),
+				Width: b.offsetOf(away.Up) - b.offsetOf(away.To),
+				Title: id + " was starting",
+			})
 		}
 	}
 	if !n.Log {
-		l.otherwise, l.Detail = "un", "no log here"
+		l.backgroundClass, l.Detail = "un", "no log here"
 	}
-	b.add(l, n.Since, marks)
+	b.addLane(l, n.Since, marks)
 }
 
-// events numbers the most important events, and finds room for their numbers.
-func (b *band) events(all []timeline.Event) {
-	var harms, others, routine []int // in the order of their importance
+// addEvents numbers the maxEventPins most important events and spaces their labels so that they do
+// not overlap.
+func (b *timelineChart) addEvents(all []timeline.Event) {
+	var harmful, others, routine []int // indexes into all, by descending importance
 	for i, e := range all {
 		switch {
 		case e.Harm:
-			harms = append(harms, i)
+			harmful = append(harmful, i)
 		case e.Routine():
 			routine = append(routine, i)
 		default:
 			others = append(others, i)
 		}
 	}
-	numbered := slices.Concat(harms, others, routine)[:min(len(all), pinsShown)]
+	numbered := slices.Concat(harmful, others, routine)[:min(len(all), maxEventPins)]
 	for i, e := range all {
-		if e.Name == "" { // names stay as they are
+		if e.Name == "" { // a title that starts with a name keeps its case
 			e.Title = wording.Sentence(e.Title)
 		}
-		told := bandEvent{e, b.Clock(e.Time)}
+		event := chartEvent{e, b.Clock(e.Time)}
 		if slices.Contains(numbered, i) {
-			b.Told = append(b.Told, told)
-			b.Pins = append(b.Pins, pin{Number: len(b.Told), At: b.at(e.Time)})
+			b.NumberedEvents = append(b.NumberedEvents, event)
+			b.Pins = append(b.Pins, eventPin{Number: len(b.NumberedEvents), Offset: b.offsetOf(e.Time)})
 		} else {
-			b.More = append(b.More, told)
+			b.OtherEvents = append(b.OtherEvents, event)
 		}
 	}
-	// Numbers that are pushed to the right and those that are pushed to the left keep their distance, and so does the middle between both.
+	// Resolve overlapping labels twice, once by pushing right and once by pushing left. Both
+	// layouts keep the minimum distance, so their average does too.
 	right, left := make([]float64, len(b.Pins)), make([]float64, len(b.Pins))
 	distance := func(i int) float64 {
 		if i >= 9 {
@@ -315,38 +349,39 @@ func (b *band) events(all []timeline.Event) {
 		return 4.2
 	}
 	for i := range b.Pins {
-		right[i] = min(b.Pins[i].At, lastPin)
+		right[i] = min(b.Pins[i].Offset, maxPinOffset)
 		if i > 0 {
 			right[i] = max(right[i], right[i-1]+distance(i))
 		}
 	}
 	for i := len(b.Pins) - 1; i >= 0; i-- {
-		left[i] = min(b.Pins[i].At, lastPin)
+		left[i] = min(b.Pins[i].Offset, maxPinOffset)
 		if i+1 < len(b.Pins) {
 			left[i] = min(left[i], left[i+1]-distance(i+1))
 		}
-		b.Pins[i].Shown = (right[i] + left[i]) / 2
+		b.Pins[i].LabelOffset = (right[i] + left[i]) / 2
 	}
 	if n := len(b.Pins); n > 0 {
-		for i, beyond := 0, b.Pins[n-1].Shown-lastPin; i < n && beyond > 0; i++ {
-			b.Pins[i].Shown -= beyond
+		for i, overflow := 0, b.Pins[n-1].LabelOffset-maxPinOffset; i < n && overflow > 0; i++ {
+			b.Pins[i].LabelOffset -= overflow
 		}
 	}
 }
 
-const lastPin = 98.0
+const maxPinOffset = 98.0
 
-var steps = []time.Duration{
+var tickIntervals = []time.Duration{
 	5 * time.Second, 10 * time.Second, 15 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute,
-	15 * time.Minute, 30 * time.Minute, time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, 24 * time.Hour, 7 * 24 * time.Hour, 30 * 24 * time.Hour,
+	15 * time.Minute, 30 * time.Minute, time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, 24 * time.Hour,
+	7 * 24 * time.Hour, 30 * 24 * time.Hour,
 }
 
-const ticksShown = 6
+const targetTickCount = 6
 
-func (b *band) ticks() {
-	step := steps[len(steps)-1]
-	for _, s := range slices.Backward(steps) {
-		if time.Duration(b.To-b.From)/s < ticksShown {
+func (b *timelineChart) addTicks() {
+	step := tickIntervals[len(tickIntervals)-1]
+	for _, s := range slices.Backward(tickIntervals) {
+		if time.Duration(b.To-b.From)/s < targetTickCount {
 			step = s
 		}
 	}
@@ -356,7 +391,7 @@ func (b *band) ticks() {
 	} else if step >= 24*time.Hour {
 		layout = "2 Jan"
 	}
-	for at := (b.From/timeline.Time(step) + 1) * timeline.Time(step); at < b.To && len(b.Ticks) < 2*ticksShown; at += timeline.Time(step) {
-		b.Ticks = append(b.Ticks, tick{b.at(at), at.UTC().Format(layout)})
+	for at := (b.From/timeline.Time(step) + 1) * timeline.Time(step); at < b.To && len(b.Ticks) < 2*targetTickCount; at += timeline.Time(step) {
+		b.Ticks = append(b.Ticks, axisTick{b.offsetOf(at), at.UTC().Format(layout)})
 	}
 }

@@ -15,24 +15,26 @@ import (
 	"restate-lint/snapshots"
 )
 
-func pageOf(t testing.TB, report *analyze.Report) []byte {
+func renderHTML(t testing.TB, report *analyze.Report) []byte {
 	t.Helper()
 	formats := format.Formats()
-	return printedOf(t, formats[len(formats)-1], report)
+	return renderReport(t, formats[len(formats)-1], report)
 }
 
 var (
-	// unread is what a golden leaves out: nobody reviews it there.
-	unread  = regexp.MustCompile(`(?s)(<style>|<script[^>]*>|<details class="rule">).*?(</style>|</script>|</details>)`)
-	hashes  = regexp.MustCompile(`sha256-[^']*`)
-	tag     = regexp.MustCompile(`<[^>]*>`)
-	allowed = regexp.MustCompile(`^<(!doctype html|/?[a-z]+[1-6]?( (aria-[a-z]+|charset|class|colspan|content|data-[a-z]+|datetime|hidden|http-equiv|id|lang|min|name|placeholder|role|scope|title|type)(="[^"<>]*")?| href="#capture-[0-9]+")*)>$`)
+	// unreviewedContentPattern matches the styles, scripts and rule documentation that HTML golden
+	// files omit.
+	unreviewedContentPattern = regexp.MustCompile(`(?s)(<style>|<script[^>]*>|<details class="rule">).*?(</style>|</script>|</details>)`)
+	cspHashPattern           = regexp.MustCompile(`sha256-[^']*`)
+	tagPattern               = regexp.MustCompile(`<[^>]*>`)
+	allowedTagPattern        = regexp.MustCompile(`^<(!doctype html|/?[a-z]+[1-6]?( (aria-[a-z]+|charset|class|colspan|content|data-[a-z]+|datetime|hidden|http-equiv|id|lang|min|name|placeholder|role|scope|title|type)(="[^"<>]*")?| href="#capture-[0-9]+")*)>$`)
 )
 
-// A text from a capture is never markup: every tag is one of the template.
-func wellFormedHTML(t *testing.T, out []byte, _ *analyze.Report) {
-	for _, found := range tag.FindAllString(unread.ReplaceAllString(string(out), "$1$2"), -1) {
-		if !allowed.MatchString(found) || strings.HasPrefix(found, "<img") {
+// assertWellFormedHTML checks that every tag has a form that the template produces, so that no
+// captured text became markup.
+func assertWellFormedHTML(t *testing.T, out []byte, _ *analyze.Report) {
+	for _, found := range tagPattern.FindAllString(unreviewedContentPattern.ReplaceAllString(string(out), "$1$2"), -1) {
+		if !allowedTagPattern.MatchString(found) || strings.HasPrefix(found, "<img") {
 			t.Errorf("a tag %q", found)
 		}
 	}
@@ -41,30 +43,32 @@ func wellFormedHTML(t *testing.T, out []byte, _ *analyze.Report) {
 	}
 }
 
-func TestAPageHoldsItsReport(t *testing.T) {
-	report := everyKind(t)
-	read, err := analyze.ReadReport(bytes.NewReader(pageOf(t, report)), rules.All())
+func TestHTML_EmbedsReport(t *testing.T) {
+	report := comprehensiveReport(t)
+	read, err := analyze.ReadReport(bytes.NewReader(renderHTML(t, report)), rules.All())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want, got := printedOf(t, format.Formats()[1], report), printedOf(t, format.Formats()[1], read); !bytes.Equal(got, want) {
+	if want, got := renderReport(t, format.Formats()[1], report), renderReport(t, format.Formats()[1], read); !bytes.Equal(got, want) {
 		t.Errorf("the report in the page:\n%s\nwant:\n%s", got, want)
 	}
-	for _, text := range []string{`<script type="application/gzip" id="report">`, `<script type="application/gzip" id="report">H4sI</script>`} {
+	for _, text := range []string{`<script type="application/gzip" id="report">`,
+		`<script type="application/gzip" id="report">H4sI</script>`} {
 		if _, err := analyze.ReadReport(strings.NewReader(text), rules.All()); err == nil {
 			t.Errorf("%s is read", text)
 		}
 	}
 }
 
-// Browsers run nothing in the page but its own script, and ask nobody for anything.
-func TestAPageAllowsOnlyItsOwnScript(t *testing.T) {
-	page := string(pageOf(t, everyKind(t)))
+// The content security policy allows only the page's own script and style, and no network requests.
+func TestHTML_AllowsOnlyItsOwnScript(t *testing.T) {
+	page := string(renderHTML(t, comprehensiveReport(t)))
 	for _, between := range [][2]string{{"<style>", "</style>"}, {"<script>", "</script>"}} {
 		_, content, _ := strings.Cut(page, between[0])
 		content, _, _ = strings.Cut(content, between[1])
 		hash := sha256.Sum256([]byte(content))
-		if policy := "'sha256-" + base64.StdEncoding.EncodeToString(hash[:]) + "'"; content == "" || !strings.Contains(html.UnescapeString(page[:1000]), policy) {
+		if policy := "'sha256-" + base64.StdEncoding.EncodeToString(hash[:]) + "'"; content == "" ||
+			!strings.Contains(html.UnescapeString(page[:1000]), policy) {
 			t.Errorf("%s is not allowed: %s", between[0], page[:1000])
 		}
 	}
@@ -73,12 +77,12 @@ func TestAPageAllowsOnlyItsOwnScript(t *testing.T) {
 	}
 }
 
-// Every capture has a page, also when its report was saved before.
-func TestPagesOfEveryCapture(t *testing.T) {
-	eachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
-		report := report(t, s)
+// Every capture renders as well-formed HTML, both directly and from a saved report.
+func TestHTML_WellFormedForEveryCapture(t *testing.T) {
+	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
+		report := checkedReport(t, s)
 		report.Captures[0].FillLayout()
-		wellFormedHTML(t, pageOf(t, report), report)
-		wellFormedHTML(t, pageOf(t, saved(t, report)), report)
+		assertWellFormedHTML(t, renderHTML(t, report), report)
+		assertWellFormedHTML(t, renderHTML(t, saveAndReload(t, report)), report)
 	})
 }

@@ -14,22 +14,23 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// inventory says in a line which cluster was captured, and how big it is.
-func (p *page) inventory(clusterName text.Untrusted, counts *analyze.Inventory) {
-	p.say(inventoryText(clusterName, counts))
+// addInventory adds a line with the cluster's name, Restate releases and size.
+func (p *page) addInventory(clusterName text.Untrusted, counts *analyze.Inventory) {
+	p.addLine(formatInventory(clusterName, counts))
 }
 
-// subjectText says which cluster was checked, how big it is, and when it was captured.
-func subjectText(name text.Untrusted, r *analyze.Result) string {
+// captureSummary returns a line with the cluster's name, releases and size, and the time of the
+// capture.
+func captureSummary(name text.Untrusted, r *analyze.Result) string {
 	if r.Condition.Basis == health.Settings {
-		return dotted(name.String(), r.Name.String())
+		return joinWithDots(name.String(), r.Name.String())
 	}
-	text := inventoryText(name, &r.Inventory)
+	text := formatInventory(name, &r.Inventory)
 	if len(r.Documents) == 0 {
 		text = "no cluster seen"
 	}
 	if slices.ContainsFunc(r.Gaps, func(gap analyze.Gap) bool { return gap.Kind == string(documents.SchemaRegistry) && gap.Null }) {
-		text += ", no services" // as on an empty volume
+		text += ", no services" // a node that started on an empty volume has no schema registry
 	}
 	if !r.CapturedAt.IsZero() {
 		text += " · captured " + wording.Minute(r.CapturedAt)
@@ -37,7 +38,7 @@ func subjectText(name text.Untrusted, r *analyze.Result) string {
 	return text
 }
 
-func inventoryText(clusterName text.Untrusted, counts *analyze.Inventory) string {
+func formatInventory(clusterName text.Untrusted, counts *analyze.Inventory) string {
 	var releases []any
 	for _, release := range counts.Releases {
 		releases = append(releases, release)
@@ -49,98 +50,110 @@ func inventoryText(clusterName text.Untrusted, counts *analyze.Inventory) string
 	if counts.Nodes <= 0 {
 		name, restate = cmp.Or(name, "cluster of unknown name"), ""
 	}
-	nodes := size(counts.Nodes-counts.Removed, "node") + when(counts.Removed > 0, fmt.Sprintf(" (and %d removed)", counts.Removed))
-	return dotted(name, restate, nodes+", "+size(counts.Logs, "log")+", "+size(counts.Partitions, "partition"))
+	nodes := formatCapturedCount(counts.Nodes-counts.Removed, "node") +
+		textIf(counts.Removed > 0, fmt.Sprintf(" (and %d removed)", counts.Removed))
+	return joinWithDots(name, restate, nodes+", "+formatCapturedCount(counts.Logs, "log")+", "+
+		formatCapturedCount(counts.Partitions, "partition"))
 }
 
-// size counts what was captured; -1 is for what was not.
-func size(n int, noun string) string {
+// formatCapturedCount returns a count such as "3 nodes", or "nodes not captured" if n is negative.
+func formatCapturedCount(n int, noun string) string {
 	if n < 0 {
 		return noun + "s not captured"
 	}
 	return wording.Count(n, noun)
 }
 
-const gapsShown = 12
+const maxGapsShown = 12
 
-// gaps prints gaps; those of documents that nobody tried to capture go on one line.
-func (p *page) gaps(gaps []analyze.Gap) {
-	var never, lines []string
+// addGaps lists missing and unreadable documents. Documents that the capture never requested share
+// one line.
+func (p *page) addGaps(gaps []analyze.Gap) {
+	var notCaptured, lines []string
 	for _, gap := range gaps {
 		switch {
-		case isUnused(gap):
+		case isExpectedGap(gap):
 		case gap.Source == "":
-			never = append(never, gap.Kind)
+			notCaptured = append(notCaptured, gap.Kind)
 		default:
-			lines = append(lines, gapText(gap)+": "+gap.Reason)
+			lines = append(lines, formatGapSource(gap)+": "+gap.Reason)
 		}
 	}
-	if len(never) > 0 {
-		lines = append(lines, "not captured: "+strings.Join(p.capped(never, gapsShown), ", "))
+	if len(notCaptured) > 0 {
+		lines = append(lines, "not captured: "+strings.Join(p.truncateList(notCaptured, maxGapsShown), ", "))
 	}
-	p.list("gaps", p.capped(lines, gapsShown), bold.ornament(":"))
+	p.addListSection("gaps", p.truncateList(lines, maxGapsShown), boldStyle.terminalSpan(":"))
 }
 
-// gapText is "nodes_config (metadata/nodes.json)", or the source alone where nobody knows what it should be.
-func gapText(gap analyze.Gap) string {
+// formatGapSource returns "nodes_config (metadata/nodes.json)", or only the file if the kind of
+// document is unknown.
+func formatGapSource(gap analyze.Gap) string {
 	if gap.Kind == "" {
 		return gap.Source.String()
 	}
 	return gap.Kind + " (" + gap.Source.String() + ")"
 }
 
-// isUnused is true for what a healthy capture may lack: a registry without deployments, and the rule book up to Restate 1.7.
-func isUnused(gap analyze.Gap) bool {
+// isExpectedGap reports whether a healthy capture may have this gap: a null schema registry (no
+// deployments), or the rule book, which is absent up to Restate 1.7.
+func isExpectedGap(gap analyze.Gap) bool {
 	return gap.Kind == string(documents.SchemaRegistry) && gap.Null || gap.Kind == "rule_book"
 }
 
-// mainKinds are what every cluster has.
-var mainKinds = []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}
+// requiredKinds are the metadata documents that every cluster has.
+var requiredKinds = []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}
 
-// unreadable is true for a document that cannot be read, and for one of the main kinds that is null.
-func unreadable(gap analyze.Gap) bool {
-	return gap.Damaged || gap.Source != "" && gap.Kind != "" && !isUnused(gap) && (!gap.Null || slices.Contains(mainKinds, documents.Kind(gap.Kind)))
+// isUnreadable reports whether gap is a document that could not be read, or a required document
+// that is null.
+func isUnreadable(gap analyze.Gap) bool {
+	return gap.Damaged || gap.Source != "" && gap.Kind != "" && !isExpectedGap(gap) &&
+		(!gap.Null || slices.Contains(requiredKinds, documents.Kind(gap.Kind)))
 }
 
-// answered reports whether a gap is only about some nodes: others answered, and their rows are in another file.
-func answered(r *analyze.Result, gap analyze.Gap) bool {
-	return documents.Kind(gap.Kind).Live() && slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == gap.Kind && d.Source != gap.Source })
+// isPartialResponse reports whether gap affects only some nodes of a live table, because another
+// file has the rows of the nodes that responded.
+func isPartialResponse(r *analyze.Result, gap analyze.Gap) bool {
+	return documents.Kind(gap.Kind).Live() &&
+		slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == gap.Kind && d.Source != gap.Source })
 }
 
-func (p *page) undecidedParts(parts []analyze.UndecidedPart) {
+func (p *page) addUndecidedParts(parts []analyze.UndecidedPart) {
 	for i, u := range parts {
 		if i == 0 {
-			p.blank()
+			p.addBlankLine()
 		}
-		missing := when(len(u.Missing) > 0, wording.Joined(u.Missing, ", ")+" not captured as a whole")
-		p.labelled(0, bold.of("undecided"), u.Part, ": ", u.Reason, bracketed(missing))
+		missing := textIf(len(u.Missing) > 0, wording.Joined(u.Missing, ", ")+" not captured as a whole")
+		p.addLabelled(0, boldStyle.span("undecided"), u.Part, ": ", u.Reason, parenthesize(missing))
 	}
 }
 
-// Rules that are undecided for lack of one document.
-type undecidedRules struct {
+// A missingDocument is a kind of document that was not captured, with the rules that are undecided
+// without it.
+type missingDocument struct {
 	document string
 	rules    []string
 }
 
-// undecided lists the documents that undecided rules lack, the most wanted first. A rule that lacks several is named at each.
-func undecided(r *analyze.Result) (list []undecidedRules) {
-	lacking := make(map[string][]string)
+// missingDocuments returns the documents that undecided rules need, ordered by descending number of
+// rules. A rule that needs several documents is listed under each.
+func missingDocuments(r *analyze.Result) (list []missingDocument) {
+	absent := make(map[string][]string)
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Undecided {
 			for _, kind := range o.Missing {
-				lacking[string(kind)] = append(lacking[string(kind)], o.Rule)
+				absent[string(kind)] = append(absent[string(kind)], o.Rule)
 			}
 		}
 	}
-	for _, kind := range slices.Sorted(maps.Keys(lacking)) {
-		list = append(list, undecidedRules{kind, lacking[kind]})
+	for _, kind := range slices.Sorted(maps.Keys(absent)) {
+		list = append(list, missingDocument{kind, absent[kind]})
 	}
-	slices.SortStableFunc(list, func(a, b undecidedRules) int { return len(b.rules) - len(a.rules) })
+	slices.SortStableFunc(list, func(a, b missingDocument) int { return len(b.rules) - len(a.rules) })
 	return list
 }
 
-// captureFlags are those that add documents to a capture. All others are always in it.
+// captureFlags maps each optional document to the flag of the capture command that includes it. All
+// other documents are always captured.
 var captureFlags = map[documents.Kind]string{
 	documents.SnapshotRepository: " --snapshots BUCKET", documents.ServerConfigs: " --server-config FILE",
 	documents.ClusterMarker: " --data-dir DIR", documents.LogStore: " --data-dir DIR",

@@ -9,21 +9,22 @@ import (
 )
 
 var jsonFormat = Format{
-	Name:  "json",
-	Usage: "the whole report, for machines",
-	whole: true,
-	exact: true,
-	print: printJSON,
+	Name:            "json",
+	Usage:           "the whole report, for machines",
+	needsFullResult: true,
+	escapesItself:   true,
+	makePrinter:     newJSONPrinter,
 	Answer: func(w io.Writer, _ Options, a Answer) (err error) {
-		for _, value := range a.values {
+		for _, value := range a.jsonValues {
 			err = errors.Join(err, EncodeJSON(w, value))
 		}
 		return err
 	},
 }
 
-// printJSON writes an analyze.Report, and keeps no more of a result than its text.
-func printJSON(w io.Writer, options Options) (p Printer) {
+// newJSONPrinter returns a Printer that writes an analyze.Report. It encodes each result at once
+// and keeps only the bytes, so the snapshot can be freed.
+func newJSONPrinter(w io.Writer, options Options) (p Printer) {
 	report := analyze.ReportOf[json.RawMessage]{SchemaVersion: analyze.SchemaVersion, Tool: options.Tool, Captures: []json.RawMessage{}}
 	p.Result = func(r *analyze.Result) error {
 		text, err := MarshalJSON(r, "", "")

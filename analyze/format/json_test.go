@@ -22,17 +22,17 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// compile compiles a schema so that it accepts no property that it does not describe: readers have to accept those, but
-// this program must not write them.
-func compile(t *testing.T, schema []byte) *jsonschema.Schema {
+// compileStrictSchema compiles a JSON schema so that it rejects undeclared properties. The
+// published schemas allow them, but restate-lint must not write any.
+func compileStrictSchema(t *testing.T, schema []byte) *jsonschema.Schema {
 	t.Helper()
 	document, err := jsonschema.UnmarshalJSON(bytes.NewReader(schema))
 	if err != nil {
 		t.Fatal(err)
 	}
-	closeObjects(document)
+	forbidAdditionalProperties(document)
 	c := jsonschema.NewCompiler()
-	c.UseLoader(closed{})
+	c.UseLoader(strictSchemaLoader{})
 	name := "under-test.json"
 	if named, ok := document.(map[string]any); ok && named["$id"] != nil {
 		name = fmt.Sprint(named["$id"])
@@ -47,10 +47,11 @@ func compile(t *testing.T, schema []byte) *jsonschema.Schema {
 	return compiled
 }
 
-// closed loads the schemas that others refer to, by the names that they have.
-type closed struct{}
+// strictSchemaLoader loads referenced schemas from the package directory, checks their $id, and
+// forbids undeclared properties.
+type strictSchemaLoader struct{}
 
-func (closed) Load(url string) (any, error) {
+func (strictSchemaLoader) Load(url string) (any, error) {
 	text, err := os.ReadFile(path.Base(url))
 	if err != nil {
 		return nil, err
@@ -59,37 +60,37 @@ func (closed) Load(url string) (any, error) {
 	if named, ok := document.(map[string]any); err == nil && (!ok || named["$id"] != url) {
 		err = fmt.Errorf("%s is called %v", url, named["$id"])
 	}
-	closeObjects(document)
+	forbidAdditionalProperties(document)
 	return document, err
 }
 
-// schema is one of the schemas that are published beside the code.
-func schema(t *testing.T, file string) *jsonschema.Schema {
+// loadSchema compiles one of the published schema files in the package directory.
+func loadSchema(t *testing.T, file string) *jsonschema.Schema {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return compile(t, text)
+	return compileStrictSchema(t, text)
 }
 
-func closeObjects(schema any) {
+func forbidAdditionalProperties(schema any) {
 	switch schema := schema.(type) {
 	case map[string]any:
 		if schema["type"] == "object" {
 			schema["additionalProperties"] = false
 		}
 		for _, inner := range schema {
-			closeObjects(inner)
+			forbidAdditionalProperties(inner)
 		}
 	case []any:
 		for _, inner := range schema {
-			closeObjects(inner)
+			forbidAdditionalProperties(inner)
 		}
 	}
 }
 
-func validate(t *testing.T, schema *jsonschema.Schema, text []byte) {
+func assertValidJSON(t *testing.T, schema *jsonschema.Schema, text []byte) {
 	t.Helper()
 	document, err := jsonschema.UnmarshalJSON(bytes.NewReader(text))
 	if err != nil {
@@ -100,10 +101,10 @@ func validate(t *testing.T, schema *jsonschema.Schema, text []byte) {
 	}
 }
 
-// eachCapture reads every capture of the test data.
-func eachCapture(t *testing.T, do func(*testing.T, *snapshots.Snapshot)) {
+// forEachCapture runs do in a subtest for every capture in the test data.
+func forEachCapture(t *testing.T, do func(*testing.T, *snapshots.Snapshot)) {
 	t.Helper()
-	found, err := load.Find(filepath.FromSlash(captures + "..."))
+	found, err := load.Find(filepath.FromSlash(capturesDir + "..."))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +119,7 @@ func eachCapture(t *testing.T, do func(*testing.T, *snapshots.Snapshot)) {
 	}
 }
 
-func report(t *testing.T, s *snapshots.Snapshot) *analyze.Report {
+func checkedReport(t *testing.T, s *snapshots.Snapshot) *analyze.Report {
 	t.Helper()
 	r := analyze.Check(s, rules.All(), analyze.Options{})
 	if err := r.Locate(); err != nil {
@@ -130,15 +131,15 @@ func report(t *testing.T, s *snapshots.Snapshot) *analyze.Report {
 	return analyze.NewReport("1.2.3", r)
 }
 
-func TestJSONOfEveryCaptureFollowsItsSchema(t *testing.T) {
-	schema := schema(t, "schema.json")
-	eachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
+func TestJSON_MatchesSchemaForEveryCapture(t *testing.T) {
+	schema := loadSchema(t, "schema.json")
+	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
 		var first, second bytes.Buffer
-		if err := format.EncodeJSON(&first, report(t, s)); err != nil {
+		if err := format.EncodeJSON(&first, checkedReport(t, s)); err != nil {
 			t.Fatal(err)
 		}
-		validate(t, schema, first.Bytes())
-		if err := format.EncodeJSON(&second, report(t, s)); err != nil {
+		assertValidJSON(t, schema, first.Bytes())
+		if err := format.EncodeJSON(&second, checkedReport(t, s)); err != nil {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(first.Bytes(), second.Bytes()) {
@@ -150,22 +151,22 @@ func TestJSONOfEveryCaptureFollowsItsSchema(t *testing.T) {
 	})
 }
 
-func TestJSONOfEmptyReportsFollowsItsSchema(t *testing.T) {
-	schema := schema(t, "schema.json")
+func TestJSON_EmptyReportMatchesSchema(t *testing.T) {
+	schema := loadSchema(t, "schema.json")
 	for _, r := range []*analyze.Report{analyze.NewReport("1"), analyze.NewReport("1", smallResult(t))} {
 		var out bytes.Buffer
 		if err := format.EncodeJSON(&out, r); err != nil {
 			t.Fatal(err)
 		}
-		validate(t, schema, out.Bytes())
+		assertValidJSON(t, schema, out.Bytes())
 	}
 }
 
-func TestJSONOfEveryKindOfOutcome(t *testing.T) {
+func TestJSON_EveryRuleOutcome(t *testing.T) {
 	r := smallResult(t)
-	add(r, smallFinding(r, 0, 0), smallFinding(r, 1, 0))
+	addFindings(r, smallFinding(r, 0, 0), smallFinding(r, 1, 0))
 	suppressFrom(r, 1)
-	r.Outcomes = append(r.Outcomes, outcomes()...)
+	r.Outcomes = append(r.Outcomes, sampleOutcomes()...)
 	for i := range r.Outcomes {
 		if r.Outcomes[i].Missing == nil {
 			r.Outcomes[i].Missing = []documents.Kind{}
@@ -178,7 +179,7 @@ func TestJSONOfEveryKindOfOutcome(t *testing.T) {
 	if err := format.EncodeJSON(&out, analyze.NewReport("1.2.3", r)); err != nil {
 		t.Fatal(err)
 	}
-	validate(t, schema(t, "schema.json"), out.Bytes())
+	assertValidJSON(t, loadSchema(t, "schema.json"), out.Bytes())
 	r.Outcomes = r.Outcomes[:1]
 	out.Reset()
 	if err := format.EncodeJSON(&out, analyze.NewReport("1.2.3", r)); err != nil {
@@ -187,28 +188,28 @@ func TestJSONOfEveryKindOfOutcome(t *testing.T) {
 	assertGolden(t, "report.json", out.Bytes())
 }
 
-func TestJSONOfEverythingFollowsItsSchema(t *testing.T) {
-	report := everyKind(t)
+func TestJSON_ComprehensiveReportMatchesSchema(t *testing.T) {
+	report := comprehensiveReport(t)
 	var out bytes.Buffer
 	if err := format.EncodeJSON(&out, report); err != nil {
 		t.Fatal(err)
 	}
-	validate(t, schema(t, "schema.json"), out.Bytes())
+	assertValidJSON(t, loadSchema(t, "schema.json"), out.Bytes())
 	read, err := analyze.ReadReport(&out, rules.All())
 	if err != nil || !slices.Equal(read.Remarks, report.Remarks) || len(read.Remarks) != 2 {
 		t.Errorf("%v, %+v", err, read)
 	}
 }
 
-// Escapes keep terminals from harm; they must not change what the report says.
-func TestJSONSaysTheSameWithItsEscapes(t *testing.T) {
+// The escapes that protect terminals must not change the decoded values.
+func TestJSON_EscapingPreservesValues(t *testing.T) {
 	r := smallResult(t)
 	r.Name = "<a&b> ä 大 \x1b[2J \u202e \u009b \U000e0041 \u2028 \x7f \n"
 	var out bytes.Buffer
 	if err := format.EncodeJSON(&out, analyze.NewReport("1", r)); err != nil {
 		t.Fatal(err)
 	}
-	harmless(t, out.Bytes())
+	assertTerminalSafe(t, out.Bytes())
 	if !strings.Contains(out.String(), "<a&b> ä 大 ") {
 		t.Errorf("escaped without need:\n%s", out.Bytes())
 	}
@@ -221,13 +222,13 @@ func TestJSONSaysTheSameWithItsEscapes(t *testing.T) {
 	}
 }
 
-func TestJSONCanBeReadBack(t *testing.T) {
-	s, err := load.Open(filepath.FromSlash(captures + "unknown-node-1.7.12/b-tail-segment"))
+func TestJSON_RoundTrips(t *testing.T) {
+	s, err := load.Open(filepath.FromSlash(capturesDir + "unknown-node-1.7.12/b-tail-segment"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var out, again bytes.Buffer
-	if err := format.EncodeJSON(&out, report(t, s)); err != nil {
+	if err := format.EncodeJSON(&out, checkedReport(t, s)); err != nil {
 		t.Fatal(err)
 	}
 	var read analyze.Report
@@ -242,7 +243,7 @@ func TestJSONCanBeReadBack(t *testing.T) {
 	}
 }
 
-func TestSchemasAreInTheirOwnLanguage(t *testing.T) {
+func TestSchemas_AreValidJSONSchema(t *testing.T) {
 	files, err := filepath.Glob("*schema.json")
 	if err != nil || len(files) < 8 {
 		t.Fatal(files, err)
@@ -252,6 +253,6 @@ func TestSchemasAreInTheirOwnLanguage(t *testing.T) {
 		if err != nil || !bytes.Contains(text, []byte("https://json-schema.org/draft/2020-12/schema")) {
 			t.Errorf("%s does not say what it is: %v", file, err)
 		}
-		schema(t, file)
+		loadSchema(t, file)
 	}
 }

@@ -13,9 +13,10 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// junitFormat has a suite for every capture, with a test of its condition and one of each rule. One that could not be checked has an error: who
-// only looks at the tests must not take it for passed.
-var junitFormat = Format{Name: "junit", Usage: "JUnit XML, for test reports", print: gathered(junitSuites, writeJUnit)}
+// junitFormat writes a test suite for each capture, with one test for the cluster status and one
+// for each rule. A capture that could not be checked gets a test error, so that it is not mistaken
+// for a pass.
+var junitFormat = Format{Name: "junit", Usage: "JUnit XML, for test reports", makePrinter: collectingPrinter(junitSuites, writeJUnit)}
 
 type (
 	junitReport struct {
@@ -49,20 +50,20 @@ type (
 	}
 )
 
-func junitSuites(options Options, r *analyze.Result, notes []note) []junitSuite {
+func junitSuites(options Options, r *analyze.Result, notes []captureNote) []junitSuite {
 	failOn := lint.Error
 	if options.FailOn != nil && r.Condition != nil {
 		failOn = options.FailOn(r)
 	}
 	suite := junitSuite{Name: r.Name.String()}
 	for _, n := range notes {
-		test := junitCase{Class: junitClass.Replace(suite.Name), Name: n.name}
+		test := junitCase{Class: junitClassEscaper.Replace(suite.Name), Name: n.name}
 		switch {
-		case n.check == unreadableCheck, n.check == failedCheck:
-			test.Error = &junitProblem{n.check.title(), n.text, junitText{n.text}}
-		case n.check == crashedCheck, n.check == undecidedCheck:
-			continue // the test of the rule says it
-		case n.check == gapCheck, r.Condition.Service == health.UndecidedService && n.severity > 0:
+		case n.kind == unreadableNote, n.kind == captureFailureNote:
+			test.Error = &junitProblem{n.kind.title(), n.text, junitText{n.text}}
+		case n.kind == ruleCrashNote, n.kind == undecidedNote:
+			continue // reported by the rule's own test case
+		case n.kind == gapNote, r.Condition.Service == health.UndecidedService && n.severity > 0:
 			test.Skipped = &junitProblem{Message: n.text}
 		case r.Condition.Service == health.Outage && failOn <= lint.Error:
 			test.Failure = &junitProblem{string(health.Outage), r.Condition.Headline.String(), junitText{n.text}}
@@ -73,13 +74,14 @@ func junitSuites(options Options, r *analyze.Result, notes []note) []junitSuite 
 	}
 	problems := r.Problems()
 	for i := range r.Outcomes {
-		suite.add(junitTest(r, &r.Outcomes[i], problems, failOn))
+		suite.add(junitRuleCase(r, &r.Outcomes[i], problems, failOn))
 	}
 	return []junitSuite{suite}
 }
 
-// junitClass makes a class of the name of a capture: readers take what stands before its last dot for a package.
-var junitClass = strings.NewReplacer(".", "_")
+// junitClassEscaper turns a capture name into a JUnit class name. It replaces dots, because report
+// viewers treat the text before the last dot as a package.
+var junitClassEscaper = strings.NewReplacer(".", "_")
 
 func (s *junitSuite) add(test junitCase) {
 	s.Tests++
@@ -94,9 +96,10 @@ func (s *junitSuite) add(test junitCase) {
 	s.Cases = append(s.Cases, test)
 }
 
-// junitTest is what became of one rule. It fails for a problem whose cause the rule found. Its other findings are its output.
-func junitTest(r *analyze.Result, o *analyze.Outcome, problems []*analyze.Problem, failOn lint.Severity) junitCase {
-	test := junitCase{Class: junitClass.Replace(r.Name.String()), Name: o.Rule}
+// junitRuleCase returns the test case for one rule. The test fails if the rule found the cause of a
+// problem of at least severity failOn. The rule's other findings go to system-out.
+func junitRuleCase(r *analyze.Result, o *analyze.Outcome, problems []*analyze.Problem, failOn lint.Severity) junitCase {
+	test := junitCase{Class: junitClassEscaper.Replace(r.Name.String()), Name: o.Rule}
 	i := slices.IndexFunc(problems, func(p *analyze.Problem) bool { return p.Rule() == o.Rule })
 	failing := i >= 0 && problems[i].Severity >= failOn
 	var others []*lint.Finding
@@ -111,7 +114,7 @@ func junitTest(r *analyze.Result, o *analyze.Outcome, problems []*analyze.Proble
 	text := ""
 	if failing {
 		text = junitFindings(problems[i].Causes)
-		for _, line := range consequences(problems[i]) {
+		for _, line := range effectLines(problems[i]) {
 			text += "\ncauses " + line + "\n"
 		}
 	}
@@ -119,7 +122,7 @@ func junitTest(r *analyze.Result, o *analyze.Outcome, problems []*analyze.Proble
 	case o.State == analyze.Crashed:
 		test.Error = &junitProblem{"crashed", o.Crash, junitText{"this is a mistake in restate-lint itself: please report it\n" + text}}
 	case failing:
-		test.Failure = &junitProblem{problems[i].Severity.String(), together(problems[i].Causes), junitText{text}}
+		test.Failure = &junitProblem{problems[i].Severity.String(), combinedTitle(problems[i].Causes), junitText{text}}
 	case o.State == analyze.Undecided:
 		test.Skipped = &junitProblem{Message: "undecided, missing: " + wording.Joined(o.Missing, ", ")}
 	case o.State == analyze.NotApplicable:
@@ -132,20 +135,20 @@ func junitTest(r *analyze.Result, o *analyze.Outcome, problems []*analyze.Proble
 	return test
 }
 
-const junitShown = 100
+const maxJUnitFindings = 100
 
 func junitFindings(findings []*lint.Finding) string {
 	var text strings.Builder
 	for i, f := range findings {
-		if i == junitShown {
+		if i == maxJUnitFindings {
 			fmt.Fprintf(&text, "\n… and %s more\n", wording.Thousands(len(findings)-i))
 			break
 		}
 		fmt.Fprintf(&text, "\n%s: %s\n", f.Severity, f.Title)
 		if f.At.File != "" {
-			fmt.Fprintf(&text, "  at         %s\n", placeText(&f.At))
+			fmt.Fprintf(&text, "  at         %s\n", formatPos(&f.At))
 		}
-		for _, detail := range details(f) {
+		for _, detail := range findingDetails(f) {
 			fmt.Fprintf(&text, "  %-10s %s\n", detail[0], detail[1])
 		}
 	}

@@ -8,27 +8,32 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// lineWidth is how wide lines are made where it is up to the program.
-const lineWidth = 110
+// maxLineWidth is the column at which text wraps, unless the terminal is narrower.
+const maxLineWidth = 110
 
 const hardSpace = text.HardSpace
 
-// labelsKept keeps "N4 (removed)" on one line.
-func labelsKept(text string) string { return strings.ReplaceAll(text, " (", hardSpace+"(") }
+// bindLabels replaces the space before each parenthesis with a non-breaking one, so that "N4
+// (removed)" is not wrapped.
+func bindLabels(text string) string { return strings.ReplaceAll(text, " (", hardSpace+"(") }
 
-// terminal counts columns the same way whatever the language of the user is.
-var terminal = &runewidth.Condition{StrictEmojiNeutral: true}
+// terminalWidths measures display widths independently of the user's locale.
+var terminalWidths = &runewidth.Condition{StrictEmojiNeutral: true}
 
-var colours = text.LazyRegexp("\x1b\\[[0-9;]*m")
+var colourEscapePattern = text.LazyRegexp("\x1b\\[[0-9;]*m")
 
-// columns is the width of a clean text on a terminal. It may have been painted.
-func columns(text string) int { return terminal.StringWidth(colours().ReplaceAllString(text, "")) }
+// displayWidth returns the number of terminal columns that sanitized text occupies, ignoring ANSI
+// colour sequences.
+func displayWidth(text string) int {
+	return terminalWidths.StringWidth(colourEscapePattern().ReplaceAllString(text, ""))
+}
 
-// Wrap breaks a text into lines of at most so many columns, at spaces. A word that is longer has a line of its own.
+// Wrap splits text at spaces into lines of at most width columns. A longer word gets a line of its
+// own. The result has at least one line.
 func Wrap(text string, width int) []string {
 	lines, used := []string{""}, 0
 	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return r == ' ' }) {
-		size, last := columns(word), len(lines)-1
+		size, last := displayWidth(word), len(lines)-1
 		switch {
 		case used == 0:
 			lines[last] = word
@@ -41,20 +46,22 @@ func Wrap(text string, width int) []string {
 		used += size
 	}
 	for i := range lines {
-		lines[i] = soft(lines[i], width)
+		lines[i] = replaceHardSpaces(lines[i], width)
 	}
 	return lines
 }
 
-// soft has common spaces for hard ones. Where the terminal may break a quoted text, dots show that it goes on.
-func soft(line string, width int) string {
+// replaceHardSpaces turns non-breaking spaces into ordinary ones. In a line with quotes that
+// exceeds width they become middle dots, so that quoted untrusted text is still recognizable after
+// the terminal wraps it.
+func replaceHardSpaces(line string, width int) string {
 	space := " "
-	if strings.Contains(line, hardSpace) && strings.Contains(line, `"`) && columns(line) > width {
+	if strings.Contains(line, hardSpace) && strings.Contains(line, `"`) && displayWidth(line) > width {
 		space = "·"
 	}
 	return strings.ReplaceAll(line, hardSpace, space)
 }
 
-func padded(text string, width int) string {
-	return text + strings.Repeat(" ", max(width-columns(text), 0))
+func padRight(text string, width int) string {
+	return text + strings.Repeat(" ", max(width-displayWidth(text), 0))
 }

@@ -11,21 +11,21 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// asMarkdown writes a page in GitHub's dialect of Markdown.
-func asMarkdown(p *page) []byte {
+// renderMarkdown renders a page as GitHub Flavored Markdown.
+func renderMarkdown(p *page) []byte {
 	var out bytes.Buffer
 	inList := false
 	for i, b := range p.blocks {
 		if b.Kind == blankBlock || b.Kind == eventsBlock && len(b.Events) == 0 {
 			continue
 		}
-		item := b.Kind == itemBlock || b.Under
+		item := b.Kind == itemBlock || b.IsNested
 		if i > 0 && (!item || !inList) {
 			out.WriteByte('\n')
 		}
 		inList = item
 		for _, line := range markdownBlock(b) {
-			if b.Under && line != "" {
+			if b.IsNested && line != "" {
 				line = "  " + line
 			}
 			out.WriteString(strings.ReplaceAll(line, hardSpace, " ") + "\n")
@@ -37,18 +37,18 @@ func asMarkdown(p *page) []byte {
 func markdownBlock(b *block) (lines []string) {
 	switch b.Kind {
 	case headingBlock:
-		return []string{strings.Repeat("#", b.Level) + " " + markdownWords(b.Words, "")}
+		return []string{strings.Repeat("#", b.Level) + " " + markdownInline(b.Body, "")}
 	case tableBlock:
-		return markdownTable(b.Head, b.Rows)
-	case factsBlock:
+		return markdownTable(b.Header, b.Rows)
+	case statusBlock:
 		var rows [][]string
-		for _, f := range b.Facts {
+		for _, f := range b.StatusRows {
 			rows = append(rows, []string{f.Name, f.State, f.Detail})
 		}
 		return markdownTable([]string{"", "", ""}, rows)
 	case stepsBlock:
 		for i, step := range b.Steps {
-			lines = append(lines, markdownStep(cmp.Or(b.number(i), "- "), step.Text())...)
+			lines = append(lines, markdownStep(cmp.Or(b.stepNumber(i), "- "), step.Text())...)
 		}
 		return lines
 	case eventsBlock:
@@ -58,29 +58,31 @@ func markdownBlock(b *block) (lines []string) {
 		}
 		return markdownTable([]string{b.Timeline.From.UTC().Format("2 January 2006, UTC"), "", ""}, rows)
 	}
-	if b.Kind == paragraphBlock && !b.Under {
-		return []string{markdownWords(phrase(b.Name, " ", b.Words), "**")}
-	} else if item := markdownWords(phrase(bold.of(b.Name.String()), " ", b.Words), "**"); item != "" {
+	if b.Kind == paragraphBlock && !b.IsNested {
+		return []string{markdownInline(joinSpans(b.Label, " ", b.Body), "**")}
+	} else if item := markdownInline(joinSpans(boldStyle.span(b.Label.String()), " ", b.Body), "**"); item != "" {
 		return []string{"- " + item}
 	}
-	return nil // a dash alone would make a heading of the line above
+	return nil // a lone dash would turn the previous line into a heading
 }
 
-// markdownWords are words on one line. Those that stand out are put between marks.
-func markdownWords(w words, mark string) (line string) {
-	for _, s := range w.Bare() {
+// markdownInline renders rich text as one line of Markdown. Bold and coloured spans are enclosed in
+// mark.
+func markdownInline(w richText, mark string) (line string) {
+	for _, s := range w.PortableSpans() {
 		core := strings.TrimSpace(s.Text)
-		shown := markdown(core)
+		shown := escapeMarkdown(core)
 		switch {
-		case core == "", s.Style == plain, s.Style == faint:
-		case s.Style == code, s.Style == boldCode:
+		case core == "", s.Style == plainStyle, s.Style == faintStyle:
+		case s.Style == codeStyle, s.Style == boldCodeStyle:
 			shown = markdownCode(core)
-		case s.Style == authored:
+		case s.Style == rawMarkdownStyle:
 			shown = core
 		default:
 			shown = mark + shown + mark
 		}
-		line += strings.Replace(s.Text, core, shown, 1) // with the spaces around it
+		// keeps the surrounding spaces outside the markup
+		line += strings.Replace(s.Text, core, shown, 1)
 	}
 	return strings.TrimSpace(line)
 }
@@ -89,14 +91,15 @@ func markdownTable(head []string, rows [][]string) (lines []string) {
 	for _, cells := range append([][]string{head}, rows...) {
 		line := "|"
 		for _, cell := range cells {
-			line += " " + markdown(cell) + " |"
+			line += " " + escapeMarkdown(cell) + " |"
 		}
 		lines = append(lines, line)
 	}
 	return slices.Insert(lines, 1, strings.Repeat("|---", len(head))+"|")
 }
 
-// markdownStep is an item with a paragraph for each part of a step. A danger stands before the command.
+// markdownStep renders a remediation step as a list item that starts with mark, with a paragraph
+// for each part. The warning precedes the command.
 func markdownStep(mark string, step remediation.StepText) (lines []string) {
 	add := func(text string, part ...string) {
 		if strings.TrimSpace(text) == "" {
@@ -109,15 +112,16 @@ func markdownStep(mark string, step remediation.StepText) (lines []string) {
 			lines, mark = append(lines, mark+line), strings.Repeat(" ", len(mark))
 		}
 	}
-	add(step.Do, markdown(wording.Sentence(step.Do)))
-	add(step.Warning, "**Danger:** "+markdown(step.Warning))
-	add(step.Command, fenced(step.Command)...)
-	add(step.Verification, "→ "+markdown(step.Verification))
+	add(step.Do, escapeMarkdown(wording.Sentence(step.Do)))
+	add(step.Warning, "**Danger:** "+escapeMarkdown(step.Warning))
+	add(step.Command, fencedCodeBlock(step.Command)...)
+	add(step.Verification, "→ "+escapeMarkdown(step.Verification))
 	return lines
 }
 
-// fenced is a command as a block of code, which it cannot end.
-func fenced(command string) []string {
+// fencedCodeBlock returns the lines of a code block for command. The fence is longer than any run
+// of backticks in the command.
+func fencedCodeBlock(command string) []string {
 	fence := "```"
 	for strings.Contains(command, fence) {
 		fence += "`"
@@ -125,18 +129,19 @@ func fenced(command string) []string {
 	return []string{fence + "sh", command, fence}
 }
 
-// markdownSpecial finds what means something in Markdown: mentions of persons and issues, what makes a list or a heading at
-// the start of a line, links, and markup. An underscore within a word, as in nodes_config, does not.
-var markdownSpecial = text.LazyRegexp("[@#!]*@[@#!]*|[#!]+[0-9]|^(?:[-+=]|[0-9]+[.)]|[#!]+)|://|(?i:www)\\.|[0-9A-Za-z]_[0-9A-Za-z]|[\\\\`*_\\[\\]<>|~$&]")
+// markdownSpecialPattern matches text that Markdown interprets: user and issue mentions, list and
+// heading markers at the start of a line, links, and inline markup. It also matches an underscore
+// within a word, as in nodes_config, so that escapeMarkdown can skip it.
+var markdownSpecialPattern = text.LazyRegexp("[@#!]*@[@#!]*|[#!]+[0-9]|^(?:[-+=]|[0-9]+[.)]|[#!]+)|://|(?i:www)\\.|[0-9A-Za-z]_[0-9A-Za-z]|[\\\\`*_\\[\\]<>|~$&]")
 
-// markdown is a text of one line that shows itself in Markdown and does nothing else, in a paragraph, a list and a cell of a
-// table: no markup, no HTML, no link, and no mention of a person or an issue.
-func markdown(text string) string {
-	return markdownSpecial().ReplaceAllStringFunc(strings.TrimSpace(text), func(found string) string {
+// escapeMarkdown escapes one line of text so that it renders literally in a paragraph, list or
+// table cell: without markup, HTML, links, or mentions of users and issues.
+func escapeMarkdown(text string) string {
+	return markdownSpecialPattern().ReplaceAllStringFunc(strings.TrimSpace(text), func(found string) string {
 		last := len(found) - 1
 		switch {
 		case strings.Contains(found, "@"):
-			return "`" + found + "`" // what stands in code mentions nobody
+			return "`" + found + "`" // mentions are not resolved inside code spans
 		case last > 0 && strings.ContainsAny(found[:1], "#!") && found[last] <= '9' && found[last] >= '0':
 			return "`" + found[:last] + "`" + found[last:]
 		case strings.Contains(found, "_") && last > 0:
@@ -148,10 +153,11 @@ func markdown(text string) string {
 	})
 }
 
-// markdownCode is a text as code within a line or a cell of a table.
+// markdownCode returns text as an inline code span that is safe in a table cell, or as escaped
+// plain text if no such span exists.
 func markdownCode(text string) string {
 	if strings.TrimSpace(text) == "" || strings.ContainsAny(text, "`|\\") {
-		return markdown(text) // what stands in code cannot be escaped
+		return escapeMarkdown(text) // a code span cannot contain escapes
 	}
 	return "`" + text + "`"
 }

@@ -10,26 +10,29 @@ import (
 )
 
 var ndjsonFormat = Format{
-	Name:  "ndjson",
-	Usage: "many clusters: a row for each of them, each finding and each undecided rule",
-	exact: true,
-	print: func(w io.Writer, _ Options) Printer {
+	Name:          "ndjson",
+	Usage:         "many clusters: a row for each of them, each finding and each undecided rule",
+	escapesItself: true,
+	makePrinter: func(w io.Writer, _ Options) Printer {
 		return Printer{
-			Result: func(r *analyze.Result) error { return writeRows(w, rowsOf(r)) },
-			End:    func(total *Tally) error { return writeRows(w, failedRows(total.Failures)) },
+			Result: func(r *analyze.Result) error { return writeRows(w, resultRows(r)) },
+			End:    func(total *Tally) error { return writeRows(w, failureRows(total.Failures)) },
 		}
 	},
 }
 
-// A Row is a line of ndjson. Every row has all columns, so that databases find out their types from any of them.
-type Row struct {
-	Capture    string     `json:"snapshot"`
-	Cluster    string     `json:"cluster"`
-	CapturedAt *time.Time `json:"captured_at"` // null where nobody knows, so that databases keep the type
+// An NDJSONRow is one line of the ndjson format. Every row has all columns, so that a database can
+// infer the schema from any row.
+type NDJSONRow struct {
+	Capture string `json:"snapshot"`
+	Cluster string `json:"cluster"`
+	// null if unknown, so that the column keeps its timestamp type
+	CapturedAt *time.Time `json:"captured_at"`
 	Service    string     `json:"service"`
 	Data       string     `json:"data"`
-	// Row is "condition" for the first row of a capture, then "finding", "suppressed" or "undecided", and what notes are about.
-	Row         string `json:"row"`
+	// Kind is "condition" for the first row of a capture. Later rows are "finding", "suppressed",
+	// "undecided", "crashed", "unreadable" or "gap".
+	Kind        string `json:"row"`
 	Rule        string `json:"rule"`
 	Severity    string `json:"severity"`
 	Entity      string `json:"entity"`
@@ -37,29 +40,35 @@ type Row struct {
 	Title       string `json:"title"`
 	File        string `json:"file"`
 	Line        int64  `json:"line"`
-	Step        string `json:"step"` // what to do first, and what never
+	// the first remediation step, with the first warning of any step
+	Step string `json:"step"`
 }
 
-func rowsOf(r *analyze.Result) []Row {
-	rows := []Row{{Row: string(conditionCheck), Title: r.Condition.Headline.String(), Step: firstStep(r.Condition.Steps)}}
+func resultRows(r *analyze.Result) []NDJSONRow {
+	rows := []NDJSONRow{{Kind: string(statusNote), Title: r.Condition.Headline.String(), Step: firstStepText(r.Condition.Steps)}}
 	for i := range r.Findings {
 		f, kind := &r.Findings[i], "finding"
 		if f.Suppressed != nil {
 			kind = "suppressed"
 		}
-		rows = append(rows, Row{
-			Row: kind, Rule: f.Rule, Severity: f.Severity.String(), Entity: f.Subject.Entity(), Fingerprint: f.Fingerprint,
-			Title: f.Title, File: string(f.At.File), Line: f.At.Line, Step: firstStep(f.Steps),
+		rows = append(rows, NDJSONRow{
+			Kind: kind, Rule: f.Rule, Severity: f.Severity.String(), Entity: f.Subject.Entity(), Fingerprint: f.Fingerprint,
+			Title: f.Title, File: string(f.At.File), Line: f.At.Line, Step: firstStepText(f.Steps),
 		})
 	}
-	for _, n := range notesOf(r) {
-		if n.check != conditionCheck && n.check != undecidedCheck {
-			rows = append(rows, Row{Row: string(n.check), Severity: positive(n.severity), Title: n.text, File: string(n.file)})
+	for _, n := range captureNotes(r) {
+		if n.kind != statusNote && n.kind != undecidedNote {
+			rows = append(rows, NDJSONRow{Kind: string(n.kind), Severity: formatNonZero(n.severity), Title: n.text, File: string(n.file)})
 		}
 	}
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Undecided {
-			rows = append(rows, Row{Row: string(undecidedCheck), Rule: o.Rule, Severity: o.Severity.String(), Title: "missing: " + wording.Joined(o.Missing, ", ")})
+			rows = append(rows, NDJSONRow{
+				Kind:     string(undecidedNote),
+				Rule:     o.Rule,
+				Severity: o.Severity.String(),
+				Title:    "missing: " + wording.Joined(o.Missing, ", "),
+			})
 		}
 	}
 	for i := range rows {
@@ -73,14 +82,19 @@ func rowsOf(r *analyze.Result) []Row {
 	return rows
 }
 
-func failedRows(failures []analyze.Failure) (rows []Row) {
+func failureRows(failures []analyze.Failure) (rows []NDJSONRow) {
 	for _, f := range failures {
-		rows = append(rows, Row{Capture: string(f.Capture), Row: string(unreadableCheck), Severity: lint.Error.String(), Title: f.Reason})
+		rows = append(rows, NDJSONRow{
+			Capture:  string(f.Capture),
+			Kind:     string(unreadableNote),
+			Severity: lint.Error.String(),
+			Title:    f.Reason,
+		})
 	}
 	return rows
 }
 
-func writeRows(w io.Writer, rows []Row) error {
+func writeRows(w io.Writer, rows []NDJSONRow) error {
 	for _, row := range rows {
 		line, err := MarshalJSON(row, "", "")
 		if err == nil {

@@ -9,70 +9,78 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A check is what a note is about.
-type check string
+// A noteKind classifies a captureNote. CI formats use it in place of a rule id.
+type noteKind string
 
 const (
-	conditionCheck  check = "condition"
-	crashedCheck    check = "crashed"
-	failedCheck     check = "not-checked"
-	unreadableCheck check = "unreadable"
-	gapCheck        check = "gap"
-	undecidedCheck  check = "undecided"
+	statusNote         noteKind = "condition"
+	ruleCrashNote      noteKind = "crashed"
+	captureFailureNote noteKind = "not-checked"
+	unreadableNote     noteKind = "unreadable"
+	gapNote            noteKind = "gap"
+	undecidedNote      noteKind = "undecided"
 )
 
-// title is the check in words.
-func (c check) title() string { return strings.ReplaceAll(string(c), "-", " ") }
+// title returns the kind with spaces instead of hyphens.
+func (c noteKind) title() string { return strings.ReplaceAll(string(c), "-", " ") }
 
-// A note is what programs hear of a capture besides its findings. Every format for them has the same ones.
-type note struct {
-	check check
-	// fingerprint tells all notes on a capture apart, and name those of a check.
+// A captureNote is information about a capture other than a finding, such as the cluster status or
+// an unreadable document. All CI formats report the same notes.
+type captureNote struct {
+	kind noteKind
+	// fingerprint is unique among the notes of a capture. name is unique among its notes of one
+	// kind.
 	fingerprint, name string
-	// severity is 0 for what nobody has to look at.
+	// severity is 0 for a purely informational note.
 	severity lint.Severity
-	file     text.Untrusted // empty for what is about the whole capture
+	file     text.Untrusted // empty if the note concerns the whole capture
 	text     string
 }
 
-// notesOf says how the cluster is, what could not be read, and what was not checked.
-func notesOf(r *analyze.Result) []note {
-	severity := []lint.Severity{0, lint.Note, lint.Warning, lint.Error}[badness(r.Condition)]
-	notes := []note{{conditionCheck, "condition", "condition", severity, "", withStep(conditionText(r.Condition), firstStep(r.Condition.Steps))}}
+// captureNotes returns the notes for r: the cluster status first, then crashed rules, gaps and
+// undecided rules.
+func captureNotes(r *analyze.Result) []captureNote {
+	severity := []lint.Severity{0, lint.Note, lint.Warning, lint.Error}[statusRank(r.Condition)]
+	notes := []captureNote{{statusNote, "condition", "condition", severity, "",
+		appendStep(statusSentence(r.Condition), firstStepText(r.Condition.Steps))}}
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
-			notes = append(notes, note{crashedCheck, "crashed/" + o.Rule, o.Rule, lint.Error, "", "the rule " + o.Rule + " crashed, so more may be wrong than it says: " + o.Crash})
+			notes = append(notes, captureNote{ruleCrashNote, "crashed/" + o.Rule, o.Rule, lint.Error, "",
+				"the rule " + o.Rule + " crashed, so more may be wrong than it says: " + o.Crash})
 		}
 	}
 	for _, gap := range r.Gaps {
-		name := gapText(gap)
+		name := formatGapSource(gap)
 		switch last := &notes[len(notes)-1]; {
 		case last.fingerprint == "gap/"+name:
 			last.text += "; " + gap.Reason
-		case gap.Source == "" || isUnused(gap):
+		case gap.Source == "" || isExpectedGap(gap):
 		case gap.Damaged:
-			notes = append(notes, note{unreadableCheck, "gap/" + name, "gap/" + name, lint.Error, gap.Source, name + " could not be read: " + gap.Reason})
+			notes = append(notes, captureNote{unreadableNote, "gap/" + name, "gap/" + name, lint.Error, gap.Source,
+				name + " could not be read: " + gap.Reason})
 		default:
-			notes = append(notes, note{gapCheck, "gap/" + name, name, 0, gap.Source, name + ": " + gap.Reason})
+			notes = append(notes, captureNote{gapNote, "gap/" + name, name, 0, gap.Source, name + ": " + gap.Reason})
 		}
 	}
-	for _, lacking := range undecided(r) {
-		notes = append(notes, note{undecidedCheck, "undecided/" + lacking.document, lacking.document, 0, "",
-			"not checked, because " + lacking.document + " is missing: " + strings.Join(lacking.rules, ", ")})
+	for _, absent := range missingDocuments(r) {
+		notes = append(notes, captureNote{undecidedNote, "undecided/" + absent.document, absent.document, 0, "",
+			"not checked, because " + absent.document + " is missing: " + strings.Join(absent.rules, ", ")})
 	}
 	return notes
 }
 
-// withStep is a text with what to do first, which may be nothing.
-func withStep(text, step string) string {
+// appendStep appends a remediation step to text as a new sentence. An empty step leaves text
+// unchanged.
+func appendStep(text, step string) string {
 	if step == "" {
 		return text
 	}
 	return strings.TrimSuffix(text, ".") + ". " + step
 }
 
-// firstStep is what to do first, and what never, in one paragraph.
-func firstStep(steps []remediation.Step) string {
+// firstStepText returns the first remediation step as one paragraph, including the first warning of
+// any step. It returns "" if there are no steps.
+func firstStepText(steps []remediation.Step) string {
 	if len(steps) == 0 {
 		return ""
 	}

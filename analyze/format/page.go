@@ -14,189 +14,209 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// Text is how reports and answers are printed for people. The zero value prints every finding, grouped and without colours.
+// TextOptions control the human-readable formats. The zero value prints findings of every severity,
+// grouped by problem and without colours.
 type Text struct {
 	Palette Palette
-	// Show is the mildest severity of which findings are printed; milder ones are only counted.
+	// MinSeverity is the lowest severity to print. Less severe findings are only counted.
 	Show lint.Severity
-	// All prints every finding in full and every row of a table. Otherwise the first few are there.
+	// ShowAll prints every finding in full and disables the truncation of tables and lists.
 	All bool
-	// ShowSuppressed prints the suppressed findings as well, behind the others; they are only counted otherwise.
+	// ShowSuppressed prints suppressed findings after the others. Otherwise they are only counted.
 	ShowSuppressed bool
-	// Complete names everything that was not checked, also for a healthy cluster.
+	// ShowAllUndecided names every missing document, including the optional ones that are normally
+	// not mentioned for a healthy cluster.
 	Complete bool
-	// Named is for several captures: a line on each comes first, and each report has a name.
+	// MultipleCaptures starts the output with a summary line for each capture, and puts the name of
+	// its capture above each report.
 	Named bool
-	// Width is that of the terminal; 0 where there is none.
+	// Width is the terminal width in columns, or 0 if the output is not a terminal.
 	Width int
 }
 
-// A page is what people read, as a list of blocks. An answer builds it once; asText, asMarkdown and the template "blocks" write it.
-// Its texts are clean. Each writer escapes them for its own readers.
+// A page is human-readable output as a format-independent list of blocks. renderText,
+// renderMarkdown and the HTML template "blocks" render it. Its strings are already sanitized; each
+// renderer adds the escaping of its own syntax.
 type page struct {
 	Text
 	blocks []*block
-	open   *block             // the item that further blocks may belong to
-	plan   []remediation.Step // what to do, if it is on the page
-	// comment is true for a report that is posted somewhere. It has no excerpts of the capture, and a bounded number of problems.
-	comment bool
+	// the list item under which further indented blocks are nested, or nil
+	openItem *block
+	// remediation steps already on the page, which problems do not repeat
+	plannedSteps []remediation.Step
+	// isComment is set for a report that will be posted, for example on a pull request. Such a page
+	// has no source excerpts and at most maxCommentProblems problems.
+	isComment bool
 }
 
-// A kind says which fields of a block count.
-type kind string
+// A blockKind determines how a block is rendered and which of its fields are used.
+type blockKind string
 
 const (
-	blankBlock     kind = "blank"     // an empty line on a terminal
-	headingBlock   kind = "heading"   // Level and Words
-	paragraphBlock kind = "paragraph" // Words, perhaps behind a Name
-	itemBlock      kind = "item"      // the same in a list
-	tableBlock     kind = "table"     // Head and Rows
-	factsBlock     kind = "facts"     // Facts
-	stepsBlock     kind = "steps"     // Steps
-	eventsBlock    kind = "events"    // Events of a Timeline
+	blankBlock     blockKind = "blank"     // an empty line, in terminal output only
+	headingBlock   blockKind = "heading"   // uses Level and Body
+	paragraphBlock blockKind = "paragraph" // uses Body and an optional Label
+	itemBlock      blockKind = "item"      // a list item; uses Body and an optional Label
+	tableBlock     blockKind = "table"     // uses Header and Rows
+	statusBlock    blockKind = "facts"     // uses StatusRows
+	stepsBlock     blockKind = "steps"     // uses Steps and Numbered
+	eventsBlock    blockKind = "events"    // uses Timeline and Events
 )
 
-// A block is one part of a page.
+// A block is one element of a page, such as a heading, paragraph or table.
 type block struct {
-	Kind        kind
-	Name, Words words
-	// Main is true for the answer itself, and Under for what belongs to the item before it.
-	Main, Under bool
-	Level       int
-	Head        []string
-	Rows        [][]string
-	Facts       []fact
-	Steps       []remediation.Step
-	Numbered    bool
-	Timeline    *timeline.Timeline
-	Events      []timeline.Event
+	Kind        blockKind
+	Label, Body richText
+	// IsHeadline marks a block that states the main result of an Answer. IsNested marks a block
+	// that belongs to the preceding list item.
+	IsHeadline, IsNested bool
+	Level                int
+	Header               []string
+	Rows                 [][]string
+	StatusRows           []statusRow
+	Steps                []remediation.Step
+	Numbered             bool
+	Timeline             *timeline.Timeline
+	Events               []timeline.Event
 
-	// On a terminal the block is indented, and its name takes width columns.
-	indent, width int
-	// Words that do not fit there go on below, unless they stay whole or are cut.
-	whole, cut bool
+	// indent and labelWidth are the block's indentation and the width of its label column, in
+	// terminal columns.
+	indent, labelWidth int
+	// A body that exceeds the terminal width is wrapped, unless noWrap keeps it on one line or
+	// truncate shortens it.
+	noWrap, truncate bool
 }
 
-// number is "1. " for the first step, if steps are numbered.
-func (b *block) number(i int) string { return when(b.Numbered, fmt.Sprintf("%d. ", i+1)) }
+// stepNumber returns the prefix of the step at index i, such as "1. ", or "" if the block is not
+// numbered.
+func (b *block) stepNumber(i int) string { return textIf(b.Numbered, fmt.Sprintf("%d. ", i+1)) }
 
-// A fact is what one part of a cluster can do.
-type fact struct {
+// A statusRow summarizes the health of one subsystem: the metadata store, logs, partitions or data.
+type statusRow struct {
 	Name, State, Detail string
-	// Worst is the worst state of what it is about.
-	Worst health.State
+	// WorstState is the worst state within the subsystem. It selects the row's colour in HTML.
+	WorstState health.State
 }
 
-func (p *page) add(b block) *block {
-	b.Under = p.open != nil && b.indent > p.open.indent
-	if !b.Under {
-		p.open = nil
+func (p *page) addBlock(b block) *block {
+	b.IsNested = p.openItem != nil && b.indent > p.openItem.indent
+	if !b.IsNested {
+		p.openItem = nil
 	}
-	if p.open == nil && b.Kind == itemBlock {
-		p.open = &b
+	if p.openItem == nil && b.Kind == itemBlock {
+		p.openItem = &b
 	}
 	p.blocks = append(p.blocks, &b)
 	return &b
 }
 
-func (p *page) blank() { p.add(block{Kind: blankBlock}) }
+func (p *page) addBlankLine() { p.addBlock(block{Kind: blankBlock}) }
 
-// heading adds one of a level: 1 for a page, 2 for a capture or a rule, 3 for a part.
-func (p *page) heading(level int, parts ...any) *block {
-	return p.add(block{Kind: headingBlock, Level: level, Words: phrase(parts...)})
+// addHeading adds a heading. level is 1 for the page, 2 for a capture or a rule, and 3 for a
+// section.
+func (p *page) addHeading(level int, parts ...any) *block {
+	return p.addBlock(block{Kind: headingBlock, Level: level, Body: joinSpans(parts...)})
 }
 
-// title starts a part. What follows the title on its line does not stand out.
-func (p *page) title(title string, more ...any) *block {
-	p.blank()
-	return p.heading(3, bold.of(title), phrase(more...))
+// addSection starts a section with a blank line and a bold title. more follows the title on the
+// same line, without emphasis.
+func (p *page) addSection(title string, more ...any) *block {
+	p.addBlankLine()
+	return p.addHeading(3, boldStyle.span(title), joinSpans(more...))
 }
 
-func (p *page) say(parts ...any) *block { return p.below(0, parts...) }
+func (p *page) addLine(parts ...any) *block { return p.addIndented(0, parts...) }
 
-// paragraph says something behind an empty line.
-func (p *page) paragraph(parts ...any) *block {
-	p.blank()
-	return p.say(parts...)
+// addParagraph adds a blank line and a paragraph.
+func (p *page) addParagraph(parts ...any) *block {
+	p.addBlankLine()
+	return p.addLine(parts...)
 }
 
-// below adds a paragraph that is indented. It belongs to the item before it, if that is indented less.
-func (p *page) below(indent int, parts ...any) *block {
-	return p.add(block{Kind: paragraphBlock, indent: indent, Words: phrase(parts...)})
+// addIndented adds an indented paragraph. It is nested under the preceding list item if that item
+// is indented less.
+func (p *page) addIndented(indent int, parts ...any) *block {
+	return p.addBlock(block{Kind: paragraphBlock, indent: indent, Body: joinSpans(parts...)})
 }
 
-// labelled adds a paragraph that goes on below its words, not below its label.
-func (p *page) labelled(indent int, label any, parts ...any) *block {
-	return p.add(block{Kind: paragraphBlock, indent: indent, Name: phrase(label), Words: phrase(parts...)})
+// addLabelled adds a paragraph with a label. Wrapped lines align with the text after the label.
+func (p *page) addLabelled(indent int, label any, parts ...any) *block {
+	return p.addBlock(block{Kind: paragraphBlock, indent: indent, Label: joinSpans(label), Body: joinSpans(parts...)})
 }
 
-func (p *page) item(indent, width int, name any, parts ...any) *block {
-	return p.add(block{Kind: itemBlock, indent: indent, width: width, Name: phrase(name), Words: phrase(parts...)})
+func (p *page) addItem(indent, width int, name any, parts ...any) *block {
+	return p.addBlock(block{Kind: itemBlock, indent: indent, labelWidth: width, Label: joinSpans(name), Body: joinSpans(parts...)})
 }
 
-func (p *page) bullet(indent int, parts ...any) { p.item(indent, 0, plain.ornament("-"), parts...) }
+func (p *page) addBullet(indent int, parts ...any) {
+	p.addItem(indent, 0, plainStyle.terminalSpan("-"), parts...)
+}
 
-// list adds a part that is a list. An empty one is left out.
-func (p *page) list(title string, items []string, more ...any) {
+// addListSection adds a section with a bulleted list, unless items is empty.
+func (p *page) addListSection(title string, items []string, more ...any) {
 	if len(items) > 0 {
-		p.title(title, more...)
+		p.addSection(title, more...)
 	}
 	for _, item := range items {
-		p.bullet(2, item)
+		p.addBullet(2, item)
 	}
 }
 
-// fact adds a text behind its name, which takes so many columns. An empty one is left out.
-func (p *page) fact(width int, name, text string) {
+// addField adds a name and its value, unless text is empty. The name is padded to width columns.
+func (p *page) addField(width int, name, text string) {
 	if text != "" {
-		p.item(2, width, name, text)
+		p.addItem(2, width, name, text)
 	}
 }
 
-// steps adds a part on what to do. An empty one is left out.
-func (p *page) steps(title string, steps []remediation.Step) {
+// addStepsSection adds a section with numbered remediation steps, unless steps is empty.
+func (p *page) addStepsSection(title string, steps []remediation.Step) {
 	if len(steps) > 0 {
-		p.title(title)
-		p.add(block{Kind: stepsBlock, indent: 2, Steps: steps, Numbered: true})
+		p.addSection(title)
+		p.addBlock(block{Kind: stepsBlock, indent: 2, Steps: steps, Numbered: true})
 	}
 }
 
-// pairs adds a part with things, and what there is to say of each. An empty one is left out. Only a terminal breaks its lines.
-func (p *page) pairs(title string, rows [][2]string) {
+// addPairsSection adds a section of aligned (label, text) rows, unless rows is empty. The text is
+// wrapped only if the output is a terminal.
+func (p *page) addPairsSection(title string, rows [][2]string) {
 	width := 0
 	for _, row := range rows {
-		width = max(width, columns(row[0])+1)
+		width = max(width, displayWidth(row[0])+1)
 	}
 	if len(rows) > 0 {
-		p.title(title)
+		p.addSection(title)
 	}
 	for _, row := range rows {
-		p.item(2, width, row[0], row[1]).whole = p.Width == 0
+		p.addItem(2, width, row[0], row[1]).noWrap = p.Width == 0
 	}
 }
 
-// gist is the answer itself in plain text. A page that is only a list has none.
-func (p *page) gist() (lines []string) {
+// headlines returns the plain text of the blocks marked IsHeadline. A page that is only a list has
+// none.
+func (p *page) headlines() (lines []string) {
 	for _, b := range p.blocks {
-		if b.Main {
-			lines = append(lines, strings.TrimSpace(phrase(b.Name, " ", b.Words).String()))
+		if b.IsHeadline {
+			lines = append(lines, strings.TrimSpace(joinSpans(b.Label, " ", b.Body).String()))
 		}
 	}
 	return lines
 }
 
-// capped cuts a list, and says so in its last place.
-func (t Text) capped(list []string, most int) []string {
-	if len(list) <= most || t.All {
+// truncateList returns the first limit entries of list and an entry that counts the rest. It
+// returns list unchanged if it fits or ShowAll is set.
+func (t Text) truncateList(list []string, limit int) []string {
+	if len(list) <= limit || t.All {
 		return list
 	}
-	return append(slices.Clone(list[:most]), fmt.Sprintf("… and %s more", wording.Thousands(len(list)-most)))
+	return append(slices.Clone(list[:limit]), fmt.Sprintf("… and %s more", wording.Thousands(len(list)-limit)))
 }
 
-const rowsShown = 40
+const maxTableRows = 40
 
-// cells are values as a table has them. A pointer stands for what it points to, and is empty where that is not known.
-func cells(values ...any) []string {
+// formatCells formats values as table cells. Pointers are dereferenced, nil becomes an empty cell,
+// and booleans become "yes" or "no".
+func formatCells(values ...any) []string {
 	row := make([]string, len(values))
 	for i, value := range values {
 		switch v := reflect.Indirect(reflect.ValueOf(value)); {
@@ -209,11 +229,12 @@ func cells(values ...any) []string {
 	return row
 }
 
-// table adds a row for each item below names. Empty columns are left out, and rows beyond rowsShown are counted, with a hint.
-func table[T any](p *page, names []string, items []T, row func(*T) []string, hint string) {
+// addTable adds a table with the column headers in names and a row for each item. Empty columns are
+// dropped. Unless ShowAll is set, rows beyond maxTableRows are replaced by their count and hint.
+func addTable[T any](p *page, names []string, items []T, row func(*T) []string, hint string) {
 	shown := items
 	if !p.All {
-		shown = items[:min(len(items), rowsShown)]
+		shown = items[:min(len(items), maxTableRows)]
 	}
 	rows := [][]string{names}
 	for i := range shown {
@@ -229,8 +250,8 @@ func table[T any](p *page, names []string, items []T, row func(*T) []string, hin
 			}
 		}
 	}
-	p.add(block{Kind: tableBlock, Head: rows[0], Rows: rows[1:]})
+	p.addBlock(block{Kind: tableBlock, Header: rows[0], Rows: rows[1:]})
 	if len(shown) < len(items) {
-		p.below(2, "… and ", wording.Thousands(len(items)-len(shown)), " more: ", hint)
+		p.addIndented(2, "… and ", wording.Thousands(len(items)-len(shown)), " more: ", hint)
 	}
 }

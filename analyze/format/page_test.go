@@ -27,15 +27,16 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A question has a value about real captures, and makes an answer of such a value.
-type question struct {
+// An answerCase is a command's result for a real capture. answer formats the current content of
+// value, which tests may modify.
+type answerCase struct {
 	name   string
 	value  any
 	answer func() format.Answer
 }
 
-func asked[T any](name string, value *T, answer func(*T) format.Answer) question {
-	return question{name, value, func() format.Answer { return answer(value) }}
+func newAnswerCase[T any](name string, value *T, answer func(*T) format.Answer) answerCase {
+	return answerCase{name, value, func() format.Answer { return answer(value) }}
 }
 
 func must[T any](value T, err error) T {
@@ -45,28 +46,36 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// questions has one of every kind.
-func questions() []question {
-	before, after := must(load.Open(captures+"removed-node-1.7.12/0-before")), must(load.Open(captures+"removed-node-1.7.12/3-disabled"))
-	check := func(s *snapshots.Snapshot) *analyze.Result { return analyze.Check(s, chosenRules(), analyze.Options{}) }
+// answerCases returns a case for each of the whatif, removable, upgrade, diff and timeline outputs.
+func answerCases() []answerCase {
+	before, after := must(load.Open(capturesDir+"removed-node-1.7.12/0-before")), must(load.Open(capturesDir+
+		"removed-node-1.7.12/3-disabled"))
+	check := func(s *snapshots.Snapshot) *analyze.Result {
+		return analyze.Check(s, fixedRuleSet(), analyze.Options{})
+	}
 	removable := func(brief bool) func(*whatif.Removable) format.Answer {
 		return func(r *whatif.Removable) format.Answer { return format.Removable(r, brief) }
 	}
 	logs, _, _ := load.ReadAll(nil, "../../snapshots/testdata/incidents/orders/logs.tar.gz")
-	return []question{
-		asked("whatif", must(whatif.NewWhatIf("1", before, rules.All(), []string{"N1", "N2"})), format.WhatIf),
-		asked("survey", must(whatif.NewSurvey("1", before, rules.All(), nil)), format.Survey),
-		asked("replication", must(whatif.NewReplicationAnswer("1", before, cluster.Replication{Node: 3}, nil)), format.Replication),
-		asked("removable", must(whatif.NewRemovable("1", after, []string{"N3", "N4"})), removable(false)),
-		asked("removable-all", must(whatif.NewRemovable("1", after, nil)), removable(true)),
-		asked("upgrade", must(upgrade.Evaluate("1", after, rules.All(), upgrade.Request{RollbackTo: cluster.Release{Major: 1, Minor: 5}})), format.Upgrade),
-		asked("diff", statediff.NewDiff("1", check(before), check(must(load.Open(captures+"removed-node-1.7.12/4-tombstone")))), format.Diff),
-		asked("timeline", timeline.New(logs), func(h *timeline.Timeline) format.Answer { return format.Timelines("1", []*timeline.Timeline{h}) }),
+	return []answerCase{
+		newAnswerCase("whatif", must(whatif.NewWhatIf("1", before, rules.All(), []string{"N1", "N2"})), format.WhatIf),
+		newAnswerCase("survey", must(whatif.NewSurvey("1", before, rules.All(), nil)), format.Survey),
+		newAnswerCase("replication", must(whatif.NewReplicationAnswer("1", before, cluster.Replication{Node: 3}, nil)), format.Replication),
+		newAnswerCase("removable", must(whatif.NewRemovable("1", after, []string{"N3", "N4"})), removable(false)),
+		newAnswerCase("removable-all", must(whatif.NewRemovable("1", after, nil)), removable(true)),
+		newAnswerCase("upgrade", must(upgrade.Evaluate("1", after, rules.All(),
+			upgrade.Request{RollbackTo: cluster.Release{Major: 1, Minor: 5}})), format.Upgrade),
+		newAnswerCase("diff", statediff.NewDiff("1", check(before),
+			check(must(load.Open(capturesDir+"removed-node-1.7.12/4-tombstone")))), format.Diff),
+		newAnswerCase("timeline", timeline.New(logs), func(h *timeline.Timeline) format.Answer {
+			return format.Timelines("1", []*timeline.Timeline{h})
+		}),
 	}
 }
 
-// written is an answer in each of its formats, by name.
-func written(t *testing.T, a format.Answer) map[string][]byte {
+// renderInAllFormats returns the output of a in every format that supports answers, keyed by format
+// name.
+func renderInAllFormats(t *testing.T, a format.Answer) map[string][]byte {
 	t.Helper()
 	all := make(map[string][]byte)
 	for _, f := range format.AnswerFormats() {
@@ -79,29 +88,31 @@ func written(t *testing.T, a format.Answer) map[string][]byte {
 	return all
 }
 
-// These two have every kind of block between them, but events.
-func TestAnswersAsMarkdownAndHTML(t *testing.T) {
-	for _, q := range questions() {
+// Together, the whatif and removable-all answers use every block kind except events.
+func TestAnswer_MarkdownAndHTMLGoldens(t *testing.T) {
+	for _, q := range answerCases() {
 		if q.name == "whatif" || q.name == "removable-all" {
-			out := written(t, q.answer())
+			out := renderInAllFormats(t, q.answer())
 			assertGolden(t, q.name+".md", out["markdown"])
-			assertGolden(t, q.name+".html", hashes.ReplaceAll(unread.ReplaceAll(out["html"], []byte("$1$2")), nil))
+			assertGolden(t, q.name+".html",
+				cspHashPattern.ReplaceAll(unreviewedContentPattern.ReplaceAll(out["html"], []byte("$1$2")), nil))
 		}
 	}
 }
 
-// Whoever reads Markdown or HTML misses no word that a terminal shows.
-func TestEveryWriterHasEveryWord(t *testing.T) {
-	word, number := regexp.MustCompile(`[a-z0-9]+`), regexp.MustCompile(`(?m)^ +\d+\. `) // a browser numbers steps by itself
-	for _, q := range questions() {
-		out := written(t, q.answer())
+// Every word of the terminal output must also appear in the Markdown and HTML output.
+func TestAnswer_MarkdownAndHTMLContainEveryWordOfText(t *testing.T) {
+	// browsers generate the step numbers
+	word, number := regexp.MustCompile(`[a-z0-9]+`), regexp.MustCompile(`(?m)^ +\d+\. `)
+	for _, q := range answerCases() {
+		out := renderInAllFormats(t, q.answer())
 		wanted := word.FindAllString(strings.ToLower(number.ReplaceAllString(string(out["text"]), "")), -1)
 		if len(wanted) < 40 {
 			t.Errorf("%s says too little: %s", q.name, out["text"])
 		}
 		for name, shown := range map[string]string{
 			"markdown": string(out["markdown"]),
-			"html":     html.UnescapeString(tag.ReplaceAllString(unread.ReplaceAllString(string(out["html"]), " "), " ")),
+			"html":     html.UnescapeString(tagPattern.ReplaceAllString(unreviewedContentPattern.ReplaceAllString(string(out["html"]), " "), " ")),
 		} {
 			have := word.FindAllString(strings.ToLower(shown), -1)
 			for _, w := range wanted {
@@ -115,8 +126,8 @@ func TestEveryWriterHasEveryWord(t *testing.T) {
 	}
 }
 
-// fill puts a text wherever a value has one that may come from a capture.
-func fill(v reflect.Value, content string) {
+// overwriteStrings replaces every non-empty string in v that can come from a capture with content.
+func overwriteStrings(v reflect.Value, content string) {
 	switch v.Interface().(type) {
 	case *text.Source, *snapshots.Snapshot:
 		return
@@ -129,30 +140,32 @@ func fill(v reflect.Value, content string) {
 	case reflect.Struct:
 		for i := range v.NumField() {
 			if v.Field(i).CanSet() {
-				fill(v.Field(i), content)
+				overwriteStrings(v.Field(i), content)
 			}
 		}
 	case reflect.Slice:
-		own := reflect.AppendSlice(reflect.MakeSlice(v.Type(), 0, v.Len()), v) // the program's tables stay as they are
+		// copy the slice, which may be shared with a package-level table
+		own := reflect.AppendSlice(reflect.MakeSlice(v.Type(), 0, v.Len()), v)
 		for i := range own.Len() {
-			fill(own.Index(i), content)
+			overwriteStrings(own.Index(i), content)
 		}
 		v.Set(own)
 	case reflect.Pointer:
 		if !v.IsNil() {
-			fill(v.Elem(), content)
+			overwriteStrings(v.Elem(), content)
 		}
 	}
 }
 
-// markup is what a page consists of besides its texts. Code within a line is how Markdown keeps a text from being a mention.
-func markup(t *testing.T, out map[string][]byte) (kinds []string) {
-	_ = ast.Walk(parser.Parse(mdtext.NewReader(out["markdown"])), func(node ast.Node, entering bool) (ast.WalkStatus, error) {
+// markupStructure returns the sequence of Markdown node kinds and HTML tags in out, without text.
+// It skips code spans, which the Markdown format uses to disarm mentions.
+func markupStructure(t *testing.T, out map[string][]byte) (kinds []string) {
+	_ = ast.Walk(markdownParser.Parse(mdtext.NewReader(out["markdown"])), func(node ast.Node, entering bool) (ast.WalkStatus, error) {
 		switch node := node.(type) {
 		case *ast.CodeSpan:
 			return ast.WalkSkipChildren, nil
 		case *ast.Text:
-			if shown := node.Segment.Value(out["markdown"]); mention.Match(shown) {
+			if shown := node.Segment.Value(out["markdown"]); mentionPattern.Match(shown) {
 				t.Errorf("a mention in %q", shown)
 			}
 		default:
@@ -160,41 +173,41 @@ func markup(t *testing.T, out map[string][]byte) (kinds []string) {
 		}
 		return ast.WalkContinue, nil
 	})
-	for _, found := range tag.FindAllString(unread.ReplaceAllString(string(out["html"]), "$1$2"), -1) {
-		kinds = append(kinds, attributeValue.ReplaceAllString(found, ""))
+	for _, found := range tagPattern.FindAllString(unreviewedContentPattern.ReplaceAllString(string(out["html"]), "$1$2"), -1) {
+		kinds = append(kinds, attributeValuePattern.ReplaceAllString(found, ""))
 	}
 	return kinds
 }
 
 var (
-	mention        = regexp.MustCompile(`@|#[0-9]`)
-	attributeValue = regexp.MustCompile(`="[^"]*"`)
+	mentionPattern        = regexp.MustCompile(`@|#[0-9]`)
+	attributeValuePattern = regexp.MustCompile(`="[^"]*"`)
 )
 
-// A text from a capture is only ever text: with any of them, a page has the same markup as with a plain word.
-func TestNoAnswerTakesATextForMarkup(t *testing.T) {
-	for _, q := range questions() {
-		fill(reflect.ValueOf(q.value), "word")
-		want := markup(t, written(t, q.answer()))
+// Hostile text must produce the same Markdown and HTML structure as a plain word.
+func TestAnswer_HostileTextAddsNoMarkup(t *testing.T) {
+	for _, q := range answerCases() {
+		overwriteStrings(reflect.ValueOf(q.value), "word")
+		want := markupStructure(t, renderInAllFormats(t, q.answer()))
 		for _, hostile := range hostileTexts {
 			if strings.Trim(hostile, " ") == "" || len(hostile) > 1000 {
-				continue // a blank is left out, and a long text takes long
+				continue // blank text is omitted from the output, and long text makes the test slow
 			}
-			fill(reflect.ValueOf(q.value), hostile)
-			out := written(t, q.answer())
+			overwriteStrings(reflect.ValueOf(q.value), hostile)
+			out := renderInAllFormats(t, q.answer())
 			for _, page := range out {
-				harmless(t, page)
-				givesNoCommand(t, page)
+				assertTerminalSafe(t, page)
+				assertNoWorkflowCommand(t, page)
 			}
-			if !slices.Equal(markup(t, out), want) {
+			if !slices.Equal(markupStructure(t, out), want) {
 				t.Fatalf("%s has other markup with %q:\n%s", q.name, hostile, out["markdown"])
 			}
 		}
 	}
 }
 
-// GitHub takes comments of 65,536 characters.
-func TestMarkdownOfAFleetFitsIntoAComment(t *testing.T) {
+// GitHub limits a comment to 65,536 characters.
+func TestMarkdown_FleetReportFitsInGitHubComment(t *testing.T) {
 	var fleet []*analyze.Result
 	for i := range 150 {
 		r := smallResult(t)
@@ -202,7 +215,7 @@ func TestMarkdownOfAFleetFitsIntoAComment(t *testing.T) {
 		for k := range 40 {
 			f := smallFinding(r, k, 0)
 			f.Rule, f.Fingerprint, f.Severity = fmt.Sprint("rule-", k), fmt.Sprint("rule-", k, "@log/0"), lint.Error
-			add(r, f)
+			addFindings(r, f)
 		}
 		fleet = append(fleet, r)
 	}

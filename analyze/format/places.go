@@ -12,9 +12,10 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// filePath is where other programs look for a source: below the root of the repository if that is known, or the capture's name. What lies in an
-// archive is found there. What has no source is about the first document.
-func filePath(r *analyze.Result, file text.Untrusted) string {
+// reportedPath returns the path under which CI systems can find a file of the capture: relative to
+// the repository root if that is known, otherwise under the capture's name. A file in an archive
+// maps to the archive. An empty file maps to the capture's first document.
+func reportedPath(r *analyze.Result, file text.Untrusted) string {
 	if file == "" && len(r.Documents) > 0 {
 		file = r.Documents[0].Source
 	}
@@ -23,33 +24,36 @@ func filePath(r *analyze.Result, file text.Untrusted) string {
 	case r.Archive != "":
 		source = r.Archive
 	case r.Path != "":
-		source = path.Join(r.Path, inside(source))
-	case name == source || strings.HasSuffix(name, "/"+source): // a file that is a capture of its own
+		source = path.Join(r.Path, confinePath(source))
+	case name == source || strings.HasSuffix(name, "/"+source): // the capture is this single file
 		source = name
 	default:
-		source = name + "/" + inside(source)
+		source = name + "/" + confinePath(source)
 	}
-	return inside(source)
+	return confinePath(source)
 }
 
-// lineOf is where a finding is in the file that other programs find; an archive has no lines.
-func lineOf(r *analyze.Result, at text.Position) (line, column int64) {
+// reportedLine returns the line and column of a position in the file that reportedPath names, or
+// zeros if that file is an archive.
+func enclosingBlockText(r *analyze.Result, at text.Position) (line, column int64) {
 	if r.Archive != "" {
 		return 0, 0
 	}
 	return at.Line, at.Column
 }
 
-// within is what a message adds for readers who only find the archive.
-func within(r *analyze.Result, f *lint.Finding) string {
-	return when(r.Archive != "" && f.At.File != "", " (in "+placeText(&f.At)+")")
+// archivePosSuffix returns " (in FILE:LINE:COLUMN)" for a finding inside an archive, where an
+// annotation can only point at the archive. Otherwise it returns "".
+func archivePosSuffix(r *analyze.Result, f *lint.Finding) string {
+	return textIf(r.Archive != "" && f.At.File != "", " (in "+formatPos(&f.At)+")")
 }
 
-// inside makes a path clean and relative, and cuts off what leads upwards.
-func inside(file string) string { return Clean(strings.TrimPrefix(path.Clean("/"+file), "/")) }
+// confinePath returns file as a sanitized relative path without ".." elements.
+func confinePath(file string) string { return Clean(strings.TrimPrefix(path.Clean("/"+file), "/")) }
 
-// placeOf is the location of a finding, or the start of the document that it is about, or of any.
-func placeOf(r *analyze.Result, f *lint.Finding) text.Position {
+// findingPos returns the position of f. If f has none, it falls back to the file of the subject's
+// document, or of the capture's first document.
+func findingPos(r *analyze.Result, f *lint.Finding) text.Position {
 	if f.At.File != "" || len(r.Documents) == 0 {
 		return f.At
 	}
@@ -57,7 +61,8 @@ func placeOf(r *analyze.Result, f *lint.Finding) text.Position {
 	return text.Position{File: r.Documents[max(i, 0)].Source}
 }
 
-// fingerprintHash tells findings of all captures apart.
+// fingerprintHash returns a SHA-256 hex digest that identifies a finding across all captures of a
+// report.
 func fingerprintHash(capture text.Untrusted, fingerprint string) string {
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(string(capture)+"\x00"+fingerprint)))
 }

@@ -7,63 +7,72 @@ import (
 	"restate-lint/analyze/lint"
 )
 
-// A Printer writes one report in one format: Result for every capture that was checked, in the order of their names, then
-// End. What was written before End is no report yet. A result that makes it panic is left out, and the rest is whole.
+// A Printer writes one report in one format. Call Result for every checked capture, in the order of
+// their names, and then End. The output is incomplete until End returns. If Result panics, that
+// capture is omitted and the rest of the report stays well-formed.
 type Printer struct {
 	Result func(*analyze.Result) error
 	End    func(*Tally) error
 }
 
-// Options are what printers are told about the report that they write. No printer needs all of it.
+// Options configure a Printer or the writing of an Answer. Each format uses only some of the
+// fields.
 type Options struct {
 	Tool  analyze.Tool
 	Rules []*lint.Rule
-	// FailOn is the mildest severity that makes a test of a capture fail; nil for Error.
+	// FailOn returns the lowest severity that fails a JUnit test of the given capture. nil means
+	// lint.Error.
 	FailOn func(*analyze.Result) lint.Severity
-	// Text is for the format of that name. Its Show and All hold for every format that people read.
+	// Text configures the text format. Its MinSeverity and ShowAll also apply to the other
+	// human-readable formats.
 	Text Text
 }
 
-// A Format is a way to write a report.
+// A Format is an output format for reports, such as text, JSON or SARIF.
 type Format struct {
 	Name string
-	// Usage says in a few words what the format is for.
+	// Usage is a short description of the format for help output.
 	Usage string
-	// whole is true for a format that has all of a result: it has to be hashed and arranged.
-	whole bool
-	// Exact formats get texts as they were captured, and escape them on their own. Others get clean ones.
-	exact bool
-	print func(w io.Writer, options Options) Printer
-	// Answer writes the answer to a question. It is nil for a format that only reports have.
+	// needsFullResult is set if the format includes document hashes and the cluster layout, which
+	// Prepare then computes.
+	needsFullResult bool
+	// escapesItself is set if the format receives captured strings unchanged and escapes them
+	// itself. Other formats receive sanitized copies.
+	escapesItself bool
+	makePrinter   func(w io.Writer, options Options) Printer
+	// WriteAnswer writes a to w. It is nil if the format supports only reports.
 	Answer func(w io.Writer, options Options, a Answer) error
 }
 
-// New returns a printer that writes to w.
+// NewPrinter returns a Printer that writes a report to w in this format.
 func (f Format) New(w io.Writer, options Options) Printer {
-	if f.exact {
-		return f.print(w, options)
+	if f.escapesItself {
+		return f.makePrinter(w, options)
 	}
-	options.Tool = *cleaned(&options.Tool)
-	p := f.print(w, options)
+	options.Tool = *sanitizedCopy(&options.Tool)
+	p := f.makePrinter(w, options)
 	return Printer{
-		Result: func(r *analyze.Result) error { return p.Result(cleaned(r)) },
-		End:    func(total *Tally) error { return p.End(cleaned(total)) },
+		Result: func(r *analyze.Result) error { return p.Result(sanitizedCopy(r)) },
+		End:    func(total *Tally) error { return p.End(sanitizedCopy(total)) },
 	}
 }
 
-// gathered makes printers that make some items of each capture, and write all of them at the end. Of a capture that could not be checked, they
-// have a result with nothing but its name and place, and one note.
-func gathered[T any](of func(Options, *analyze.Result, []note) []T, write func(io.Writer, Options, []T, *Tally) error) func(io.Writer, Options) Printer {
+// collectingPrinter returns a constructor of printers that convert each capture to items with
+// itemsOf, and pass all items to write at the end. For a capture that could not be checked, itemsOf
+// receives a result with only a name and path, and one captureFailureNote.
+func collectingPrinter[T any](
+	itemsOf func(Options, *analyze.Result, []captureNote) []T, write func(io.Writer, Options, []T, *Tally) error,
+) func(io.Writer, Options) Printer {
 	return func(w io.Writer, options Options) (p Printer) {
 		items := []T{}
 		p.Result = func(r *analyze.Result) error {
-			items = append(items, of(options, r, notesOf(r))...)
+			items = append(items, itemsOf(options, r, captureNotes(r))...)
 			return nil
 		}
 		p.End = func(total *Tally) error {
 			for _, f := range total.Failures {
-				n := note{failedCheck, string(failedCheck), "capture", lint.Error, "", f.Reason}
-				items = append(items, of(options, &analyze.Result{Name: f.Capture, Archive: f.Path}, []note{n})...)
+				n := captureNote{captureFailureNote, string(captureFailureNote), "capture", lint.Error, "", f.Reason}
+				items = append(items, itemsOf(options, &analyze.Result{Name: f.Capture, Archive: f.Path}, []captureNote{n})...)
 			}
 			return write(w, options, items, total)
 		}

@@ -13,9 +13,9 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// The report is written piece by piece, and has to be what the encoder of the standard library makes of the whole.
-func TestJSONIsThatOfTheWholeReport(t *testing.T) {
-	found, err := load.Find(filepath.FromSlash(captures + "..."))
+// For reports without unsafe characters, EncodeJSON must produce the same bytes as encoding/json.
+func TestEncodeJSON_MatchesStandardEncoder(t *testing.T) {
+	found, err := load.Find(filepath.FromSlash(capturesDir + "..."))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +33,7 @@ func TestJSONIsThatOfTheWholeReport(t *testing.T) {
 	}
 	failing := analyze.NewReport("1.2.3", all[0])
 	failing.Failures = []analyze.Failure{{Capture: "a", Reason: "b"}, {Capture: "c", Reason: "d", Crashed: true}}
-	schema := schema(t, "schema.json")
+	schema := loadSchema(t, "schema.json")
 	for _, report := range []*analyze.Report{
 		analyze.NewReport("1.2.3"), analyze.NewReport("1.2.3", smallResult(t)), analyze.NewReport("1.2.3", all...), failing,
 	} {
@@ -50,20 +50,20 @@ func TestJSONIsThatOfTheWholeReport(t *testing.T) {
 		if !bytes.Equal(got.Bytes(), want.Bytes()) {
 			t.Errorf("%d captures: got\n%.3000s", len(report.Captures), got.Bytes())
 		}
-		validate(t, schema, got.Bytes())
+		assertValidJSON(t, schema, got.Bytes())
 	}
 }
 
-// A result that a printer cannot print is a mistake of this program, which must not spoil what else is in the report.
-func TestReportsAreWholeAfterAPanic(t *testing.T) {
+// A panic while printing one result must not corrupt the rest of the report.
+func TestPrinter_ReportIsWellFormedAfterPanic(t *testing.T) {
 	good, bad := smallResult(t), smallResult(t)
-	add(good, smallFinding(good, 0, 0))
-	add(bad, smallFinding(bad, 0, 0), smallFinding(bad, 1, 0))
+	addFindings(good, smallFinding(good, 0, 0))
+	addFindings(bad, smallFinding(bad, 0, 0), smallFinding(bad, 1, 0))
 	bad.Findings[1].Severity = 99
 	report := analyze.NewReport("1.2.3", good)
 	for _, f := range format.Formats() {
 		var out bytes.Buffer
-		p := f.New(&out, format.Options{Tool: report.Tool, Rules: few})
+		p := f.New(&out, format.Options{Tool: report.Tool, Rules: documentedRules})
 		func() {
 			defer func() {
 				if recover() == nil && f.Name != "junit" && f.Name != "gitlab" {
@@ -77,6 +77,6 @@ func TestReportsAreWholeAfterAPanic(t *testing.T) {
 		if err := errors.Join(p.Result(good), p.End(&total)); err != nil {
 			t.Fatal(err)
 		}
-		wellFormed(t, f.Name, out.Bytes(), report)
+		assertWellFormed(t, f.Name, out.Bytes(), report)
 	}
 }

@@ -9,20 +9,23 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// Recovery says how a cluster can be recovered.
+// RecoveryPlan formats a disaster recovery plan: the data directories, the data that each partition
+// loses, and the steps.
 func Recovery(r *recovery.Plan) Answer {
-	return answer(r, func(p *page, r *recovery.Plan) {
-		p.inventory(r.ClusterName, &r.Inventory)
-		p.paragraph(r.Headline.String())
+	return jsonAnswerCase(r, func(p *page, r *recovery.Plan) {
+		p.addInventory(r.ClusterName, &r.Inventory)
+		p.addParagraph(r.Headline.String())
 		if len(r.Copies) > 1 {
-			p.blank()
-			table(p, []string{"FOLDER", "NODE", "RECORDS", "METADATA-TERM", "LAST-WRITE", "IS"}, r.Copies, func(c *recovery.DataDir) []string {
-				return []string{c.Folder, c.Node.String(), fmt.Sprint(c.Records), fmt.Sprint(c.Term), fmt.Sprint(c.Index), string(c.Use)}
-			}, allShows)
+			p.addBlankLine()
+			addTable(p, []string{"FOLDER", "NODE", "RECORDS", "METADATA-TERM", "LAST-WRITE", "IS"}, r.Copies,
+				func(c *recovery.DataDir) []string {
+					return []string{c.Folder, c.Node.String(), fmt.Sprint(c.Records), fmt.Sprint(c.Term),
+						fmt.Sprint(c.Index), string(c.Use)}
+				}, showAllHint)
 		}
 		if slices.ContainsFunc(r.Partitions, func(left recovery.RecoverablePartition) bool { return left.Cut }) {
-			p.blank()
-			table(p, []string{"PARTITION", "KEEPS-UNTIL", "LOSES"}, r.Partitions, func(left *recovery.RecoverablePartition) []string {
+			p.addBlankLine()
+			addTable(p, []string{"PARTITION", "KEEPS-UNTIL", "LOSES"}, r.Partitions, func(left *recovery.RecoverablePartition) []string {
 				gone, until := "only later writes", "LSN "+fmt.Sprint(left.Until)
 				if !left.End().IsZero() {
 					until = wording.Minute(left.End())
@@ -36,24 +39,24 @@ func Recovery(r *recovery.Plan) Answer {
 					gone = "what came later"
 				}
 				return []string{fmt.Sprint(left.Partition), until, gone}
-			}, allShows)
+			}, showAllHint)
 		}
-		p.steps("What to do", r.Steps)
-		p.gaps(r.Gaps)
+		p.addStepsSection("What to do", r.Steps)
+		p.addGaps(r.Gaps)
 	})
 }
 
-// Recovered says what became of a recovery.
+// RecoveryOutcome formats the result of verifying a completed disaster recovery.
 func Recovered(r *recovery.Outcome) Answer {
-	return answer(r, func(p *page, r *recovery.Outcome) {
-		p.inventory(r.ClusterName, &r.Inventory)
-		p.paragraph(r.Headline.String())
+	return jsonAnswerCase(r, func(p *page, r *recovery.Outcome) {
+		p.addInventory(r.ClusterName, &r.Inventory)
+		p.addParagraph(r.Headline.String())
 		var tell []string
 		for _, sentence := range r.Tell {
 			tell = append(tell, sentence.String())
 		}
-		p.list("What to tell", tell)
-		p.steps("What to do", r.Steps)
-		p.gaps(r.Gaps)
+		p.addListSection("What to tell", tell)
+		p.addStepsSection("What to do", r.Steps)
+		p.addGaps(r.Gaps)
 	})
 }

@@ -9,49 +9,52 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-var verdictStyles = map[whatif.Verdict]style{
-	whatif.Safe: green, whatif.Blocked: boldRed, whatif.RemovedTooEarly: boldRed, whatif.NotKnown: bold,
+var removalVerdictStyles = map[whatif.Verdict]textStyle{
+	whatif.Safe: greenStyle, whatif.Blocked: boldRedStyle, whatif.RemovedTooEarly: boldRedStyle, whatif.NotKnown: boldStyle,
 }
 
-// Removable says which nodes may be removed: a line for each, or everything about each.
+// Removable formats the verdicts on removing nodes. With brief it prints one table row for each
+// node, and otherwise each node's blockers and steps.
 func Removable(r *whatif.Removable, brief bool) Answer {
-	return answer(r, func(p *page, r *whatif.Removable) {
-		p.inventory(r.ClusterName, &r.Inventory)
-		if badness(r.Condition) > 0 {
-			p.blank()
-			p.verdict("Now", r.Condition)
+	return jsonAnswerCase(r, func(p *page, r *whatif.Removable) {
+		p.addInventory(r.ClusterName, &r.Inventory)
+		if statusRank(r.Condition) > 0 {
+			p.addBlankLine()
+			p.addLabelledStatus("Now", r.Condition)
 		}
 		if brief {
-			p.blank()
-			table(p, []string{"NODE", "NAME", "STORAGE", "WORKER", "VERDICT", "RESTATECTL", "IN-THE-WAY"}, r.Nodes, func(n *whatif.NodeRemoval) []string {
-				does, _ := restatectl(n)
-				return cells(n.Node, n.Name, n.StorageState, n.WorkerState, verdictWords(n), does, inTheWay(n))
-			}, allShows)
+			p.addBlankLine()
+			addTable(p, []string{"NODE", "NAME", "STORAGE", "WORKER", "VERDICT", "RESTATECTL", "IN-THE-WAY"}, r.Nodes,
+				func(n *whatif.NodeRemoval) []string {
+					does, _ := describeRestatectlOutcome(n)
+					return formatCells(n.Node, n.Name, n.StorageState, n.WorkerState, formatRemovalVerdict(n), does, summarizeBlockers(n))
+				}, showAllHint)
 		} else {
 			for i := range r.Nodes {
-				p.removal(&r.Nodes[i])
+				p.addNodeRemoval(&r.Nodes[i])
 			}
 			if r.Together != nil {
-				p.together(r.Together)
+				p.addJointRemoval(r.Together)
 			}
 		}
-		p.undecidedParts(r.Undecided)
-		p.gaps(r.Gaps)
+		p.addUndecidedParts(r.Undecided)
+		p.addGaps(r.Gaps)
 	})
 }
 
-// verdictWords say how far it is to the removal of a node.
-func verdictWords(n *whatif.NodeRemoval) string {
+// formatRemovalVerdict returns the verdict on removing a node or, if the removal is blocked, the
+// number of remaining steps.
+func formatRemovalVerdict(n *whatif.NodeRemoval) string {
 	if n.Verdict == whatif.Blocked {
 		return "not yet: " + wording.Count(len(n.Steps), "step")
 	}
 	return string(n.Verdict)
 }
 
-func inTheWay(n *whatif.NodeRemoval) string {
+func summarizeBlockers(n *whatif.NodeRemoval) string {
 	var list []string
 	for _, b := range n.Blockers {
-		list = append(list, string(b.Kind)+bracketed(positive(b.Count)))
+		list = append(list, string(b.Kind)+parenthesize(formatNonZero(b.Count)))
 	}
 	if len(list) == 0 && n.Class != cluster.Active {
 		return "nothing: " + n.Class.String()
@@ -59,8 +62,8 @@ func inTheWay(n *whatif.NodeRemoval) string {
 	return strings.Join(list, ", ")
 }
 
-func (p *page) removal(n *whatif.NodeRemoval) {
-	p.title(wording.Node(n.Node, n.Name), ": ", verdictStyles[n.Verdict].of(verdictWords(n))).Main = true
+func (p *page) addNodeRemoval(n *whatif.NodeRemoval) {
+	p.addSection(wording.Node(n.Node, n.Name), ": ", removalVerdictStyles[n.Verdict].span(formatRemovalVerdict(n))).IsHeadline = true
 	facts := []string{n.Class.String()}
 	if n.Class == cluster.Undetermined {
 		facts[0] = "its entry in nodes_config cannot be read"
@@ -68,23 +71,23 @@ func (p *page) removal(n *whatif.NodeRemoval) {
 	if len(n.Roles) > 0 {
 		facts = append(facts, wording.Joined(n.Roles, ", "), "storage "+string(n.StorageState), "worker "+string(n.WorkerState))
 	}
-	p.below(2, strings.Join(facts, " · "))
+	p.addIndented(2, strings.Join(facts, " · "))
 	before, todo := "in the way:", "To remove it"
 	if n.Verdict == whatif.RemovedTooEarly {
 		before, todo = "still there:", "To repair it"
 	}
-	p.blockers(before, n.Blockers)
-	p.blank()
-	_, sentence := restatectl(n)
-	p.labelled(2, code.of("restatectl nodes remove"), sentence)
-	p.afterwards(n.Afterwards)
-	p.steps(todo, n.Steps)
+	p.addBlockers(before, n.Blockers)
+	p.addBlankLine()
+	_, sentence := describeRestatectlOutcome(n)
+	p.addLabelled(2, codeStyle.span("restatectl nodes remove"), sentence)
+	p.addRemovalWarning(n.Afterwards)
+	p.addStepsSection(todo, n.Steps)
 }
 
-func (p *page) blockers(title string, blockers []whatif.Blocker) {
+func (p *page) addBlockers(title string, blockers []whatif.Blocker) {
 	if len(blockers) > 0 {
-		p.blank()
-		p.below(2, title)
+		p.addBlankLine()
+		p.addIndented(2, title)
 	}
 	for _, b := range blockers {
 		text := b.Message
@@ -93,30 +96,32 @@ func (p *page) blockers(title string, blockers []whatif.Blocker) {
 		} else if len(b.Partitions) > 0 {
 			text += ": " + wording.Numbers(b.Partitions)
 		}
-		p.item(4, 18, string(b.Kind), text)
+		p.addItem(4, 18, string(b.Kind), text)
 	}
 }
 
-func (p *page) afterwards(a *whatif.Afterwards) {
+func (p *page) addRemovalWarning(a *whatif.Afterwards) {
 	if a != nil && a.Warning != "" {
-		p.blank()
-		p.below(2, a.Warning)
+		p.addBlankLine()
+		p.addIndented(2, a.Warning)
 	}
 }
 
-// together prints what several removals mean that does not follow from each.
-func (p *page) together(t *whatif.Together) {
-	verdict := phrase(green.of("enough nodes remain"), ". First clear what is in the way of each.")
+// addJointRemoval adds the blockers and warnings that arise only when several nodes are removed
+// together.
+func (p *page) addJointRemoval(t *whatif.Together) {
+	verdict := joinSpans(greenStyle.span("enough nodes remain"), ". First clear what is in the way of each.")
 	if len(t.Blockers) > 0 {
-		verdict = phrase(boldRed.of(string(whatif.Blocked)), ", besides what is in the way of each alone")
+		verdict = joinSpans(boldRedStyle.span(string(whatif.Blocked)), ", besides what is in the way of each alone")
 	}
-	p.title(wording.And(t.Nodes)+" together", ": ", verdict).Main = true
-	p.blockers("in the way:", t.Blockers)
-	p.afterwards(t.Afterwards)
+	p.addSection(wording.And(t.Nodes)+" together", ": ", verdict).IsHeadline = true
+	p.addBlockers("in the way:", t.Blockers)
+	p.addRemovalWarning(t.Afterwards)
 }
 
-// restatectl says in a word what restatectl would do, and in a sentence why.
-func restatectl(n *whatif.NodeRemoval) (word, sentence string) {
+// describeRestatectlOutcome returns the predicted outcome of "restatectl nodes remove" as a short
+// label and as a sentence with the reason.
+func describeRestatectlOutcome(n *whatif.NodeRemoval) (word, sentence string) {
 	a := &n.Restatectl
 	switch {
 	case a.Accepts == nil && n.Class == cluster.Undetermined:
@@ -128,7 +133,7 @@ func restatectl(n *whatif.NodeRemoval) (word, sentence string) {
 	case a.Ground == whatif.GroundDisabled:
 		return "accepts", "would accept: it does not look at the nodesets of a disabled log server, and never at partitions"
 	case *a.Accepts:
-		return "accepts", "would accept" + when(n.Verdict == whatif.Blocked, ": it does not look at what is in the way")
+		return "accepts", "would accept" + textIf(n.Verdict == whatif.Blocked, ": it does not look at what is in the way")
 	case a.Ground == whatif.GroundPanic:
 		return "panics", "would panic: a loglet has another id than its log and segment index imply"
 	case len(a.Refusals) == 1:

@@ -13,8 +13,9 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// problems are those that are printed, without milder effects than are shown.
-func (t Text) problems(r *analyze.Result) []*analyze.Problem {
+// visibleProblems returns the problems of r of at least MinSeverity, without their effects below
+// MinSeverity.
+func (t Text) visibleProblems(r *analyze.Result) []*analyze.Problem {
 	problems := slices.DeleteFunc(r.Problems(), func(p *analyze.Problem) bool { return p.Severity < t.Show })
 	for _, p := range problems {
 		p.Effects = slices.DeleteFunc(p.Effects, func(f *lint.Finding) bool { return f.Severity < t.Show })
@@ -22,8 +23,9 @@ func (t Text) problems(r *analyze.Result) []*analyze.Problem {
 	return problems
 }
 
-// suppressed are the findings that are printed behind the problems.
-func (t Text) suppressed(r *analyze.Result) (list []*lint.Finding) {
+// visibleSuppressed returns the suppressed findings of at least MinSeverity, or nil unless
+// ShowSuppressed is set.
+func (t Text) visibleSuppressed(r *analyze.Result) (list []*lint.Finding) {
 	for i := range r.Findings {
 		if f := &r.Findings[i]; t.ShowSuppressed && f.Suppressed != nil && f.Severity >= t.Show {
 			list = append(list, f)
@@ -32,123 +34,128 @@ func (t Text) suppressed(r *analyze.Result) (list []*lint.Finding) {
 	return list
 }
 
-const commentProblems = 30
+const maxCommentProblems = 30
 
-// result is the answer, then the problems, then what was not checked.
-func (p *page) result(r *analyze.Result) {
-	p.say(subjectText(r.ClusterName, r))
-	problems, suppressed := p.problems(r), p.suppressed(r)
-	something, bad := len(problems)+len(suppressed) > 0, badness(r.Condition)+len(r.Condition.Steps) > 0
-	if bad || something {
-		p.blank()
+// addResult adds the report on one capture: the cluster status, the problems, and what could not be
+// checked.
+func (p *page) addResult(r *analyze.Result) {
+	p.addLine(captureSummary(r.ClusterName, r))
+	problems, suppressed := p.visibleProblems(r), p.visibleSuppressed(r)
+	hasProblems, needsAttention := len(problems)+len(suppressed) > 0, statusRank(r.Condition)+len(r.Condition.Steps) > 0
+	if needsAttention || hasProblems {
+		p.addBlankLine()
 	}
-	p.condition(r.Condition)
-	p.plan = r.Condition.Steps
+	p.addStatus(r.Condition)
+	p.plannedSteps = r.Condition.Steps
 	if p.All {
 		var findings []*lint.Finding
 		for _, problem := range problems {
 			findings = append(findings, problem.Findings()...)
 		}
-		p.inFull(append(findings, suppressed...))
-	} else if something {
-		p.title("Problems")
-		p.problemsOf(problems, suppressed)
+		p.addFullFindings(append(findings, suppressed...))
+	} else if hasProblems {
+		p.addSection("Problems")
+		p.addProblems(problems, suppressed)
 	}
-	p.crashes(r)
+	p.addRuleCrashes(r)
 	if p.All {
-		p.gaps(r.Gaps)
-		p.notChecked(r)
+		p.addGaps(r.Gaps)
+		p.addUndecidedRules(r)
 	}
-	unanswered := r.Condition.Service == health.Outage && r.Inventory.Nodes <= 0
-	if (len(r.Documents) == 0 || unanswered) && r.Condition.Basis != health.Settings && !something {
-		return // nothing was looked at
+	noNodeResponded := r.Condition.Service == health.Outage && r.Inventory.Nodes <= 0
+	if (len(r.Documents) == 0 || noNodeResponded) && r.Condition.Basis != health.Settings && !hasProblems {
+		return // there was nothing to check, so a count of findings would mislead
 	}
-	if something || p.All || bad {
-		p.blank()
+	if hasProblems || p.All || needsAttention {
+		p.addBlankLine()
 	}
-	p.count(r)
+	p.addFindingCounts(r)
 	if !p.All {
-		p.unread(r)
-		p.missing(r)
+		p.addUnreadableSummary(r)
+		p.addUndecidedSummary(r)
 	}
 }
 
-func (p *page) crashes(r *analyze.Result) {
+func (p *page) addRuleCrashes(r *analyze.Result) {
 	for _, o := range r.Outcomes {
 		if o.State == analyze.Crashed {
-			p.paragraph(boldRed.of("CRASHED["+o.Rule+"]"), ": the rule stopped on this capture, so more may be wrong than it says: ", o.Crash)
-			p.say("This is a mistake in restate-lint itself: please report it.").whole = true
+			p.addParagraph(boldRedStyle.span("CRASHED["+o.Rule+"]"),
+				": the rule stopped on this capture, so more may be wrong than it says: ", o.Crash)
+			p.addLine("This is a mistake in restate-lint itself: please report it.").noWrap = true
 		}
 	}
 }
 
-func (p *page) problemsOf(problems []*analyze.Problem, suppressed []*lint.Finding) {
+func (p *page) addProblems(problems []*analyze.Problem, suppressed []*lint.Finding) {
 	for i, problem := range problems {
-		if p.comment && i == commentProblems {
-			p.bullet(2, "… and ", wording.Count(len(problems)-i, "problem"), " more")
+		if p.isComment && i == maxCommentProblems {
+			p.addBullet(2, "… and ", wording.Count(len(problems)-i, "problem"), " more")
 			break
 		}
-		p.problem(problem)
+		p.addProblem(problem)
 	}
-	for _, findings := range byRule(suppressed) {
-		p.cause(findings[0], findings[0].Severity, together(findings))
+	for _, findings := range groupByRule(suppressed) {
+		p.addCause(findings[0], findings[0].Severity, combinedTitle(findings))
 	}
 }
 
-// besideSeverity is the column in which all about a problem stands.
-const besideSeverity = 11
+// problemIndent is the column at which the text of a problem starts, to the right of its severity.
+const problemIndent = 11
 
-// problem prints what is wrong, where, what to do first, and what it causes.
-func (p *page) problem(problem *analyze.Problem) {
+// addProblem adds a problem's title, position, first remediation step and effects.
+func (p *page) addProblem(problem *analyze.Problem) {
 	first := problem.Causes[0]
 	if first.Nodeset == "" {
-		p.cause(first, problem.Severity, together(problem.Causes))
+		p.addCause(first, problem.Severity, combinedTitle(problem.Causes))
 	} else {
-		p.cause(first, problem.Severity, first.Title)
-		p.nodesets(problem.Causes[1:])
+		p.addCause(first, problem.Severity, first.Title)
+		p.addNodesets(problem.Causes[1:])
 	}
-	for _, effects := range byRule(problem.Effects) {
-		causes := phrase("causes ", code.of(effects[0].Rule), ":")
+	for _, effects := range groupByRule(problem.Effects) {
+		causes := joinSpans("causes ", codeStyle.span(effects[0].Rule), ":")
 		if effects[0].Nodeset == "" {
-			p.below(besideSeverity, causes, " ", together(effects))
+			p.addIndented(problemIndent, causes, " ", combinedTitle(effects))
 			continue
 		}
-		p.below(besideSeverity, causes).whole = true
-		p.nodesets(effects)
+		p.addIndented(problemIndent, causes).noWrap = true
+		p.addNodesets(effects)
 	}
 }
 
-func (p *page) nodesets(findings []*lint.Finding) {
+func (p *page) addNodesets(findings []*lint.Finding) {
 	for i, f := range findings {
-		if i == shownOfGroup {
-			p.bullet(besideSeverity, "and "+wording.Thousands(len(findings)-i)+" more: "+entities(findings[i:]))
+		if i == maxFindingsPerGroup {
+			p.addBullet(problemIndent, "and "+wording.Thousands(len(findings)-i)+" more: "+formatSubjects(findings[i:]))
 			break
 		}
 		nodeset := strings.ReplaceAll(f.Nodeset, " ", hardSpace)
-		p.bullet(besideSeverity, f.Subject.Name()+": "+nodeset+" "+placeText(&f.At))
+		p.addBullet(problemIndent, f.Subject.Name()+": "+nodeset+" "+formatPos(&f.At))
 	}
 }
 
-func (p *page) graded(s style, severity lint.Severity, title string) {
-	p.item(2, besideSeverity-3, s.of(severity.String()), title)
+func (p *page) addSeverityItem(s textStyle, severity lint.Severity, title string) {
+	p.addItem(2, problemIndent-3, s.span(severity.String()), title)
 }
 
-func (p *page) cause(f *lint.Finding, severity lint.Severity, title string) {
-	p.graded(severityStyles[severity], severity, title)
+func (p *page) addCause(f *lint.Finding, severity lint.Severity, title string) {
+	p.addSeverityItem(severityStyles[severity], severity, title)
 	if f.Suppressed != nil {
-		p.below(besideSeverity, "suppressed "+suppression(f.Suppressed))
+		p.addIndented(problemIndent, "suppressed "+formatSuppression(f.Suppressed))
 	}
 	if f.Nodeset != "" {
-		p.below(besideSeverity, labelsKept(f.Nodeset))
+		p.addIndented(problemIndent, bindLabels(f.Nodeset))
 	}
-	p.below(besideSeverity, code.of(f.Rule), when(f.At.File != "", " at "+placeText(&f.At)))
-	p.firstStep(f)
+	p.addIndented(problemIndent, codeStyle.span(f.Rule), textIf(f.At.File != "", " at "+formatPos(&f.At)))
+	p.addFirstStep(f)
 }
 
-// firstStep prints what to do first, unless the plan says it: a command, with all that one has to know where it is dangerous to type it. Before it stands
-// which nodes must not restart.
-func (p *page) firstStep(f *lint.Finding) {
-	if len(f.Steps) == 0 || slices.ContainsFunc(p.plan, func(step remediation.Step) bool { return sameStep(step, f.Steps[0]) }) {
+// addFirstStep adds the first remediation step of f, unless the page's plan already has it. A
+// dangerous command keeps its explanation, warning and verification; other steps are abbreviated.
+// Any warning against restarting nodes comes first.
+func (p *page) addFirstStep(f *lint.Finding) {
+	if len(f.Steps) == 0 || slices.ContainsFunc(p.plannedSteps, func(step remediation.Step) bool {
+		return isSameAction(step, f.Steps[0])
+	}) {
 		return
 	}
 	first := f.Steps[0]
@@ -157,113 +164,120 @@ func (p *page) firstStep(f *lint.Finding) {
 		first.Verification = nil
 	case first.Command != nil && first.Risk != remediation.RiskCommand:
 		first.Verification = nil
-		if p.plan == nil || len(p.plan) > 0 { // something else says what it is for
+		// the plan, or a diff without one, already gives the context
+		if p.plannedSteps == nil || len(p.plannedSteps) > 0 {
 			first.Do = nil
 		}
 		if first.Risk == remediation.RiskRestart {
 			first.Warning = nil
 		}
 	}
-	p.add(block{Kind: stepsBlock, indent: besideSeverity, Steps: []remediation.Step{{Warning: f.NoRestart()}, first}})
+	p.addBlock(block{Kind: stepsBlock, indent: problemIndent, Steps: []remediation.Step{{Warning: f.NoRestart()}, first}})
 }
 
-// sameStep reports whether two steps do the same, perhaps to more nodes.
-func sameStep(a, b remediation.Step) bool {
+// isSameAction reports whether two steps perform the same action, possibly on different sets of
+// nodes.
+func isSameAction(a, b remediation.Step) bool {
 	if a.Command != nil || b.Command != nil {
 		return a.Command.Equal(b.Command)
 	}
 	return a.Do.Equal(b.Do) || a.Action != "" && a.Action == b.Action
 }
 
-// documentsShown bounds the lists of what is missing, or could not be read.
-const documentsShown = 6
+// maxDocumentsShown limits the lists of missing and unreadable documents.
+const maxDocumentsShown = 6
 
-// notChecked prints the undecided rules by the documents that they lack.
-func (p *page) notChecked(r *analyze.Result) {
-	list := undecided(r)
+// addUndecidedRules lists the undecided rules, grouped by the missing document.
+func (p *page) addUndecidedRules(r *analyze.Result) {
+	list := missingDocuments(r)
 	width := 0
-	for _, lacking := range list {
-		width = max(width, columns(lacking.document)+1)
+	for _, absent := range list {
+		width = max(width, displayWidth(absent.document)+1)
 	}
 	if len(list) > 0 {
-		p.title("Not checked", ", because these are missing")
+		p.addSection("Not checked", ", because these are missing")
 	}
-	for _, lacking := range list {
-		p.fact(width, lacking.document, strings.Join(lacking.rules, ", "))
+	for _, absent := range list {
+		p.addField(width, absent.document, strings.Join(absent.rules, ", "))
 	}
 }
 
-// count says how much was found.
-func (p *page) count(r *analyze.Result) {
+// addFindingCounts adds the summary line with the number of findings.
+func (p *page) addFindingCounts(r *analyze.Result) {
 	var tally Tally
 	tally.Add(r)
 	if p.All {
-		p.say(tally.found(p.Show), " · ", tally.outcomes())
+		p.addLine(tally.formatFindings(p.Show), " · ", tally.formatOutcomes())
 		return
 	}
-	found := tally.found(lint.Note)
-	if n, findings := len(p.problems(r)), tally.Error+tally.Warning; n > 0 && n < findings {
-		found = phrase(wording.Count(n, "problem"), ", ", wording.Count(findings, "finding"))
+	found := tally.formatFindings(lint.Note)
+	if n, findings := len(p.visibleProblems(r)), tally.Error+tally.Warning; n > 0 && n < findings {
+		found = joinSpans(wording.Count(n, "problem"), ", ", wording.Count(findings, "finding"))
 	}
 	if tally.Error+tally.Warning+tally.Note > 0 {
-		found = phrase(found, " · more: ", code.of("--all"), ", ", code.of("restate-lint explain RULE"))
+		found = joinSpans(found, " · more: ", codeStyle.span("--all"), ", ", codeStyle.span("restate-lint explain RULE"))
 	}
-	p.say(found)
+	p.addLine(found)
 }
 
-// unread says shortly what could not be read, and why.
-func (p *page) unread(r *analyze.Result) {
+// addUnreadableSummary lists the documents that could not be read, grouped by reason where a
+// request failed.
+func (p *page) addUnreadableSummary(r *analyze.Result) {
 	var unread []string
-	memory, because := remembered(r), make(map[string][]string) // the tables by what is wrong with them
+	// document kinds, keyed by the reason for their gap
+	cacheNotice, kindsByReason := cachedMetadataNotice(r), make(map[string][]string)
 	for _, gap := range r.Gaps {
 		reason := wording.Sentence(gap.Reason)
 		switch {
-		case gap.Damaged && !slices.Contains(unread, gapText(gap)):
-			unread = append(unread, gapText(gap))
-		case gap.Damaged || !unreadable(gap) || memory != "" && documents.Kind(gap.Kind).Stored():
-		case answered(r, gap):
+		case gap.Damaged && !slices.Contains(unread, formatGapSource(gap)):
+			unread = append(unread, formatGapSource(gap))
+		case gap.Damaged || !isUnreadable(gap) || cacheNotice != "" && documents.Kind(gap.Kind).Stored():
+		case isPartialResponse(r, gap):
 			reason += ". Incomplete: "
-			because[reason] = append(because[reason], gap.Kind)
+			kindsByReason[reason] = append(kindsByReason[reason], gap.Kind)
 		case gap.Kind == "status":
-			because[reason] = nil
+			kindsByReason[reason] = nil
 		case gap.Cause == documents.SilentStore, gap.Cause == documents.FailedRequest && documents.Kind(gap.Kind).Live():
 			reason += ". Could not be read: "
-			because[reason] = append(because[reason], gap.Kind)
+			kindsByReason[reason] = append(kindsByReason[reason], gap.Kind)
 		default:
-			unread = append(unread, gapText(gap))
+			unread = append(unread, formatGapSource(gap))
 		}
 	}
 	if len(unread) > 0 {
-		p.say("Could not be read: ", strings.Join(p.capped(unread, documentsShown), ", "))
+		p.addLine("Could not be read: ", strings.Join(p.truncateList(unread, maxDocumentsShown), ", "))
 	}
-	for _, reason := range p.capped(slices.Sorted(maps.Keys(because)), documentsShown) {
-		p.say(reason, strings.Join(p.capped(because[reason], documentsShown), ", "))
+	for _, reason := range p.truncateList(slices.Sorted(maps.Keys(kindsByReason)), maxDocumentsShown) {
+		p.addLine(reason, strings.Join(p.truncateList(kindsByReason[reason], maxDocumentsShown), ", "))
 	}
-	if memory != "" {
-		p.say(memory)
+	if cacheNotice != "" {
+		p.addLine(cacheNotice)
 	}
 }
 
-// missing says in a line what was not checked.
-func (p *page) missing(r *analyze.Result) {
+// addUndecidedSummary adds a line with the number of undecided rules and the documents that they
+// need.
+func (p *page) addUndecidedSummary(r *analyze.Result) {
 	var missing []string
-	healthy, unchecked := badness(r.Condition) == 0 && len(p.problems(r)) == 0 && !p.Complete, make(map[string]bool)
-	for _, lacking := range undecided(r) {
-		if healthy && captureFlags[documents.Kind(lacking.document)] != "" {
-			continue // few captures have it
+	healthy, unchecked := statusRank(r.Condition) == 0 && len(p.visibleProblems(r)) == 0 && !p.Complete, make(map[string]bool)
+	for _, absent := range missingDocuments(r) {
+		if healthy && captureFlags[documents.Kind(absent.document)] != "" {
+			continue // most captures omit this optional document
 		}
-		missing = append(missing, lacking.document)
-		for _, rule := range lacking.rules {
+		missing = append(missing, absent.document)
+		for _, rule := range absent.rules {
 			unchecked[rule] = true
 		}
 	}
 	if len(missing) > 0 {
-		p.say("Not checked: ", wording.Count(len(unchecked), "rule"), ". Missing: ", strings.Join(p.capped(missing, documentsShown), ", "))
+		p.addLine("Not checked: ", wording.Count(len(unchecked), "rule"), ". Missing: ",
+			strings.Join(p.truncateList(missing, maxDocumentsShown), ", "))
 	}
 }
 
-// remembered says whose memory a report is about, if it is not the metadata store.
-func remembered(r *analyze.Result) string {
+// cachedMetadataNotice returns a notice that the report rests on the nodes' cached metadata instead
+// of the metadata store, or "" if it does not.
+func cachedMetadataNotice(r *analyze.Result) string {
 	stored := slices.ContainsFunc(r.Documents, func(d analyze.Document) bool { return d.Kind == string(documents.NodesConfig) })
 	if stored || r.Condition.Basis != health.Observed {
 		return ""

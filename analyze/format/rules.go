@@ -22,36 +22,41 @@ type ruleJSON struct {
 	Doc      lint.Doc         `json:"doc"`
 }
 
-// Rules lists rules, and the thresholds of the profile that chooses them if it is not nil. Programs get the documentation as well.
+// Rules formats a list of rules. If profile is not nil, its settings come first, with how many of
+// the total rules it selects. The JSON form includes each rule's documentation.
 func Rules(profile *analyze.Profile, list []*lint.Rule, total int) Answer {
 	all := []ruleJSON{}
 	for _, rule := range list {
-		all = append(all, ruleJSON{rule.ID, rule.Severity, rule.Category, rule.Summary, append([]documents.Kind{}, rule.Requires...), rule.Since, rule.Options, rule.Doc})
+		all = append(all, ruleJSON{rule.ID, rule.Severity, rule.Category, rule.Summary,
+			append([]documents.Kind{}, rule.Requires...), rule.Since, rule.Options, rule.Doc})
 	}
 	value := struct {
 		Profile *analyze.Profile `json:"profile,omitempty"`
 		Rules   []ruleJSON       `json:"rules"`
 	}{profile, all}
-	return Answer{values: []any{value}, build: func(p *page) {
+	return Answer{jsonValues: []any{value}, buildPage: func(p *page) {
 		if profile != nil {
-			p.profile(cleaned(profile), len(list), total)
+			p.addProfile(sanitizedCopy(profile), len(list), total)
 		}
 		ids, severities := 0, 0
 		for _, rule := range list {
 			ids, severities = max(ids, len(rule.ID)+2), max(severities, len(rule.Severity.String())+1)
 		}
-		p.Width = ids + severities + 39 // 38 columns for the summary
+		p.Width = ids + severities + 39 // leaves 38 columns for the summary
 		for _, rule := range list {
-			p.item(0, ids+severities, phrase(padded(rule.ID, ids), severityStyles[rule.Severity].of(rule.Severity.String())), rule.Summary)
+			p.addItem(0, ids+severities,
+				joinSpans(padRight(rule.ID, ids), severityStyles[rule.Severity].span(rule.Severity.String())), rule.Summary)
 		}
 	}}
 }
 
-// profile prints the thresholds of a profile that chooses so many rules.
-func (p *page) profile(profile *analyze.Profile, chosen, total int) {
-	p.say(bold.of(profile.Name), ": ", profile.Summary).whole = true
-	p.blank()
-	fact := func(name string, words ...string) { p.fact(len("require-complete "), name, strings.Join(words, ", ")) }
+// addProfile adds the settings of a profile that selects chosen of total rules.
+func (p *page) addProfile(profile *analyze.Profile, chosen, total int) {
+	p.addLine(boldStyle.span(profile.Name), ": ", profile.Summary).noWrap = true
+	p.addBlankLine()
+	fact := func(name string, words ...string) {
+		p.addField(len("require-complete "), name, strings.Join(words, ", "))
+	}
 	fact("fail-on", profile.FailOn)
 	fact("show", profile.Show)
 	fact("require-complete", fmt.Sprint(profile.RequireComplete))
@@ -59,51 +64,53 @@ func (p *page) profile(profile *analyze.Profile, chosen, total int) {
 	fact("skip", profile.Skip...)
 	fact("only what needs", wording.Joined(profile.Documents, ", "))
 	fact("chooses", fmt.Sprintf("%d of %d rules", chosen, total))
-	p.blank()
+	p.addBlankLine()
 }
 
-// Reference is the documentation of rules behind a title and a table of them. It is made for Markdown.
+// RuleReference formats a table of the rules followed by their documentation. It is meant for the
+// Markdown format.
 func Reference(all []*lint.Rule) Answer {
-	return Answer{build: func(p *page) {
+	return Answer{buildPage: func(p *page) {
 		table := "| rule | severity | found when |\n|---|---|---|"
 		for _, rule := range all {
 			table += fmt.Sprintf("\n| [`%s`](#%[1]s) | %v | %s |", rule.ID, rule.Severity, rule.Summary)
 		}
-		p.heading(1, "Rules")
-		p.say("This is what ", code.of("restate-lint explain --all --format markdown"), " prints.")
-		p.say(authored.of(table))
-		Explain(all...).build(p)
+		p.addHeading(1, "Rules")
+		p.addLine("This is what ", codeStyle.span("restate-lint explain --all --format markdown"), " prints.")
+		p.addLine(rawMarkdownStyle.span(table))
+		Explain(all...).buildPage(p)
 	}}
 }
 
-// Explain is the whole documentation of rules.
+// Explain formats the full documentation of the given rules.
 func Explain(list ...*lint.Rule) Answer {
-	return Answer{build: func(p *page) {
+	return Answer{buildPage: func(p *page) {
 		p.Width = 80
 		for i, rule := range list {
 			if i > 0 {
-				p.blank()
+				p.addBlankLine()
 			}
-			p.explain(rule)
+			p.addRuleDoc(rule)
 		}
 	}}
 }
 
-// explain prints the documentation of a rule, in the order in which somebody with a finding wants it.
-func (p *page) explain(rule *lint.Rule) {
+// addRuleDoc adds the documentation of a rule: summary, checks, impact, harmless cases,
+// remediation, options and evidence.
+func (p *page) addRuleDoc(rule *lint.Rule) {
 	list := func(items ...string) {
-		p.blank()
+		p.addBlankLine()
 		for _, item := range items {
-			p.bullet(2, authored.of(item))
+			p.addBullet(2, rawMarkdownStyle.span(item))
 		}
 	}
 	prose := func(text string) {
 		for paragraph := range strings.SplitSeq(text, "\n\n") {
-			p.blank()
-			p.below(2, authored.of(paragraph))
+			p.addBlankLine()
+			p.addIndented(2, rawMarkdownStyle.span(paragraph))
 		}
 	}
-	p.heading(2, boldCode.of(rule.ID))
+	p.addHeading(2, boldCodeStyle.span(rule.ID))
 	prose(wording.Sentence(rule.Summary) + ".")
 	about := []string{"severity: " + rule.Severity.String(), "category: " + string(rule.Category)}
 	if len(rule.Requires) > 0 {
@@ -115,8 +122,9 @@ func (p *page) explain(rule *lint.Rule) {
 	}
 	list(append(about, "applies to: "+releases)...)
 	doc := &rule.Doc
-	for _, section := range [][2]string{{"What it checks", doc.Checks}, {"Why it matters", doc.Why}, {"When it is harmless", doc.Legal}, {"What to do", doc.Fix}} {
-		p.title(section[0])
+	for _, section := range [][2]string{{"What it checks", doc.Checks}, {"Why it matters", doc.Why},
+		{"When it is harmless", doc.Legal}, {"What to do", doc.Fix}} {
+		p.addSection(section[0])
 		prose(section[1])
 	}
 	var options []string
@@ -124,9 +132,9 @@ func (p *page) explain(rule *lint.Rule) {
 		options = append(options, fmt.Sprintf("`%s`: %s Default: %d; from %d to %d.", o.Name, o.Doc, o.Default, o.Min, o.Max))
 	}
 	if len(options) > 0 {
-		p.title("Options")
+		p.addSection("Options")
 		list(options...)
 	}
-	p.title("Evidence")
+	p.addSection("Evidence")
 	list(doc.Evidence...)
 }

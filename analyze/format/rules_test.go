@@ -11,15 +11,21 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// someRules are not in the registry, so that no change of a real rule matters here.
-var someRules = []*lint.Rule{
+// sampleRules are not registered rules, so changes to real rules do not affect the golden files.
+var sampleRules = []*lint.Rule{
 	{
 		ID:       "first-rule",
 		Severity: lint.Error,
 		Category: lint.Logs,
 		Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 		Summary:  "something about a log is wrong",
-		Options:  []lint.Option{{Name: "max-logs", Default: 50, Min: 1, Max: 1_000_000, Doc: "There may be so many logs before anything is reported."}},
+		Options: []lint.Option{{
+			Name:    "max-logs",
+			Default: 50,
+			Min:     1,
+			Max:     1_000_000,
+			Doc:     "There may be so many logs before anything is reported.",
+		}},
 		Doc: lint.Doc{
 			Checks:   "Everything that there is to check about a log is checked by this rule, one **error** for each, so that this text is longer than a line.",
 			Why:      "Because it matters.\n\nAnd because of `that`.",
@@ -28,21 +34,30 @@ var someRules = []*lint.Rule{
 			Evidence: []string{"restatedev/restate #1: a long story that needs more than one line to be told to somebody who reads it at three in the morning", "Restate 1.7.12"},
 		},
 	},
-	{ID: "a-much-longer-rule-id", Severity: lint.Note, Category: lint.Metadata, Summary: "something else is wrong", Since: cluster.Release{Major: 1, Minor: 5}},
+	{
+		ID:       "a-much-longer-rule-id",
+		Severity: lint.Note,
+		Category: lint.Metadata,
+		Summary:  "something else is wrong",
+		Since:    cluster.Release{Major: 1, Minor: 5},
+	},
 	{ID: "third", Severity: lint.Warning, Category: lint.Capture, Summary: "and this"},
 }
 
-func TestRulesAreListedAndExplained(t *testing.T) {
+func TestRules_ListAndExplanationGoldens(t *testing.T) {
 	for _, test := range []struct {
 		golden, format string
 		answer         format.Answer
 	}{
-		{"rules.txt", "text", format.Rules(nil, someRules, len(someRules))}, {"rules.json", "json", format.Rules(nil, someRules, len(someRules))},
-		{"explain.txt", "text", format.Explain(someRules[0])}, {"explain.md", "markdown", format.Explain(someRules[0])},
+		{"rules.txt", "text", format.Rules(nil, sampleRules, len(sampleRules))},
+		{"rules.json", "json", format.Rules(nil, sampleRules, len(sampleRules))},
+		{"explain.txt", "text", format.Explain(sampleRules[0])}, {"explain.md", "markdown", format.Explain(sampleRules[0])},
 	} {
 		formats := format.AnswerFormats()
 		var out bytes.Buffer
-		if err := formats[slices.IndexFunc(formats, func(f format.Format) bool { return f.Name == test.format })].Answer(&out, format.Options{}, test.answer); err != nil {
+		if err := formats[slices.IndexFunc(formats, func(f format.Format) bool {
+			return f.Name == test.format
+		})].Answer(&out, format.Options{}, test.answer); err != nil {
 			t.Fatal(err)
 		}
 		assertGolden(t, test.golden, out.Bytes())

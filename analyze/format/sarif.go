@@ -17,48 +17,57 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// sarifFormat has a run for each capture. Code scanning closes the alerts that a run does not have any more, unless the run failed: where
-// something cannot be read they stay open, and the other captures do not suffer. Columns count bytes, as everywhere in this program, which makes no
-// difference to SARIF's way of counting in text that is ASCII.
-var sarifFormat = Format{Name: "sarif", Usage: "SARIF 2.1.0, for code scanning", print: gathered(sarifRunOf, writeSARIF)}
+// sarifFormat writes one SARIF run for each capture. GitHub code scanning closes the alerts that a
+// run no longer reports, unless the run failed. A capture with unreadable documents therefore fails
+// its own run, which keeps its alerts open without affecting other captures. Columns count bytes,
+// which equals SARIF's counting for ASCII text.
+var sarifFormat = Format{Name: "sarif", Usage: "SARIF 2.1.0, for code scanning", makePrinter: collectingPrinter(newSARIFRun, writeSARIF)}
 
 type sarifRun struct {
 	name                   text.Untrusted
-	results, notifications []sarif
+	results, notifications []sarifObject
 	failed                 bool
 }
 
-// sarifRuns is how many runs of a file code scanning takes. Of more captures, some share one.
-const sarifRuns = 20
+// maxSARIFRuns is the number of runs that GitHub code scanning accepts in one file. With more
+// captures, several share a run.
+const maxSARIFRuns = 20
 
-// A sarif is an object of SARIF 2.1.0. Tests compare all that is written with the official schema.
-type sarif map[string]any
+// A sarifObject is a JSON object of SARIF 2.1.0. Tests validate the output against the official
+// schema.
+type sarifObject map[string]any
 
-func sarifText(text string) sarif { return sarif{"text": text} }
+func sarifText(text string) sarifObject { return sarifObject{"text": text} }
 
-// sarifRule describes a rule. All of it is ours.
-func sarifRule(rule *lint.Rule) sarif {
-	explained := Explain(rule).page(Text{})
-	return sarif{
+// sarifRule returns the reporting descriptor of a rule. It contains no captured text, so nothing
+// needs escaping.
+func sarifRule(rule *lint.Rule) sarifObject {
+	explained := Explain(rule).toPage(Text{})
+	return sarifObject{
 		"id":                   rule.ID,
 		"shortDescription":     sarifText(wording.Sentence(rule.Summary)),
 		"fullDescription":      sarifText(rule.Doc.Why),
-		"help":                 sarif{"text": string(asText(explained)), "markdown": string(asMarkdown(explained))},
-		"defaultConfiguration": sarif{"level": rule.Severity},
-		"properties":           sarif{"tags": []string{string(rule.Category)}},
+		"help":                 sarifObject{"text": string(renderText(explained)), "markdown": string(renderMarkdown(explained))},
+		"defaultConfiguration": sarifObject{"level": rule.Severity},
+		"properties":           sarifObject{"tags": []string{string(rule.Category)}},
 	}
 }
 
-// sarifRunOf is the run of a capture. A note is a notification, and a result if somebody should look at it. Of records at risk, the findings tell.
-func sarifRunOf(options Options, r *analyze.Result, notes []note) []*sarifRun {
-	run := &sarifRun{name: r.Name, results: []sarif{}, notifications: []sarif{}}
+// newSARIFRun returns the run for one capture. Every note becomes a notification, and also a result
+// if it has a severity. The status note is a result only for an outage or an undecided status,
+// because findings already cover the other cases.
+func newSARIFRun(options Options, r *analyze.Result, notes []captureNote) []*sarifRun {
+	run := &sarifRun{name: r.Name, results: []sarifObject{}, notifications: []sarifObject{}}
 	for _, n := range notes {
-		level := cmp.Or(positive(n.severity), "none")
-		if n.severity > 0 && (n.check != conditionCheck || r.Condition.Service == health.Outage || r.Condition.Service == health.UndecidedService) {
-			run.results = append(run.results, sarifResult(r, string(n.check), n.fingerprint, level, sarifMessage(n.text), sarifPlace(r, text.Position{File: n.file})))
+		level := cmp.Or(formatNonZero(n.severity), "none")
+		if n.severity > 0 && (n.kind != statusNote || r.Condition.Service == health.Outage ||
+			r.Condition.Service == health.UndecidedService) {
+			run.results = append(run.results,
+				sarifResult(r, string(n.kind), n.fingerprint, level, escapeSARIFMessage(n.text),
+					sarifLocation(r, text.Position{File: n.file})))
 		}
-		run.failed = run.failed || n.severity == lint.Error && n.check != conditionCheck
-		run.notifications = append(run.notifications, sarifNotification(n.check, level, r.Name.String()+": "+n.text))
+		run.failed = run.failed || n.severity == lint.Error && n.kind != statusNote
+		run.notifications = append(run.notifications, sarifNotification(n.kind, level, r.Name.String()+": "+n.text))
 	}
 	for i := range r.Findings {
 		if f := &r.Findings[i]; f.Suppressed == nil || options.Text.ShowSuppressed {
@@ -68,24 +77,24 @@ func sarifRunOf(options Options, r *analyze.Result, notes []note) []*sarifRun {
 	return []*sarifRun{run}
 }
 
-func sarifNotification(id check, level, text string) sarif {
-	return sarif{"descriptor": sarif{"id": id}, "level": level, "message": sarifText(sarifMessage(text))}
+func sarifNotification(id noteKind, level, text string) sarifObject {
+	return sarifObject{"descriptor": sarifObject{"id": id}, "level": level, "message": sarifText(escapeSARIFMessage(text))}
 }
 
-func sarifResult(r *analyze.Result, rule, fingerprint, level, message string, place sarif) sarif {
-	return sarif{
-		"ruleId": rule, "level": level, "message": sarifText(message), "locations": []sarif{place},
-		"partialFingerprints": sarif{
+func sarifResult(r *analyze.Result, rule, fingerprint, level, message string, place sarifObject) sarifObject {
+	return sarifObject{
+		"ruleId": rule, "level": level, "message": sarifText(message), "locations": []sarifObject{place},
+		"partialFingerprints": sarifObject{
 			"restateLintEntity/v1": fingerprint,
-			// Code scanning knows an alert again by this one, and would otherwise make it of the source line, which changes
-			// whenever the cluster is captured.
+			// Code scanning matches alerts across runs by this fingerprint. By default it hashes
+			// the source line, which changes with every capture.
 			"primaryLocationLineHash": fingerprintHash(r.Name, fingerprint)[:16] + ":1",
 		},
 	}
 }
 
-func sarifFinding(r *analyze.Result, f *lint.Finding) sarif {
-	properties := sarif{ // what SARIF has no place for
+func sarifFinding(r *analyze.Result, f *lint.Finding) sarifObject {
+	properties := sarifObject{ // fields that have no standard SARIF property
 		"snapshot": r.Name.String(), "fingerprint": f.Fingerprint, "pointer": f.At.Pointer,
 		"nodeset": f.Nodeset, "observed": f.Observed, "expected": f.Expected, "why": f.Why,
 	}
@@ -96,133 +105,144 @@ func sarifFinding(r *analyze.Result, f *lint.Finding) sarif {
 	if len(f.CausedBy) > 0 {
 		properties["causedBy"] = f.CausedBy
 	}
-	message := sarifMessage(f.Message + within(r, f))
-	var places []sarif
+	message := escapeSARIFMessage(f.Message + archivePosSuffix(r, f))
+	var places []sarifObject
 	for i, related := range f.Related {
 		if related.At.File == "" {
-			message += "; " + sarifMessage(related.Message)
+			message += "; " + escapeSARIFMessage(related.Message)
 			continue
 		}
-		place := sarifPlace(r, related.At)
-		place["id"], place["message"] = i+1, sarifText(sarifMessage(related.Message))
+		place := sarifLocation(r, related.At)
+		place["id"], place["message"] = i+1, sarifText(escapeSARIFMessage(related.Message))
 		places = append(places, place)
-		message += fmt.Sprintf("; [%s](%d)", sarifPlaceholder().ReplaceAllString(sarifBrackets.Replace(related.Message), "{$0}"), i+1)
+		message += fmt.Sprintf("; [%s](%d)",
+			sarifPlaceholderPattern().ReplaceAllString(sarifBracketEscaper.Replace(related.Message), "{$0}"), i+1)
 	}
-	location := sarifPlace(r, placeOf(r, f))
-	location["logicalLocations"] = sarifEntities(&f.Subject)
-	result := sarifResult(r, f.Rule, f.Fingerprint, f.Severity.String(), withStep(message, sarifMessage(firstStep(f.Steps))), location)
+	location := sarifLocation(r, findingPos(r, f))
+	location["logicalLocations"] = sarifLogicalLocations(&f.Subject)
+	result := sarifResult(r, f.Rule, f.Fingerprint, f.Severity.String(),
+		appendStep(message, escapeSARIFMessage(firstStepText(f.Steps))), location)
 	result["properties"] = properties
 	if len(places) > 0 {
 		result["relatedLocations"] = places
 	}
 	if s := f.Suppressed; s != nil {
-		result["suppressions"] = []sarif{{
+		result["suppressions"] = []sarifObject{{
 			"kind": "external", "status": "accepted", "justification": s.Reason,
-			"properties": sarif{"by": s.By, "owner": s.Owner, "expires": s.Expires},
+			"properties": sarifObject{"by": s.By, "owner": s.Owner, "expires": s.Expires},
 		}}
 	}
 	return result
 }
 
-// In the text of a message, "[text](1)" is a link and "{0}" a placeholder.
+// In SARIF message text, "[text](1)" is a link and "{0}" is a placeholder, so both need escaping.
 var (
-	sarifPlaceholder = text.LazyRegexp(`\{[0-9]+\}`)
-	sarifBrackets    = strings.NewReplacer(`\`, `\\`, "[", `\[`, "]", `\]`)
+	sarifPlaceholderPattern = text.LazyRegexp(`\{[0-9]+\}`)
+	sarifBracketEscaper     = strings.NewReplacer(`\`, `\\`, "[", `\[`, "]", `\]`)
 )
 
-// sarifMessage is a text as the text of a message without links.
-func sarifMessage(text string) string {
+// escapeSARIFMessage escapes text so that SARIF viewers find no links or placeholders in it.
+func escapeSARIFMessage(text string) string {
 	if strings.Contains(text, "](") {
-		text = sarifBrackets.Replace(text)
+		text = sarifBracketEscaper.Replace(text)
 	}
-	return sarifPlaceholder().ReplaceAllString(text, "{$0}")
+	return sarifPlaceholderPattern().ReplaceAllString(text, "{$0}")
 }
 
-// sarifPlace has the file as a relative reference (RFC 3986).
-func sarifPlace(r *analyze.Result, at text.Position) sarif {
-	file := url.URL{Path: filePath(r, at.File)}
-	place := sarif{"artifactLocation": sarif{"uri": file.String()}}
-	line, column := lineOf(r, at)
+// sarifLocation returns the SARIF location of a position. The file is a relative URI reference (RFC
+// 3986).
+func sarifLocation(r *analyze.Result, at text.Position) sarifObject {
+	file := url.URL{Path: reportedPath(r, at.File)}
+	place := sarifObject{"artifactLocation": sarifObject{"uri": file.String()}}
+	line, column := enclosingBlockText(r, at)
 	if line > 0 {
-		place["region"] = sarif{"startLine": line, "startColumn": column}
+		place["region"] = sarifObject{"startLine": line, "startColumn": column}
 	}
-	return sarif{"physicalLocation": place}
+	return sarifObject{"physicalLocation": place}
 }
 
-// sarifEntities are the entities that a finding is about, from the outermost: log 0, its segment 2, its member N4.
-func sarifEntities(s *lint.Subject) (list []sarif) {
+// sarifLogicalLocations returns the entities of a finding's subject from the outermost to the
+// innermost, for example log 0, segment 2, member N4.
+func sarifLogicalLocations(s *lint.Subject) (list []sarifObject) {
 	path := ""
 	for _, step := range s.Path() {
-		path = listed("/", path, step.Kind, step.Name)
-		list = append(list, sarif{"name": step.Name, "fullyQualifiedName": path, "kind": step.Kind})
+		path = joinNonEmpty("/", path, step.Kind, step.Name)
+		list = append(list, sarifObject{"name": step.Name, "fullyQualifiedName": path, "kind": step.Kind})
 	}
 	if len(list) == 0 {
-		return []sarif{{"name": "cluster", "fullyQualifiedName": "cluster", "kind": "cluster"}}
+		return []sarifObject{{"name": "cluster", "fullyQualifiedName": "cluster", "kind": "cluster"}}
 	}
 	return list
 }
 
-// writeSARIF writes the runs. Those of several captures have names, by which code scanning tells them apart.
+// writeSARIF writes the SARIF log. With several captures, each run gets an automation id by which
+// code scanning distinguishes it.
 func writeSARIF(w io.Writer, options Options, all []*sarifRun, total *Tally) error {
 	if len(all) == 0 {
-		all = sarifRunOf(options, &analyze.Result{}, nil)
+		all = newSARIFRun(options, &analyze.Result{}, nil)
 	}
 	byID := make(map[string]*sarifRun)
 	for _, run := range all {
 		id := "restate-lint/" + run.name.String() + "/"
-		if len(all) > sarifRuns {
-			id = fmt.Sprintf("restate-lint/%d/", crc32.ChecksumIEEE([]byte(run.name))%sarifRuns)
+		if len(all) > maxSARIFRuns {
+			id = fmt.Sprintf("restate-lint/%d/", crc32.ChecksumIEEE([]byte(run.name))%maxSARIFRuns)
 		}
 		if shared := byID[id]; shared != nil {
-			run = &sarifRun{run.name, append(shared.results, run.results...), append(shared.notifications, run.notifications...), shared.failed || run.failed}
+			run = &sarifRun{run.name, append(shared.results, run.results...),
+				append(shared.notifications, run.notifications...), shared.failed || run.failed}
 		}
 		byID[id] = run
 	}
-	var remarks, runs []sarif
+	var remarks, runs []sarifObject
 	for _, remark := range total.Remarks {
 		remarks = append(remarks, sarifNotification("suppression", "note", remark.String()))
 	}
 	for _, id := range slices.Sorted(maps.Keys(byID)) {
-		of := byID[id]
-		invocation := sarif{"executionSuccessful": !of.failed, "toolExecutionNotifications": of.notifications}
+		merged := byID[id]
+		invocation := sarifObject{"executionSuccessful": !merged.failed, "toolExecutionNotifications": merged.notifications}
 		if len(remarks) > 0 && len(runs) == 0 {
 			invocation["toolConfigurationNotifications"] = remarks
 		}
-		run := sarif{"tool": sarif{"driver": sarifDriver(options, of.results)}, "results": of.results, "invocations": []sarif{invocation}}
+		run := sarifObject{
+			"tool":        sarifObject{"driver": sarifDriver(options, merged.results)},
+			"results":     merged.results,
+			"invocations": []sarifObject{invocation},
+		}
 		if len(all) > 1 {
-			run["automationDetails"] = sarif{"id": id}
+			run["automationDetails"] = sarifObject{"id": id}
 		}
 		runs = append(runs, run)
 	}
-	return EncodeJSON(w, sarif{
+	return EncodeJSON(w, sarifObject{
 		"version": "2.1.0",
 		"$schema": "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json",
 		"runs":    runs,
 	})
 }
 
-// sarifChecks say what notifications are about.
-var sarifChecks = []struct {
-	id    check
+// sarifNoteDescriptors describe each kind of notification.
+var sarifNoteDescriptors = []struct {
+	id    noteKind
 	about string
 }{
 	{"suppression", "an entry of the configuration does nothing, or not any more"},
-	{conditionCheck, "what the cluster can do"},
-	{crashedCheck, "a rule crashed, so more may be wrong than the results say"},
-	{failedCheck, "a capture could not be checked at all"},
-	{unreadableCheck, "something was captured and cannot be read, so more may be wrong than the results say"},
-	{gapCheck, "restatectl did not get something"},
-	{undecidedCheck, "rules lack evidence that was not captured, which does not mean that they passed"},
+	{statusNote, "what the cluster can do"},
+	{ruleCrashNote, "a rule crashed, so more may be wrong than the results say"},
+	{captureFailureNote, "a capture could not be checked at all"},
+	{unreadableNote, "something was captured and cannot be read, so more may be wrong than the results say"},
+	{gapNote, "restatectl did not get something"},
+	{undecidedNote, "rules lack evidence that was not captured, which does not mean that they passed"},
 }
 
-// sarifDriver describes this program, and the checks that gave results.
-func sarifDriver(options Options, results []sarif) sarif {
-	described, notifications := []sarif{}, []sarif{}
+// sarifDriver returns the SARIF tool component for restate-lint, with descriptors for the rules and
+// note kinds that occur in results.
+func sarifDriver(options Options, results []sarifObject) sarifObject {
+	described, notifications := []sarifObject{}, []sarifObject{}
 	used := func(id string) bool {
-		return slices.ContainsFunc(results, func(result sarif) bool { return result["ruleId"] == id })
+		return slices.ContainsFunc(results, func(result sarifObject) bool { return result["ruleId"] == id })
 	}
-	for _, check := range sarifChecks {
-		about := sarif{"id": check.id, "shortDescription": sarifText(check.about)}
+	for _, check := range sarifNoteDescriptors {
+		about := sarifObject{"id": check.id, "shortDescription": sarifText(check.about)}
 		notifications = append(notifications, about)
 		if used(string(check.id)) {
 			described = append(described, about)
@@ -233,5 +253,5 @@ func sarifDriver(options Options, results []sarif) sarif {
 			described = append(described, sarifRule(rule))
 		}
 	}
-	return sarif{"name": options.Tool.Name, "version": options.Tool.Version, "rules": described, "notifications": notifications}
+	return sarifObject{"name": options.Tool.Name, "version": options.Tool.Version, "rules": described, "notifications": notifications}
 }

@@ -15,7 +15,8 @@ import (
 	"restate-lint/snapshots"
 )
 
-// sarifSchema is the schema that OASIS publishes for SARIF 2.1.0, Errata 01. It accepts no property that it does not know.
+// sarifSchema compiles the OASIS schema for SARIF 2.1.0, Errata 01, which rejects unknown
+// properties.
 func sarifSchema(t testing.TB) *jsonschema.Schema {
 	t.Helper()
 	text, err := os.ReadFile("testdata/schemas/sarif-2.1.0.json")
@@ -38,7 +39,7 @@ func sarifSchema(t testing.TB) *jsonschema.Schema {
 	return compiled
 }
 
-func TestSARIFOfEveryCaptureFollowsTheOfficialSchema(t *testing.T) {
+func TestSARIF_MatchesOfficialSchemaForEveryCapture(t *testing.T) {
 	schema := sarifSchema(t)
 	check := func(t *testing.T, report *analyze.Report, described []*lint.Rule) {
 		var out bytes.Buffer
@@ -47,8 +48,8 @@ func TestSARIFOfEveryCaptureFollowsTheOfficialSchema(t *testing.T) {
 		if err := printAll(sarif.New(&out, format.Options{Tool: report.Tool, Rules: described}), report); err != nil {
 			t.Fatal(err)
 		}
-		validate(t, schema, out.Bytes())
+		assertValidJSON(t, schema, out.Bytes())
 	}
-	eachCapture(t, func(t *testing.T, s *snapshots.Snapshot) { check(t, report(t, s), few) })
+	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) { check(t, checkedReport(t, s), documentedRules) })
 	check(t, analyze.NewReport("1"), rules.All())
 }

@@ -18,17 +18,17 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// printedOf is a report in a format, as the command line prints it.
-func printedOf(t testing.TB, f format.Format, report *analyze.Report) []byte {
+// renderReport returns report in format f, as the command line would print it.
+func renderReport(t testing.TB, f format.Format, report *analyze.Report) []byte {
 	t.Helper()
 	var out bytes.Buffer
-	if err := printAll(f.New(&out, format.Options{Tool: report.Tool, Rules: few}), report); err != nil {
+	if err := printAll(f.New(&out, format.Options{Tool: report.Tool, Rules: documentedRules}), report); err != nil {
 		t.Fatal(err)
 	}
 	return out.Bytes()
 }
 
-func saved(t testing.TB, report *analyze.Report) *analyze.Report {
+func saveAndReload(t testing.TB, report *analyze.Report) *analyze.Report {
 	t.Helper()
 	var out bytes.Buffer
 	if err := format.EncodeJSON(&out, report); err != nil {
@@ -41,18 +41,18 @@ func saved(t testing.TB, report *analyze.Report) *analyze.Report {
 	return read
 }
 
-func TestASavedReportGivesTheSameBytes(t *testing.T) {
+func TestSavedReport_RendersIdentically(t *testing.T) {
 	same := func(t *testing.T, report *analyze.Report) {
-		read := saved(t, report)
+		read := saveAndReload(t, report)
 		for _, f := range format.Formats() {
 			if f.Name == "text" || f.Name == "html" {
-				continue // has excerpts of the sources
+				continue // these formats include source excerpts, which a saved report lacks
 			}
-			if want, got := printedOf(t, f, report), printedOf(t, f, read); !bytes.Equal(got, want) {
+			if want, got := renderReport(t, f, report), renderReport(t, f, read); !bytes.Equal(got, want) {
 				t.Errorf("%s:\n%s\nafter it was saved:\n%s", f.Name, want, got)
 			}
 		}
-		text := string(printedOf(t, format.Formats()[0], read))
+		text := string(renderReport(t, format.Formats()[0], read))
 		for i := range read.Captures {
 			for f := range read.Captures[i].Unsuppressed {
 				if !strings.Contains(text, format.Clean(f.Rule)) {
@@ -61,13 +61,14 @@ func TestASavedReportGivesTheSameBytes(t *testing.T) {
 			}
 		}
 	}
-	eachCapture(t, func(t *testing.T, s *snapshots.Snapshot) { same(t, report(t, s)) })
-	same(t, everyKind(t))
+	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) { same(t, checkedReport(t, s)) })
+	same(t, comprehensiveReport(t))
 	same(t, analyze.NewReport("1"))
 }
 
-// A problem leaves out a step that the plan has for more nodes. A saved report tells that by the action.
-func TestASavedReportRepeatsNoStepOfThePlan(t *testing.T) {
+// A problem omits a step that the remediation plan already has for more nodes. A saved report must
+// keep the action of each step for this comparison.
+func TestSavedReport_DoesNotRepeatPlannedSteps(t *testing.T) {
 	paths, _ := filepath.Glob("../health/testdata/network/*.txtar")
 	if len(paths) == 0 {
 		t.Fatal("there are no captures")
@@ -94,46 +95,49 @@ func TestASavedReportRepeatsNoStepOfThePlan(t *testing.T) {
 			t.Fatal(err)
 		}
 		report, text := analyze.NewReport("1", result), format.Formats()[0]
-		if want, got := printedOf(t, text, report), printedOf(t, text, saved(t, report)); !bytes.Equal(got, want) {
+		if want, got := renderReport(t, text, report), renderReport(t, text, saveAndReload(t, report)); !bytes.Equal(got, want) {
 			t.Errorf("%s:\n%s\nafter it was saved:\n%s", path, want, got)
 		}
 	}
 }
 
-func TestTextOfASavedReportHasPositionsAndNoExcerpts(t *testing.T) {
+func TestSavedReport_TextHasPositionsButNoExcerpts(t *testing.T) {
 	r := smallResult(t)
-	add(r, smallFinding(r, 0, 0))
+	addFindings(r, smallFinding(r, 0, 0))
 	if err := r.Locate(); err != nil {
 		t.Fatal(err)
 	}
-	assertGolden(t, "saved.txt", printedOf(t, format.Formats()[0], saved(t, analyze.NewReport("1.2.3", r))))
+	assertGolden(t, "saved.txt", renderReport(t, format.Formats()[0], saveAndReload(t, analyze.NewReport("1.2.3", r))))
 }
 
-const okResult = `{"name": "a", "condition": {"service": "working", "data": "safe"}, "outcomes": [{"rule": "r", "severity": "note", "state": "found"}], "findings": [{"rule": "r", "title": "t", "message": "m", "severity": "note", "fingerprint": "r@x"}]}`
+const validResultJSON = `{"name": "a", "condition": {"service": "working", "data": "safe"}, "outcomes": [{"rule": "r", "severity": "note", "state": "found"}], "findings": [{"rule": "r", "title": "t", "message": "m", "severity": "note", "fingerprint": "r@x"}]}`
 
-func savedText(result string) string {
+func reportJSON(result string) string {
 	return `{"schema_version": 1, "tool": {"name": "restate-lint", "version": "9"}, "snapshots": [` + result + `], "new": true}`
 }
 
-func TestWhatIsNoReportIsRefused(t *testing.T) {
-	if r, err := analyze.ReadReport(strings.NewReader(savedText(okResult)), rules.All()); err != nil || r.Summary.Note != 1 || r.Captures[0].Gaps == nil {
+func TestReadReport_RejectsInvalidReports(t *testing.T) {
+	if r, err := analyze.ReadReport(strings.NewReader(reportJSON(validResultJSON)), rules.All()); err != nil ||
+		r.Summary.Note != 1 || r.Captures[0].Gaps == nil {
 		t.Fatalf("%v %v", r, err)
 	}
-	change := func(old, replacement string) string { return savedText(strings.Replace(okResult, old, replacement, 1)) }
+	change := func(old, replacement string) string {
+		return reportJSON(strings.Replace(validResultJSON, old, replacement, 1))
+	}
 	for text, want := range map[string]string{
-		"":                        "not a report of restate-lint: unexpected end of JSON input",
-		"[]":                      "it is of the type array",
-		savedText(okResult) + "x": "invalid character 'x'",
-		`{}`:                      "it has no schema_version",
-		`{"schema_version": "1"}`: "schema_version is of the type string",
-		`{"schema_version": 0}`:   "schema_version 0 is not known: this version of the program reads 1",
-		`{"schema_version": 1}`:   "it has no captures",
+		"":                                "not a report of restate-lint: unexpected end of JSON input",
+		"[]":                              "it is of the type array",
+		reportJSON(validResultJSON) + "x": "invalid character 'x'",
+		`{}`:                              "it has no schema_version",
+		`{"schema_version": "1"}`:         "schema_version is of the type string",
+		`{"schema_version": 0}`:           "schema_version 0 is not known: this version of the program reads 1",
+		`{"schema_version": 1}`:           "it has no captures",
 		`{"schema_version": 1, "tool": {}, "snapshots": null, "snapshot": "x"}`:                                     "it has no captures",
 		`{"schema_version": 1, "snapshots": []}`:                                                                    "it names no tool",
 		change("working", "fine"):                                                                                   "a condition that no cluster can have",
 		change(`"condition"`, `"unknown"`):                                                                          "a condition that no cluster can have",
-		savedText("null"):                                                                                           "capture 0 is null",
-		savedText(okResult + "," + okResult):                                                                        `two captures are called "a"`,
+		reportJSON("null"):                                                                                          "capture 0 is null",
+		reportJSON(validResultJSON + "," + validResultJSON):                                                         `two captures are called "a"`,
 		change(`"rule": "r"`, `"rule": "R\u001b"`):                                                                  `"R\x1b" is not the id of a rule`,
 		change(`"state": "found"`, `"state": "lost"`):                                                               `"lost" is not a state of the rule r`,
 		change(`"severity": "note"`, `"severity": "fatal"`):                                                         `"fatal" is not a severity`,
@@ -147,7 +151,7 @@ func TestWhatIsNoReportIsRefused(t *testing.T) {
 		change(`}]}`, `}, {"rule": "r", "title": "t", "message": "m", "severity": "note", "fingerprint": "r@x"}]}`): `the finding "r@x" is there twice`,
 		change(`"fingerprint": "r@x"`, `"fingerprint": "r@x", "caused_by": ["r@x"]`):                                `the finding "r@x" is among its own causes`,
 		change(`"message": "m"`, `"message": ""`):                                                                   `the finding "r@x" says nothing`,
-		savedText(strings.Repeat("[", 100_000)):                                                                     "not a report of restate-lint",
+		reportJSON(strings.Repeat("[", 100_000)):                                                                    "not a report of restate-lint",
 	} {
 		_, err := analyze.ReadReport(strings.NewReader(text), rules.All())
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -159,7 +163,7 @@ func TestWhatIsNoReportIsRefused(t *testing.T) {
 }
 
 func FuzzSavedReport(f *testing.F) {
-	f.Add([]byte(savedText(okResult)))
+	f.Add([]byte(reportJSON(validResultJSON)))
 	for _, text := range []string{"::error::<a|b>", "\x1b[2J\n"} {
 		report := hostileReport(f, text)
 		report.Captures[0].Findings = report.Captures[0].Findings[:1]
@@ -180,8 +184,9 @@ func FuzzSavedReport(f *testing.F) {
 	})
 }
 
-// Older reports do not say that a headline begins with a node. As n3, it would be the name of one.
-func TestAnOlderReportKeepsTheIDOfANode(t *testing.T) {
+// Older saved reports do not record that a headline starts with a node id. Lower-casing "N3" to
+// "n3" would turn the id into a node name.
+func TestSavedReport_WithoutTopicKeepsCaseOfNodeID(t *testing.T) {
 	s, err := load.Open("../../snapshots/testdata/captures/healthy-3node-1.7.12")
 	if err != nil {
 		t.Fatal(err)
@@ -189,7 +194,8 @@ func TestAnOlderReportKeepsTheIDOfANode(t *testing.T) {
 	result := analyze.Check(s, nil, analyze.Options{})
 	result.Condition.Headline, result.Condition.Topic = message.Verbatim("N3 may have lost records."), ""
 	result.Condition.Basis = health.Observed
-	if line := format.Line(saved(t, analyze.NewReport("1", result)).Captures[0]); !strings.HasSuffix(line, "WORKING. N3 may have lost records.") {
+	if line := format.Line(saveAndReload(t, analyze.NewReport("1", result)).Captures[0]); !strings.HasSuffix(line,
+		"WORKING. N3 may have lost records.") {
 		t.Error(line)
 	}
 }

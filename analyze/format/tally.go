@@ -10,34 +10,36 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A Tally sums up a report.
+// A Tally accumulates the totals of a report across its captures. The zero value is ready to use.
 type Tally struct {
 	analyze.Summary
 	Captures, Rules int
-	// Failures are the captures that could not be checked, and Remarks those of the report.
+	// Failures are the captures that could not be checked. Remarks are the report's notices about
+	// the configuration file. The caller sets both.
 	Failures []analyze.Failure
 	Remarks  []analyze.Remark
 
-	states map[analyze.State]int
-	unread bool // something was captured and could not be read
+	rulesByState  map[analyze.State]int
+	hasUnreadable bool // some captured document could not be read
 }
 
-// Add counts one more result.
+// Add adds the findings and rule outcomes of r to the totals.
 func (t *Tally) Add(r *analyze.Result) {
 	t.Summary.Add(r)
 	t.Captures++
 	t.Rules += len(r.Outcomes)
-	if t.states == nil {
-		t.states = make(map[analyze.State]int)
+	if t.rulesByState == nil {
+		t.rulesByState = make(map[analyze.State]int)
 	}
 	for _, o := range r.Outcomes {
-		t.states[o.State]++
+		t.rulesByState[o.State]++
 	}
-	t.unread = t.unread || slices.ContainsFunc(r.Gaps, unreadable)
+	t.hasUnreadable = t.hasUnreadable || slices.ContainsFunc(r.Gaps, isUnreadable)
 }
 
-// found is "1 error, 7 warnings, 2 notes (3 not shown)".
-func (t *Tally) found(show lint.Severity) (found words) {
+// formatFindings returns counts such as "1 error, 7 warnings, 2 notes (2 not shown)". Findings
+// below the severity show count as not shown.
+func (t *Tally) formatFindings(show lint.Severity) (found richText) {
 	counts := [...]int{lint.Note: t.Note, lint.Warning: t.Warning, lint.Error: t.Error}
 	comma, hidden := "", 0
 	for severity := lint.Error; severity >= lint.Note; severity-- {
@@ -45,28 +47,29 @@ func (t *Tally) found(show lint.Severity) (found words) {
 			hidden += counts[severity]
 		}
 		if n := counts[severity]; n > 0 {
-			found, comma = phrase(found, comma, severityStyles[severity].of(wording.Count(n, severity.String()))), ", "
+			found, comma = joinSpans(found, comma, severityStyles[severity].span(wording.Count(n, severity.String()))), ", "
 		}
 	}
 	if len(found) == 0 {
-		nothing := green.of("nothing found" + when(t.Suppressed > 0, " that counts"))
-		if t.unread {
-			nothing = plain.of(nothing.Text + " in what could be read")
+		nothing := greenStyle.span("nothing found" + textIf(t.Suppressed > 0, " that counts"))
+		if t.hasUnreadable {
+			nothing = plainStyle.span(nothing.Text + " in what could be read")
 		}
-		found = words{nothing}
+		found = richText{nothing}
 	}
-	beside := listed(", ", when(hidden > 0, wording.Thousands(hidden)+" not shown"), when(t.Suppressed > 0, wording.Thousands(t.Suppressed)+" suppressed"))
-	return phrase(found, bracketed(beside))
+	beside := joinNonEmpty(", ", textIf(hidden > 0, wording.Thousands(hidden)+" not shown"),
+		textIf(t.Suppressed > 0, wording.Thousands(t.Suppressed)+" suppressed"))
+	return joinSpans(found, parenthesize(beside))
 }
 
-var stateWords = map[analyze.State]string{analyze.Found: "found something", analyze.Crashed: "CRASHED"}
+var outcomeLabels = map[analyze.State]string{analyze.Found: "found something", analyze.Crashed: "CRASHED"}
 
-// outcomes is "64 rules: 53 passed, 8 found something, 3 undecided".
-func (t *Tally) outcomes() string {
+// formatOutcomes returns counts such as "64 rules: 53 passed, 8 found something, 3 undecided".
+func (t *Tally) formatOutcomes() string {
 	var list []string
 	for _, state := range analyze.States {
-		if n := t.states[state]; n > 0 {
-			list = append(list, wording.Thousands(n)+" "+cmp.Or(stateWords[state], string(state)))
+		if n := t.rulesByState[state]; n > 0 {
+			list = append(list, wording.Thousands(n)+" "+cmp.Or(outcomeLabels[state], string(state)))
 		}
 	}
 	noun := "rule"

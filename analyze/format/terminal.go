@@ -11,84 +11,85 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A screen is a page as a terminal shows it.
-type screen struct {
+// A terminalWriter renders the blocks of a page into a buffer as terminal text.
+type terminalWriter struct {
 	Text
 	bytes.Buffer
 }
 
-// asText writes a page for a terminal.
-func asText(p *page) []byte {
-	s := &screen{Text: p.Text}
+// renderText renders a page as terminal text.
+func renderText(p *page) []byte {
+	s := &terminalWriter{Text: p.Text}
 	for _, b := range p.blocks {
-		s.block(b)
+		s.writeBlock(b)
 	}
 	return s.Bytes()
 }
 
-func (s *screen) block(b *block) {
-	prefix, text := strings.Repeat(" ", b.indent), s.painted(b.Words)
-	if len(b.Name) > 0 {
-		prefix += padded(s.painted(b.Name), b.width) + " "
+func (s *terminalWriter) writeBlock(b *block) {
+	prefix, text := strings.Repeat(" ", b.indent), s.colourize(b.Body)
+	if len(b.Label) > 0 {
+		prefix += padRight(s.colourize(b.Label), b.labelWidth) + " "
 	}
 	switch {
 	case b.Kind == tableBlock:
-		s.table(b.Head, b.Rows)
-	case b.Kind == factsBlock:
-		s.facts(b.Facts)
+		s.writeTable(b.Header, b.Rows)
+	case b.Kind == statusBlock:
+		s.writeStatusRows(b.StatusRows)
 	case b.Kind == stepsBlock:
 		for i, step := range b.Steps {
-			s.step(prefix+b.number(i), step.Text())
+			s.writeStep(prefix+b.stepNumber(i), step.Text())
 		}
 	case b.Kind == eventsBlock:
-		s.events(b.Timeline, b.Events)
-	case b.cut:
-		s.line(prefix + terminal.Truncate(text, max(s.width()-columns(prefix), 40), "…"))
-	case b.whole, b.Kind == headingBlock:
-		s.line(prefix + text)
+		s.writeEvents(b.Timeline, b.Events)
+	case b.truncate:
+		s.writeLine(prefix + terminalWidths.Truncate(text, max(s.lineWidth()-displayWidth(prefix), 40), "…"))
+	case b.noWrap, b.Kind == headingBlock:
+		s.writeLine(prefix + text)
 	default:
-		s.wrapped(prefix, text)
+		s.writeWrapped(prefix, text)
 	}
 }
 
-// table prints rows below their names. On a terminal, the columns that do not fit stand below each row. Elsewhere a row stays a line, for programs to filter.
-func (s *screen) table(head []string, rows [][]string) {
+// writeTable writes a table with aligned columns. On a terminal, cells that do not fit are written
+// below their row. Otherwise each row stays on one line, so that tools like grep can filter it.
+func (s *terminalWriter) writeTable(head []string, rows [][]string) {
 	all := append([][]string{head}, rows...)
-	var widths []int // of the columns that fit, with the room behind them
+	var widths []int // widths of the columns that fit, including the padding after each
 	used := 0
 	for k := range head {
-		widest := slices.MaxFunc(all, func(a, b []string) int { return columns(a[k]) - columns(b[k]) })
-		used += columns(widest[k]) + 2
+		widest := slices.MaxFunc(all, func(a, b []string) int { return displayWidth(a[k]) - displayWidth(b[k]) })
+		used += displayWidth(widest[k]) + 2
 		if s.Width == 0 || used <= s.Width || k == 0 {
-			widths = append(widths, columns(widest[k])+2)
+			widths = append(widths, displayWidth(widest[k])+2)
 		}
 	}
 	for i, row := range all {
 		var line, rest []string
 		for k, cell := range row {
 			if k < len(widths) {
-				line = append(line, padded(cell, widths[k]))
+				line = append(line, padRight(cell, widths[k]))
 			} else if i > 0 && cell != "-" {
 				rest = append(rest, strings.ToLower(head[k])+": "+cell)
 			}
 		}
-		s.line("  " + strings.TrimRight(strings.Join(line, ""), " "))
+		s.writeLine("  " + strings.TrimRight(strings.Join(line, ""), " "))
 		if len(rest) > 0 {
-			s.wrapped("      ", strings.Join(rest, " · "))
+			s.writeWrapped("      ", strings.Join(rest, " · "))
 		}
 	}
 }
 
-func (s *screen) width() int {
+func (s *terminalWriter) lineWidth() int {
 	if s.Width == 0 {
-		return lineWidth
+		return maxLineWidth
 	}
-	return min(max(s.Width, 40), lineWidth)
+	return min(max(s.Width, 40), maxLineWidth)
 }
 
-func (s *screen) painted(w words) (text string) {
+func (s *terminalWriter) colourize(w richText) (text string) {
 	for _, part := range w {
-		if part.Style == authored {
+		if part.Style == rawMarkdownStyle {
 			part.Text = strings.ReplaceAll(part.Text, "**", "")
 		}
 		text += s.Palette.paint(part.Style, part.Text)
@@ -96,69 +97,73 @@ func (s *screen) painted(w words) (text string) {
 	return text
 }
 
-func (s *screen) line(text string) { s.WriteString(soft(text, s.width()) + "\n") }
+func (s *terminalWriter) writeLine(text string) {
+	s.WriteString(replaceHardSpaces(text, s.lineWidth()) + "\n")
+}
 
-// wrapped prints words behind a prefix, and goes on below the words when the line is full.
-func (s *screen) wrapped(prefix, text string) {
-	for _, line := range Wrap(text, s.width()-columns(prefix)) {
-		s.line(prefix + line)
-		prefix = under(prefix)
+// writeWrapped writes prefix and text. Wrapped lines are indented by the width of prefix.
+func (s *terminalWriter) writeWrapped(prefix, text string) {
+	for _, line := range Wrap(text, s.lineWidth()-displayWidth(prefix)) {
+		s.writeLine(prefix + line)
+		prefix = blankPrefix(prefix)
 	}
 }
 
-// under is as many spaces as a prefix is wide.
-func under(prefix string) string { return strings.Repeat(" ", columns(prefix)) }
+// blankPrefix returns spaces of the same display width as prefix.
+func blankPrefix(prefix string) string { return strings.Repeat(" ", displayWidth(prefix)) }
 
-func (s *screen) facts(list []fact) {
+func (s *terminalWriter) writeStatusRows(list []statusRow) {
 	for _, f := range list {
 		if f.Detail == "" {
-			s.line(fmt.Sprintf("  %-10s  %s", f.Name, f.State))
+			s.writeLine(fmt.Sprintf("  %-10s  %s", f.Name, f.State))
 		} else {
-			s.wrapped(fmt.Sprintf("  %-10s  %-16s  ", f.Name, f.State), f.Detail)
+			s.writeWrapped(fmt.Sprintf("  %-10s  %-16s  ", f.Name, f.State), f.Detail)
 		}
 	}
 }
 
-// step prints a danger before the command, and the command on a line of its own.
-func (s *screen) step(prefix string, step remediation.StepText) {
+// writeStep writes a remediation step. The warning precedes the command, which is never wrapped.
+func (s *terminalWriter) writeStep(prefix string, step remediation.StepText) {
 	if step.Do != "" {
-		s.wrapped(prefix, wording.Sentence(step.Do))
-		prefix = under(prefix)
+		s.writeWrapped(prefix, wording.Sentence(step.Do))
+		prefix = blankPrefix(prefix)
 	}
 	if step.Warning != "" {
-		s.wrapped(prefix+s.Palette.paint(boldRed, "! "), step.Warning)
-		prefix = under(prefix)
+		s.writeWrapped(prefix+s.Palette.paint(boldRedStyle, "! "), step.Warning)
+		prefix = blankPrefix(prefix)
 	}
 	if step.Command != "" {
-		s.line(prefix + s.Palette.paint(bold, step.Command))
+		s.writeLine(prefix + s.Palette.paint(boldStyle, step.Command))
 	}
 	if step.Verification != "" {
-		s.wrapped(under(prefix), "→ "+step.Verification)
+		s.writeWrapped(blankPrefix(prefix), "→ "+step.Verification)
 	}
 }
 
-// The columns of events are no wider than this.
-const whoWidth, whatWidth = 12, 40
+// Maximum padded widths of the name and text columns of timeline events.
+const maxEventNameWidth, maxEventTextWidth = 12, 40
 
-// events prints a line for each. What does not fit on it follows below.
-func (s *screen) events(h *timeline.Timeline, events []timeline.Event) {
-	who, what := 0, 0
+// writeEvents writes one line for each timeline event. If the line is too long, the event's effect
+// moves to the next line.
+func (s *terminalWriter) writeEvents(h *timeline.Timeline, events []timeline.Event) {
+	nameWidth, textWidth := 0, 0
 	for _, e := range events {
-		who, what = max(who, min(columns(e.Name), whoWidth)), max(what, min(columns(e.What), whatWidth))
+		nameWidth, textWidth = max(nameWidth, min(displayWidth(e.Name), maxEventNameWidth)), max(textWidth,
+			min(displayWidth(e.What), maxEventTextWidth))
 	}
 	for _, e := range events {
 		clock, effect := "  "+h.Clock(e.Time)+"  ", e.Effect
 		if e.Harm {
-			effect = s.Palette.paint(boldRed, effect)
+			effect = s.Palette.paint(boldRedStyle, effect)
 		}
-		prefix := clock + padded(e.Name, who) + "  "
-		if line := prefix + padded(e.What, what) + "  " + effect; columns(line) <= s.width() {
-			s.line(strings.TrimRight(line, " "))
+		prefix := clock + padRight(e.Name, nameWidth) + "  "
+		if line := prefix + padRight(e.What, textWidth) + "  " + effect; displayWidth(line) <= s.lineWidth() {
+			s.writeLine(strings.TrimRight(line, " "))
 			continue
 		}
-		s.wrapped(prefix, e.What)
+		s.writeWrapped(prefix, e.What)
 		if effect != "" {
-			s.wrapped(under(clock)+padded("", who+2), effect)
+			s.writeWrapped(blankPrefix(clock)+padRight("", nameWidth+2), effect)
 		}
 	}
 }

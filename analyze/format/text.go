@@ -10,9 +10,9 @@ import (
 )
 
 var textFormat = Format{
-	Name:  "text",
-	Usage: "for people",
-	print: paged(asText, false),
+	Name:        "text",
+	Usage:       "for people",
+	makePrinter: newPagePrinter(renderText, false),
 	Answer: func(w io.Writer, options Options, a Answer) error {
 		_, err := io.WriteString(w, options.Text.Of(a))
 		return err
@@ -20,127 +20,137 @@ var textFormat = Format{
 }
 
 var markdownFormat = Format{
-	Name:  "markdown",
-	Usage: "a page for an incident or a pull request",
-	print: paged(asMarkdown, true),
+	Name:        "markdown",
+	Usage:       "a page for an incident or a pull request",
+	makePrinter: newPagePrinter(renderMarkdown, true),
 	Answer: func(w io.Writer, options Options, a Answer) (err error) {
-		if !a.noNews {
-			_, err = w.Write(asMarkdown(a.page(options.Text)))
+		if !a.skipComment {
+			_, err = w.Write(renderMarkdown(a.toPage(options.Text)))
 		}
 		return err
 	},
 }
 
-// A pagePrinter prints the report on a single capture at once. Several are sorted first: the worst are on top.
+// A pagePrinter prints reports as text or Markdown. The terminal report on a single capture is
+// written immediately. Other reports are buffered and sorted with the least healthy cluster first.
 type pagePrinter struct {
 	Text
-	w     io.Writer
-	write func(*page) []byte
-	// comment is true for a page that is posted somewhere. It has a headline, says what else is on standard error, and is short unless All is set.
-	comment bool
-	entries []entry
+	w      io.Writer
+	render func(*page) []byte
+	// isComment is set for output that will be posted, for example on a pull request. It gets a
+	// headline, includes the failures and remarks that otherwise go to standard error, and is
+	// limited in size unless ShowAll is set.
+	isComment bool
+	entries   []captureEntry
 }
 
-func paged(write func(*page) []byte, comment bool) func(io.Writer, Options) Printer {
+func newPagePrinter(write func(*page) []byte, comment bool) func(io.Writer, Options) Printer {
 	return func(w io.Writer, options Options) Printer {
-		p := &pagePrinter{Text: options.Text, w: w, write: write, comment: comment}
-		return Printer{p.result, p.end}
+		p := &pagePrinter{Text: options.Text, w: w, render: write, isComment: comment}
+		return Printer{p.printResult, p.finish}
 	}
 }
 
 const (
-	commentSize     = 50_000 // bytes; GitHub takes comments of 65,536 characters
-	commentCaptures = 100
+	maxCommentBytes    = 50_000 // GitHub limits a comment to 65,536 characters
+	maxCommentCaptures = 100
 )
 
-// An entry is the line on one of several captures, and the report on it if something is wrong.
-type entry struct {
+// A captureEntry holds the summary line of one capture and its rendered report. report is nil for a
+// healthy capture among several.
+type captureEntry struct {
 	Tally
-	badness       int
-	verdict, line string
-	report        []byte
+	statusRank           int
+	statusLabel, summary string
+	report               []byte
 }
 
-func (p *pagePrinter) result(r *analyze.Result) error {
-	page := &page{Text: p.Text, comment: p.comment}
-	if p.Named || p.comment {
-		page.blank()
+func (p *pagePrinter) printResult(r *analyze.Result) error {
+	page := &page{Text: p.Text, isComment: p.isComment}
+	if p.Named || p.isComment {
+		page.addBlankLine()
 	}
 	if p.Named {
-		page.heading(2, bold.ornament("== "), bold.of(r.Name.String()), bold.ornament(" =="))
+		page.addHeading(2, boldStyle.terminalSpan("== "), boldStyle.span(r.Name.String()), boldStyle.terminalSpan(" =="))
 	}
-	page.result(r)
-	if !p.Named && !p.comment {
-		_, err := p.w.Write(p.write(page))
+	page.addResult(r)
+	if !p.Named && !p.isComment {
+		_, err := p.w.Write(p.render(page))
 		return err
 	}
-	e := entry{badness: badness(r.Condition), verdict: verdict(r.Condition), line: r.Name.String() + ": " + r.Condition.Headline.String()}
+	e := captureEntry{
+		statusRank:  statusRank(r.Condition),
+		statusLabel: statusLabel(r.Condition),
+		summary:     r.Name.String() + ": " + r.Condition.Headline.String(),
+	}
 	e.Add(r)
-	if !p.Named || p.All || e.badness > 0 || len(p.problems(r)) > 0 || e.Crashed > 0 {
-		e.report = p.write(page)
+	if !p.Named || p.All || e.statusRank > 0 || len(p.visibleProblems(r)) > 0 || e.Crashed > 0 {
+		e.report = p.render(page)
 	}
 	p.entries = append(p.entries, e)
 	return nil
 }
 
-// end tells a terminal nothing of failures, nor of entries that do nothing: they are on standard error already. A configuration that hides
-// problems must be named where they are missed.
-func (p *pagePrinter) end(total *Tally) error {
-	slices.SortStableFunc(p.entries, func(a, b entry) int {
-		return -cmp.Or(cmp.Compare(a.badness, b.badness), cmp.Compare(a.Error, b.Error), cmp.Compare(a.Warning, b.Warning))
+// finish writes the buffered reports and the totals. Terminal output omits failures and unused
+// configuration entries, which are already on standard error. It does name a configuration that
+// hides problems, so that the reader knows why they are absent.
+func (p *pagePrinter) finish(total *Tally) error {
+	slices.SortStableFunc(p.entries, func(a, b captureEntry) int {
+		return -cmp.Or(cmp.Compare(a.statusRank, b.statusRank), cmp.Compare(a.Error, b.Error), cmp.Compare(a.Warning, b.Warning))
 	})
-	out, foot := p.write(p.head(total)), &page{Text: p.Text}
+	out, foot := p.render(p.headerPage(total)), &page{Text: p.Text}
 	for i, e := range p.entries {
-		if p.comment && !p.All && i > 0 && len(e.report) > 0 && len(out)+len(e.report) > commentSize {
-			foot.title("This page has no room for " + wording.Count(len(p.entries)-i, "capture") + " more")
+		if p.isComment && !p.All && i > 0 && len(e.report) > 0 && len(out)+len(e.report) > maxCommentBytes {
+			foot.addSection("This page has no room for " + wording.Count(len(p.entries)-i, "capture") + " more")
 			break
 		}
 		out = append(out, e.report...)
 	}
 	if p.Named && len(p.entries) > 0 {
-		foot.paragraph(wording.Count(total.Captures, "capture"), ": ", total.found(p.Show), " · ", total.outcomes())
+		foot.addParagraph(wording.Count(total.Captures, "capture"), ": ", total.formatFindings(p.Show), " · ", total.formatOutcomes())
 	}
 	var remarks []string
 	for _, remark := range total.Remarks {
-		if p.comment {
+		if p.isComment {
 			remarks = append(remarks, remark.String())
 		} else if remark.Kind == analyze.Brought {
-			foot.say(remark.String())
+			foot.addLine(remark.String())
 		}
 	}
-	foot.list("Of the configuration", p.capped(remarks, gapsShown))
-	_, err := p.w.Write(append(out, p.write(foot)...))
+	foot.addListSection("Of the configuration", p.truncateList(remarks, maxGapsShown))
+	_, err := p.w.Write(append(out, p.render(foot)...))
 	return err
 }
 
-// head is what stands before the reports: the headline of a comment, and a line for each of several captures.
-func (p *pagePrinter) head(total *Tally) *page {
+// headerPage returns the content that precedes the reports: the headline of a comment, and a
+// summary line for each of several captures.
+func (p *pagePrinter) headerPage(total *Tally) *page {
 	head := &page{Text: p.Text}
-	if p.comment {
-		found := total.found(p.Show)
+	if p.isComment {
+		found := total.formatFindings(p.Show)
 		if total.Captures == 0 {
-			found = phrase("nothing could be checked")
+			found = joinSpans("nothing could be checked")
 		}
-		head.heading(1, "restate-lint: ", found)
+		head.addHeading(1, "restate-lint: ", found)
 	}
 	width := 0
 	for _, e := range p.entries {
-		width = max(width, len(e.verdict)+1)
+		width = max(width, len(e.statusLabel)+1)
 	}
 	for i, e := range p.entries {
-		if p.comment && !p.All && i == commentCaptures {
-			head.bullet(0, "… and ", wording.Thousands(len(p.entries)-i), " more")
+		if p.isComment && !p.All && i == maxCommentCaptures {
+			head.addBullet(0, "… and ", wording.Thousands(len(p.entries)-i), " more")
 			break
 		} else if p.Named {
-			head.item(0, width, badnessStyles[e.badness].of(e.verdict), e.line).cut = true
+			head.addItem(0, width, statusRankStyles[e.statusRank].span(e.statusLabel), e.summary).truncate = true
 		}
 	}
-	if p.comment {
+	if p.isComment {
 		var failures []string
 		for _, f := range total.Failures {
 			failures = append(failures, f.Capture.String()+": "+f.Reason)
 		}
-		head.list("Not checked at all", p.capped(failures, gapsShown))
+		head.addListSection("Not checked at all", p.truncateList(failures, maxGapsShown))
 	}
 	return head
 }

@@ -10,10 +10,11 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-func TestTimelinesFollowTheirSchema(t *testing.T) {
-	schema := schema(t, "timeline.schema.json")
+func TestTimelines_MatchSchema(t *testing.T) {
+	schema := loadSchema(t, "timeline.schema.json")
 	for _, name := range []string{
-		"testdata/incidents/orders", "testdata/incidents/orders/logs.tar.gz/n1.log", "testdata/incidents/faults", "internal/etcd/testdata/capture", "testdata/stores",
+		"testdata/incidents/orders", "testdata/incidents/orders/logs.tar.gz/n1.log", "testdata/incidents/faults",
+		"internal/etcd/testdata/capture", "testdata/stores",
 	} {
 		logs, captures, err := load.ReadAll(nil, "../../snapshots/"+name)
 		if err != nil {
@@ -23,6 +24,6 @@ func TestTimelinesFollowTheirSchema(t *testing.T) {
 		if err := format.EncodeJSON(&out, analyze.NewHappened("1.2.3", timeline.New(logs, captures...))); err != nil {
 			t.Fatal(err)
 		}
-		validate(t, schema, out.Bytes())
+		assertValidJSON(t, schema, out.Bytes())
 	}
 }

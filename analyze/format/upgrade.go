@@ -9,25 +9,26 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// Upgrade is the verdict first, then what to do, then why. The report has to be located.
-func Upgrade(r *upgrade.Report) Answer { return answer(r, (*page).upgrade) }
+// Upgrade formats an upgrade report: the verdict, the steps, and then the reasons. Call r.Locate
+// first, so that positions have line numbers.
+func Upgrade(r *upgrade.Report) Answer { return jsonAnswerCase(r, (*page).addUpgrade) }
 
-func (p *page) upgrade(r *upgrade.Report) {
-	p.heading(3, goOrNot(r), " of cluster ", cmp.Or(r.ClusterName.String(), "of unknown name")).Main = true
-	p.blank()
-	p.fact(8, "running", wording.Joined(r.Running, "; "))
-	p.fact(8, "way back", r.WayBack)
-	p.reasons(r)
+func (p *page) addUpgrade(r *upgrade.Report) {
+	p.addHeading(3, upgradeVerdict(r), " of cluster ", cmp.Or(r.ClusterName.String(), "of unknown name")).IsHeadline = true
+	p.addBlankLine()
+	p.addField(8, "running", wording.Joined(r.Running, "; "))
+	p.addField(8, "way back", r.WayBack)
+	p.addUpgradeDetails(r)
 	if other := r.Instead; other != nil {
-		p.title("The other way out: ", goOrNot(other))
-		p.reasons(other)
+		p.addSection("The other way out: ", upgradeVerdict(other))
+		p.addUpgradeDetails(other)
 	}
 }
 
-func goOrNot(r *upgrade.Report) words {
-	colour, verdict := green, string(r.Verdict)
+func upgradeVerdict(r *upgrade.Report) richText {
+	colour, verdict := greenStyle, string(r.Verdict)
 	if r.Verdict == upgrade.NoGo {
-		colour = boldRed
+		colour = boldRedStyle
 	} else if len(r.Undecided) > 0 {
 		verdict += ", as far as the capture shows"
 	}
@@ -38,43 +39,45 @@ func goOrNot(r *upgrade.Report) words {
 	case !r.RollbackTo.IsZero():
 		what += " with a way back to " + r.RollbackTo.String()
 	}
-	return phrase(colour.of(verdict), what)
+	return joinSpans(colour.span(verdict), what)
 }
 
-func (p *page) reasons(r *upgrade.Report) {
+func (p *page) addUpgradeDetails(r *upgrade.Report) {
 	if len(r.Steps) == 0 && r.Verdict == upgrade.Go {
-		p.paragraph("All nodes run ", cmp.Or(r.To, r.RollbackTo).String(), " already.")
+		p.addParagraph("All nodes run ", cmp.Or(r.To, r.RollbackTo).String(), " already.")
 	}
-	p.steps("What to do", r.Steps)
+	p.addStepsSection("What to do", r.Steps)
 	for _, item := range r.Blockers {
-		item.Steps = nil // they are above
-		p.upgradeItem(boldRed.of("blocker"), item)
+		item.Steps = nil // the steps of blockers are already listed above
+		p.addUpgradeItem(boldRedStyle.span("blocker"), item)
 	}
 	for _, item := range r.Warnings {
-		item.Steps = slices.DeleteFunc(slices.Clone(item.Steps), func(step remediation.Step) bool { return slices.ContainsFunc(r.Steps, step.Equal) })
-		p.upgradeItem(boldMagenta.of("warning"), item)
+		item.Steps = slices.DeleteFunc(slices.Clone(item.Steps), func(step remediation.Step) bool {
+			return slices.ContainsFunc(r.Steps, step.Equal)
+		})
+		p.addUpgradeItem(boldMagentaStyle.span("warning"), item)
 	}
 	for i, item := range r.Undecided {
 		if i == 0 {
-			p.title("Not checked")
+			p.addSection("Not checked")
 		}
-		p.item(2, 0, "", item.Message)
-		p.labelled(4, "missing:", item.Missing)
+		p.addItem(2, 0, "", item.Message)
+		p.addLabelled(4, "missing:", item.Missing)
 	}
 }
 
-func (p *page) upgradeItem(word span, item upgrade.Item) {
+func (p *page) addUpgradeItem(word styledSpan, item upgrade.Item) {
 	indent := len(word.Text) + 2
-	p.blank()
-	p.item(0, indent-1, word, item.Message)
+	p.addBlankLine()
+	p.addItem(0, indent-1, word, item.Message)
 	if item.Observed != "" {
-		p.below(indent, item.Observed)
+		p.addIndented(indent, item.Observed)
 	}
 	for i := range item.Locations {
-		p.below(indent, "at ", placeText(&item.Locations[i])).whole = true
+		p.addIndented(indent, "at ", formatPos(&item.Locations[i])).noWrap = true
 	}
 	for _, step := range item.Steps {
-		p.add(block{Kind: stepsBlock, indent: indent, Name: phrase(plain.ornament("-")), Steps: []remediation.Step{step}})
+		p.addBlock(block{Kind: stepsBlock, indent: indent, Label: joinSpans(plainStyle.terminalSpan("-")), Steps: []remediation.Step{step}})
 	}
-	p.below(indent, code.of(item.Check), bracketed(item.Evidence))
+	p.addIndented(indent, codeStyle.span(item.Check), parenthesize(item.Evidence))
 }

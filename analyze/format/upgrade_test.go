@@ -16,9 +16,9 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-func TestUpgradeReportsFollowTheirSchema(t *testing.T) {
-	schema := schema(t, "upgrade.schema.json")
-	eachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
+func TestUpgrade_MatchesSchema(t *testing.T) {
+	schema := loadSchema(t, "upgrade.schema.json")
+	forEachCapture(t, func(t *testing.T, s *snapshots.Snapshot) {
 		for _, request := range []upgrade.Request{
 			{To: cluster.Release{Major: 1, Minor: 8, Patch: 1}, RollbackTo: cluster.Release{Major: 1, Minor: 5}},
 			{RollbackTo: cluster.Release{Major: 1, Minor: 5}},
@@ -34,20 +34,22 @@ func TestUpgradeReportsFollowTheirSchema(t *testing.T) {
 			if err := format.EncodeJSON(&text, report); err != nil {
 				t.Fatal(err)
 			}
-			validate(t, schema, text.Bytes())
+			assertValidJSON(t, schema, text.Bytes())
 		}
 	})
 }
 
-// Whatever a capture says, it cannot reach the terminal as it is.
-func TestUpgradeTextIsClean(t *testing.T) {
+// Control characters from a capture must not reach the terminal.
+func TestUpgrade_SanitizesText(t *testing.T) {
 	const evil = "x\\u001b[2J\\u202ey"
 	s, _ := load.Read("case", fstest.MapFS{
-		"nodes_config.json": {Data: []byte(`{"version":1,"cluster_name":"` + evil + `","nodes":[[1,{"Node":{"name":"` + evil + `","current_generation":[1,1],"roles":["` + evil + `"],"binary_version":"1.6.2"}}]],"features":["` + evil + `"]}`)},
-		"marker":            {Data: []byte(`{"cluster_name":"z` + evil + `","max_version":"1.6.2","current_version":"1.6.2"}`)},
-		"a\x1b[2J":          {Data: []byte("cluster-name = \"c\"\nrocksdb-max-background-jobs = 1\n")},
+		"nodes_config.json": {Data: []byte(`{"version":1,"cluster_name":"` + evil + `","nodes":[[1,{"Node":{"name":"` +
+			evil + `","current_generation":[1,1],"roles":["` + evil + `"],"binary_version":"1.6.2"}}]],"features":["` + evil + `"]}`)},
+		"marker":   {Data: []byte(`{"cluster_name":"z` + evil + `","max_version":"1.6.2","current_version":"1.6.2"}`)},
+		"a\x1b[2J": {Data: []byte("cluster-name = \"c\"\nrocksdb-max-background-jobs = 1\n")},
 	}, "nodes_config.json", "marker", "a\x1b[2J")
-	for _, request := range []upgrade.Request{{To: cluster.Release{Major: 1, Minor: 7, Patch: 12}}, {RollbackTo: cluster.Release{Major: 1, Minor: 5}}} {
+	for _, request := range []upgrade.Request{{To: cluster.Release{Major: 1, Minor: 7, Patch: 12}},
+		{RollbackTo: cluster.Release{Major: 1, Minor: 5}}} {
 		report, err := upgrade.Evaluate("test", s, rules.All(), request)
 		if err != nil {
 			t.Fatal(err)
@@ -60,14 +62,19 @@ func TestUpgradeTextIsClean(t *testing.T) {
 	}
 }
 
-// A command is there to be copied: it has a line of its own, however long it is.
-func TestUpgradeStepsCanBeCopied(t *testing.T) {
+// A command must stay on one line, however long, so that it can be copied.
+func TestUpgrade_DoesNotWrapCommands(t *testing.T) {
 	command := "restatectl snapshots create 0-3 --trim-log " + strings.Repeat("--again ", 20) + "."
 	prose := strings.TrimSpace(strings.Repeat("Wait until each is back. ", 8))
 	step := []remediation.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command), Warning: message.Verbatim(prose)}}
 	var text bytes.Buffer
 	text.WriteString(format.Text{}.Of(format.Upgrade(&upgrade.Report{
-		Verdict: upgrade.NoGo, To: cluster.Release{Major: 1, Minor: 7}, Warnings: []upgrade.Item{{Check: "c", Message: "m", Steps: []remediation.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command)}}}}, Steps: step,
+		Verdict: upgrade.NoGo, To: cluster.Release{Major: 1, Minor: 7},
+		Warnings: []upgrade.Item{{
+			Check:   "c",
+			Message: "m",
+			Steps:   []remediation.Step{{Do: message.Verbatim(prose), Command: message.Verbatim(command)}},
+		}}, Steps: step,
 	})))
 	if strings.Count(text.String(), command+"\n") != 2 {
 		t.Errorf("a command is broken:\n%s", text.String())

@@ -9,61 +9,70 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A Verdict says how the report of a capture stands to its accepted one.
+// A GoldenResult is the outcome of comparing one capture with its golden file.
 type Verdict struct {
 	Capture string
-	// Problem says what is wrong; empty if the report is as accepted.
+	// Problem describes the mismatch or error. It is empty if the capture matches its golden file.
 	Problem string
-	// Difference is nil if there is nothing to compare.
+	// Difference holds the changes from the golden file to the capture, or nil if the two could not
+	// be compared.
 	*statediff.Difference
 }
 
-// VerdictFormats are those in which verdicts can be written, besides text and JSON.
-var VerdictFormats = map[string]func(Text, io.Writer, []Verdict) error{"markdown": verdictsMarkdown, "github": verdictsGitHub, "junit": verdictsJUnit}
+// GoldenResultFormats maps format names to writers of golden results. Text and JSON are left to the
+// caller.
+var VerdictFormats = map[string]func(Text, io.Writer, []Verdict) error{
+	"markdown": writeGoldenMarkdown,
+	"github":   writeGoldenGitHub,
+	"junit":    writeGoldenJUnit,
+}
 
-// verdictsMarkdown writes nothing if all reports are as accepted.
-func verdictsMarkdown(t Text, w io.Writer, verdicts []Verdict) error {
+// writeGoldenMarkdown writes a section for each mismatch, and nothing if all captures match their
+// golden files.
+func writeGoldenMarkdown(t Text, w io.Writer, verdicts []Verdict) error {
 	p := &page{Text: t}
-	for _, v := range *cleaned(&verdicts) {
+	for _, v := range *sanitizedCopy(&verdicts) {
 		if v.Problem == "" {
 			continue
 		}
-		p.heading(2, v.Capture, ": ", v.Problem)
+		p.addHeading(2, v.Capture, ": ", v.Problem)
 		if v.Difference != nil {
-			p.differenceAlone(v.Difference)
+			p.addStandaloneDifference(v.Difference)
 		}
 	}
-	_, err := w.Write(asMarkdown(p))
+	_, err := w.Write(renderMarkdown(p))
 	return err
 }
 
-// verdictsGitHub writes an annotation for each report that is not as accepted, and a line of the log about all.
-func verdictsGitHub(t Text, w io.Writer, verdicts []Verdict) error {
+// writeGoldenGitHub writes an error annotation for each mismatch, followed by a summary line.
+func writeGoldenGitHub(t Text, w io.Writer, verdicts []Verdict) error {
 	var lines []string
 	for _, v := range verdicts {
 		if v.Problem != "" {
-			lines = append(lines, githubCommand("error", "", "golden", strings.TrimSpace(Clean(v.Capture+": "+v.Problem)+"\n"+t.said(v))))
+			lines = append(lines, githubCommand("error", "", "golden",
+				strings.TrimSpace(Clean(v.Capture+": "+v.Problem)+"\n"+t.plainDifference(v))))
 		}
 	}
-	_, err := fmt.Fprintf(w, "%s%s: %s not as accepted\n", strings.Join(lines, ""), wording.Count(len(verdicts), "capture"), wording.Thousands(len(lines)))
+	_, err := fmt.Fprintf(w, "%s%s: %s not as accepted\n", strings.Join(lines, ""),
+		wording.Count(len(verdicts), "capture"), wording.Thousands(len(lines)))
 	return err
 }
 
-// verdictsJUnit writes a test for each capture.
-func verdictsJUnit(t Text, w io.Writer, verdicts []Verdict) error {
+// writeGoldenJUnit writes a JUnit test case for each capture, which fails on a mismatch.
+func writeGoldenJUnit(t Text, w io.Writer, verdicts []Verdict) error {
 	suite := junitSuite{Name: "golden"}
 	for _, v := range verdicts {
 		test := junitCase{Class: "golden", Name: Clean(v.Capture)}
 		if v.Problem != "" {
-			test.Failure = &junitProblem{Type: "golden", Message: Clean(v.Problem), junitText: junitText{t.said(v)}}
+			test.Failure = &junitProblem{Type: "golden", Message: Clean(v.Problem), junitText: junitText{t.plainDifference(v)}}
 		}
 		suite.add(test)
 	}
 	return writeJUnit(w, Options{}, []junitSuite{suite}, nil)
 }
 
-// said is what a difference is in plain text.
-func (t Text) said(v Verdict) string {
+// plainDifference renders the difference in v as text without colours, or returns "" if v has none.
+func (t Text) plainDifference(v Verdict) string {
 	if v.Difference == nil {
 		return ""
 	}

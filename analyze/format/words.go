@@ -8,101 +8,112 @@ import (
 	"restate-lint/analyze/lint"
 )
 
-// A style says how a text stands out. It is also its class in HTML.
-type style string
+// A textStyle is the emphasis or colour of a span. Its value is the CSS class in HTML output.
+type textStyle string
 
 const (
-	plain       style = ""
-	bold        style = "strong"
-	faint       style = "soft"
-	green       style = "green"
-	boldRed     style = "red"
-	boldMagenta style = "amber"
-	boldCyan    style = "note"
-	code        style = "code"
-	boldCode    style = "strong code"
-	authored    style = "authored" // the documentation of a rule, which is written in Markdown
+	plainStyle       textStyle = ""
+	boldStyle        textStyle = "strong"
+	faintStyle       textStyle = "soft"
+	greenStyle       textStyle = "green"
+	boldRedStyle     textStyle = "red"
+	boldMagentaStyle textStyle = "amber"
+	boldCyanStyle    textStyle = "note"
+	codeStyle        textStyle = "code"
+	boldCodeStyle    textStyle = "strong code"
+	// trusted Markdown from rule documentation, which is not escaped
+	rawMarkdownStyle textStyle = "authored"
 )
 
-var severityStyles = [...]style{lint.Error: boldRed, lint.Warning: boldMagenta, lint.Note: boldCyan}
+var severityStyles = [...]textStyle{lint.Error: boldRedStyle, lint.Warning: boldMagentaStyle, lint.Note: boldCyanStyle}
 
-// A span is a text in one style.
-type span struct {
+// A styledSpan is a run of text in one style.
+type styledSpan struct {
 	Text  string
-	Style style
-	// ornament is true for signs that only a terminal needs, such as the dash before an item.
-	ornament bool
+	Style textStyle
+	// terminalOnly marks decoration that Markdown and HTML omit, such as the dash before a list
+	// item.
+	terminalOnly bool
 }
 
-func (s style) of(text string) span       { return span{Text: text, Style: s} }
-func (s style) ornament(text string) span { return span{text, s, true} }
+func (s textStyle) span(text string) styledSpan         { return styledSpan{Text: text, Style: s} }
+func (s textStyle) terminalSpan(text string) styledSpan { return styledSpan{text, s, true} }
 
-// words are the spans of a paragraph.
-type words []span
+// richText is a paragraph made of styled spans.
+type richText []styledSpan
 
-// phrase puts spans, words and plain texts together.
-func phrase(parts ...any) (all words) {
+// joinSpans concatenates styledSpan and richText values and drops empty spans. Any other value is
+// formatted with fmt.Sprint as plain text.
+func joinSpans(parts ...any) (all richText) {
 	for _, part := range parts {
 		switch part := part.(type) {
-		case words:
+		case richText:
 			all = append(all, part...)
-		case span:
+		case styledSpan:
 			all = append(all, part)
 		default:
-			all = append(all, plain.of(fmt.Sprint(part)))
+			all = append(all, plainStyle.span(fmt.Sprint(part)))
 		}
 	}
-	return slices.DeleteFunc(all, func(s span) bool { return s.Text == "" })
+	return slices.DeleteFunc(all, func(s styledSpan) bool { return s.Text == "" })
 }
 
-// Bare are the words without ornaments.
-func (w words) Bare() words {
-	return slices.DeleteFunc(slices.Clone(w), func(s span) bool { return s.ornament })
+// PortableSpans returns the spans that all formats render, without terminal-only decoration.
+func (w richText) PortableSpans() richText {
+	return slices.DeleteFunc(slices.Clone(w), func(s styledSpan) bool { return s.terminalOnly })
 }
 
-func (w words) String() (text string) {
-	for _, s := range w.Bare() {
+func (w richText) String() (text string) {
+	for _, s := range w.PortableSpans() {
 		text += s.Text
 	}
 	return text
 }
 
-// when is a text if something holds, and else nothing.
-func when(holds bool, text string) string {
-	if holds {
+// textIf returns text if condition is true, and "" otherwise.
+func textIf(condition bool, text string) string {
+	if condition {
 		return text
 	}
 	return ""
 }
 
-// bracketed is a remark as it follows a text; empty where there is none.
-func bracketed(remark string) string { return when(remark != "", " ("+remark+")") }
+// parenthesize returns " (remark)", or "" if remark is empty.
+func parenthesize(remark string) string { return textIf(remark != "", " ("+remark+")") }
 
-// positive prints a number or an id, and nothing for its zero value.
-func positive[T comparable](n T) string {
+// formatNonZero formats n with fmt.Sprint, or returns "" for the zero value.
+func formatNonZero[T comparable](n T) string {
 	if n == *new(T) {
 		return ""
 	}
 	return fmt.Sprint(n)
 }
 
-// listed puts the parts together that are not empty.
-func listed(separator string, parts ...string) string {
+// joinNonEmpty joins the non-empty parts with separator.
+func joinNonEmpty(separator string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), separator)
 }
 
-// dotted puts the parts of a line together that are not empty.
-func dotted(parts ...string) string { return listed(" · ", parts...) }
+// joinWithDots joins the non-empty parts with " · ".
+func joinWithDots(parts ...string) string { return joinNonEmpty(" · ", parts...) }
 
-// A Palette colours text for terminals. The zero value leaves text as it is.
+// A Palette colours terminal text with ANSI escape sequences. The zero value disables colours.
 type Palette struct{ On bool }
 
-// escapes are the parameters of the sequences that select styles on a terminal.
-var escapes = map[style]string{bold: "1", boldCode: "1", faint: "2", green: "32", boldRed: "1;31", boldMagenta: "1;35", boldCyan: "1;36"}
+// ansiStyleCodes maps each style to the parameters of its ANSI SGR escape sequence.
+var ansiStyleCodes = map[textStyle]string{
+	boldStyle:        "1",
+	boldCodeStyle:    "1",
+	faintStyle:       "2",
+	greenStyle:       "32",
+	boldRedStyle:     "1;31",
+	boldMagentaStyle: "1;35",
+	boldCyanStyle:    "1;36",
+}
 
-func (p Palette) paint(s style, text string) string {
-	if !p.On || text == "" || escapes[s] == "" {
+func (p Palette) paint(s textStyle, text string) string {
+	if !p.On || text == "" || ansiStyleCodes[s] == "" {
 		return text
 	}
-	return "\x1b[" + escapes[s] + "m" + text + "\x1b[0m"
+	return "\x1b[" + ansiStyleCodes[s] + "m" + text + "\x1b[0m"
 }

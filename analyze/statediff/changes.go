@@ -13,76 +13,84 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Difference is how one picture of a cluster differs from another.
+// A Difference lists the changes between two states of a cluster.
 type Difference struct {
-	// Headline says that the second picture is of another cluster; empty otherwise.
+	// IdentityWarning is a sentence that warns that the two states belong to different clusters. It
+	// is empty otherwise.
 	Headline string          `json:"headline,omitempty"`
 	Events   []Event         `json:"events"`
 	Findings []FindingChange `json:"findings"`
-	// Unseen is what only the first picture shows: "partition replicas". Nobody knows whether it changed.
+	// NoLongerCaptured names the kinds of facts, such as "partition replicas", that only the
+	// earlier state has. It is unknown whether they changed.
 	Unseen []string `json:"no_longer_captured"`
 }
 
-// A ChangeKind is what happened to a finding.
+// A ChangeKind classifies how a finding differs between two states.
 type ChangeKind string
 
-// The kinds of changes, in the order in which they are listed.
+// The kinds of finding changes, in display order.
 const (
 	New    ChangeKind = "new"
-	Graver ChangeKind = "graver" // a higher severity, or not suppressed any more
-	Seen   ChangeKind = "seen"   // its rule lacked evidence before: it may be older
-	Milder ChangeKind = "milder" // a lower severity, or suppressed now
-	Unseen ChangeKind = "unseen" // its rule lacks evidence now: it may still hold
+	Graver ChangeKind = "graver" // more severe than before, or no longer suppressed
+	// found now; the rule was undecided before, so the problem may be older
+	Seen   ChangeKind = "seen"
+	Milder ChangeKind = "milder" // less severe than before, or newly suppressed
+	// no longer found, but the rule is undecided now, so the problem may persist
+	Unseen ChangeKind = "unseen"
 	Gone   ChangeKind = "gone"
 )
 
-// ChangeKinds are all kinds.
+// ChangeKinds lists every ChangeKind in display order.
 var ChangeKinds = []ChangeKind{New, Graver, Seen, Milder, Unseen, Gone}
 
-// A FindingChange is a finding that only one picture has, or both with another weight.
+// A FindingChange is a finding that occurs in only one of two states, or in both with different
+// severity or suppression.
 type FindingChange struct {
 	Kind        ChangeKind    `json:"kind"`
 	Fingerprint string        `json:"fingerprint"`
 	Severity    lint.Severity `json:"severity"`
 	Title       string        `json:"title"`
-	// Finding is the newer one, if there are two.
+	// Finding is the finding from the later state, or from the earlier state if the later one lacks
+	// it.
 	Finding *lint.Finding `json:"-"`
 }
 
-// Compare says what changed from one picture to another. A fact that one of them lacks did not change.
+// Compare returns the changes from before to after, the most significant events first. A fact that
+// is missing from either state does not count as changed.
 func Compare(before, after *State) *Difference {
 	totals, unseen := make(map[string]int), make(map[string]bool)
-	changes := make(map[[2]string][]*FactChange) // by kind and fact
-	changed := func(e analyze.Entity, fact string, was, is analyze.Value) {
-		changes[[2]string{e.Kind, fact}] = append(changes[[2]string{e.Kind, fact}], &FactChange{e.Name, e.ID, was, is})
+	changes := make(map[[2]string][]*FactChange) // keyed by entity kind and fact name
+	changed := func(e analyze.Entity, fact string, oldFacts, newFacts analyze.Value) {
+		changes[[2]string{e.Kind, fact}] = append(changes[[2]string{e.Kind, fact}], &FactChange{e.Name, e.ID, oldFacts, newFacts})
 	}
 	entities := slices.AppendSeq(slices.Collect(maps.Keys(before.Facts)), maps.Keys(after.Facts))
-	slices.SortFunc(entities, func(a, b analyze.Entity) int { // as people count: N2 before N10
+	slices.SortFunc(entities, func(a, b analyze.Entity) int { // numeric order: N2 before N10
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), len(a.Name)-len(b.Name), cmp.Compare(a.Name, b.Name))
 	})
-	nodes, there := sameRelease(before, after), analyze.Value{Text: "there"}
+	nodes, present := comparableNodes(before, after), analyze.Value{Text: "there"}
 	for _, e := range slices.Compact(entities) {
 		totals[e.Kind]++
-		was, is := before.Facts[e], after.Facts[e]
+		oldFacts, newFacts := before.Facts[e], after.Facts[e]
 		switch {
 		case e.Kind == "setting":
-			if from, to := settingChange(was, is, nodes); from.Text != "" && to.Text != "" {
-				changed(e, ofAll, from, to)
+			if from, to := settingChange(oldFacts, newFacts, nodes); from.Text != "" && to.Text != "" {
+				changed(e, uniformValueFact, from, to)
 			} else if from.Text != to.Text {
 				changed(e, "", from, to)
 			}
 			continue
-		case was == nil && before.Lacks(e):
-			changed(e, "", analyze.Value{}, there)
-		case is == nil && after.Lacks(e):
-			changed(e, "", there, analyze.Value{})
-		case is == nil:
+		case oldFacts == nil && before.Lacks(e):
+			changed(e, "", analyze.Value{}, present)
+		case newFacts == nil && after.Lacks(e):
+			changed(e, "", present, analyze.Value{})
+		case newFacts == nil:
 			unseen[e.Kind] = true
 		}
-		for fact, value := range was {
-			if now, known := is[fact]; known && !now.Same(value) {
+		for fact, value := range oldFacts {
+			if now, known := newFacts[fact]; known && !now.Same(value) {
 				changed(e, fact, value, now)
-			} else if !known && is != nil && lasts(e.Kind, fact) && fact != byConfiguration && !after.onTheirWay(fact) {
+			} else if !known && newFacts != nil && isDurableFact(e.Kind, fact) && fact != configuredServiceFact &&
+				!after.isTransientFact(fact) {
 				unseen[e.Kind+" "+fact] = true
 			}
 		}
@@ -92,23 +100,26 @@ func Compare(before, after *State) *Difference {
 		changes[edits] = append(changes[edits], editedSegments(before.Chains[id], after.Chains[id])...)
 	}
 	d := &Difference{Events: []Event{}, Findings: []FindingChange{}, Unseen: analyze.OrEmpty(slices.Sorted(maps.Keys(unseen)))}
-	for _, fact := range facts {
-		if before.onTheirWay(fact.name) || after.onTheirWay(fact.name) {
-			fact.weight = Usual
+	for _, fact := range factSpecs {
+		if before.isTransientFact(fact.name) || after.isTransientFact(fact.name) {
+			fact.significance = Usual
 		}
-		d.Events = append(d.Events, fact.events(changes[[2]string{fact.kind, fact.name}], totals[fact.kind])...)
+		d.Events = append(d.Events, fact.groupIntoEvents(changes[[2]string{fact.kind, fact.name}], totals[fact.kind])...)
 	}
-	slices.SortStableFunc(d.Events, func(a, b Event) int { return slices.Index(weights, a.Weight) - slices.Index(weights, b.Weight) })
+	slices.SortStableFunc(d.Events, func(a, b Event) int {
+		return slices.Index(significanceOrder, a.Weight) - slices.Index(significanceOrder, b.Weight)
+	})
 	d.addFindings(before, after)
-	d.Headline = anotherCluster(before.Facts[analyze.WholeCluster], after.Facts[analyze.WholeCluster])
+	d.Headline = identityWarning(before.Facts[analyze.WholeCluster], after.Facts[analyze.WholeCluster])
 	return d
 }
 
-// editedSegments has a change for each segment of a log that has other nodes afterwards.
+// editedSegments returns a change for each segment whose nodeset differs between two versions of a
+// log. after may be nil.
 func editedSegments(before, after *snapshots.Log) (changes []*FactChange) {
 	log := analyze.NumberedEntity("log", before.ID)
-	was, is := placements(before), placements(after)
-	var last [2]*snapshots.Placement // many segments in a row share theirs
+	was, is := segmentPlacements(before), segmentPlacements(after)
+	var last [2]*snapshots.Placement // consecutive segments often share a placement
 	var change *FactChange
 	for _, index := range slices.Sorted(maps.Keys(was)) {
 		pair := [2]*snapshots.Placement{was[index], is[index]}
@@ -125,9 +136,10 @@ func editedSegments(before, after *snapshots.Log) (changes []*FactChange) {
 	return changes
 }
 
-// anotherCluster says so if the fingerprint changed, or the name where nothing has the fingerprint: no cluster gets another one. A server that finds an
-// empty volume makes a new cluster.
-func anotherCluster(before, after analyze.Facts) string {
+// identityWarning returns a warning if the cluster fingerprints differ or, without both
+// fingerprints, the names do. A cluster never changes its fingerprint, but a server that starts on
+// an empty volume creates a new cluster. It returns "" if nothing indicates a different cluster.
+func identityWarning(before, after analyze.Facts) string {
 	was, is := before["fingerprint"].Text, after["fingerprint"].Text
 	name, newName := before["name"].Text, after["name"].Text
 	switch {
@@ -141,26 +153,32 @@ func anotherCluster(before, after analyze.Facts) string {
 	return "This is another cluster: its fingerprint differs."
 }
 
-// sameRelease are the nodes that said their settings both times, and ran the same release: another one has other defaults.
-func sameRelease(before, after *State) []cluster.NodeID {
+// comparableNodes returns the nodes that reported their settings in both states and ran the same
+// release. Settings are not compared across releases, because the defaults differ.
+func comparableNodes(before, after *State) []cluster.NodeID {
 	return slices.DeleteFunc(slices.Clone(before.Facts[analyze.WholeCluster]["settings"].Nodes), func(id cluster.NodeID) bool {
 		node := analyze.NumberedEntity("node", id)
-		return !slices.Contains(after.Facts[analyze.WholeCluster]["settings"].Nodes, id) || !before.Facts[node]["release"].Same(after.Facts[node]["release"])
+		return !slices.Contains(after.Facts[analyze.WholeCluster]["settings"].Nodes, id) ||
+			!before.Facts[node]["release"].Same(after.Facts[node]["release"])
 	})
 }
 
-// settingChange says how a setting differs on some nodes: "200" and "50", or "200 on N1" and "50 on N1". Both are empty if it does not.
-func settingChange(before, after analyze.Facts, nodes []cluster.NodeID) (was, is analyze.Value) {
-	on := func(f analyze.Facts, node cluster.NodeID) analyze.Value {
+// settingChange returns the old and new value of a setting on the nodes where it changed: "200" and
+// "50", or "200 on N1" and "50 on N1" if only some of nodes changed. Both values are empty if none
+// did.
+func settingChange(before, after analyze.Facts, nodes []cluster.NodeID) (oldValue, newValue analyze.Value) {
+	valueOn := func(f analyze.Facts, node cluster.NodeID) analyze.Value {
 		if own := f[node.String()]; own.Text != "" {
 			return own
 		}
-		return f[ofAll]
+		return f[uniformValueFact]
 	}
-	changed := slices.DeleteFunc(slices.Clone(nodes), func(node cluster.NodeID) bool { return on(before, node).Same(on(after, node)) })
-	said := func(f analyze.Facts) (value analyze.Value) {
+	changed := slices.DeleteFunc(slices.Clone(nodes), func(node cluster.NodeID) bool {
+		return valueOn(before, node).Same(valueOn(after, node))
+	})
+	summarize := func(f analyze.Facts) (value analyze.Value) {
 		for i, node := range changed {
-			if this := text.Untrusted(on(f, node).Text).String(); i == 0 {
+			if this := text.Untrusted(valueOn(f, node).Text).String(); i == 0 {
 				value.Text = this
 			} else if this != value.Text {
 				value.Text = "different"
@@ -171,20 +189,22 @@ func settingChange(before, after analyze.Facts, nodes []cluster.NodeID) (was, is
 		}
 		return value
 	}
-	return said(before), said(after)
+	return summarize(before), summarize(after)
 }
 
-// Lacks reports whether the picture shows that an entity does not exist.
-func (p *State) Lacks(e analyze.Entity) bool {
-	return p.Facts[e] == nil && p.Facts[analyze.WholeCluster][e.Kind+"s"].Text != ""
+// IsKnownAbsent reports whether the state proves that e does not exist: all entities of its kind
+// were captured, and e is not among them.
+func (state *State) Lacks(e analyze.Entity) bool {
+	return state.Facts[e] == nil && state.Facts[analyze.WholeCluster][e.Kind+"s"].Text != ""
 }
 
-// Any reports whether anything is known to be different that a healthy cluster does not do by itself.
+// HasChanges reports whether any finding changed or any event occurred beyond the routine activity
+// of a healthy cluster.
 func (d *Difference) Any() bool {
 	return len(d.Findings) > 0 || slices.ContainsFunc(d.Events, func(e Event) bool { return e.Weight == Lasting || e.Weight == Change })
 }
 
-// Of are the findings that changed in one way.
+// FindingsOfKind returns the findings whose change is of the given kind.
 func (d *Difference) Of(kind ChangeKind) (findings []lint.Finding) {
 	for _, c := range d.Findings {
 		if c.Kind == kind {
@@ -194,52 +214,54 @@ func (d *Difference) Of(kind ChangeKind) (findings []lint.Finding) {
 	return findings
 }
 
-// leavesOpen reports whether the rule of a finding could not decide, about something that still exists.
-func (p *State) leavesOpen(f *lint.Finding) bool {
-	about := analyze.WholeCluster
+// isUndecidedFor reports whether the rule of f is undecided in this state while the subject of f
+// may still exist.
+func (state *State) isUndecidedFor(f *lint.Finding) bool {
+	entity := analyze.WholeCluster
 	switch s := &f.Subject; {
 	case s.Log != nil:
-		about = analyze.NumberedEntity("log", *s.Log)
+		entity = analyze.NumberedEntity("log", *s.Log)
 	case s.Partition != nil:
-		about = analyze.NumberedEntity("partition", *s.Partition)
+		entity = analyze.NumberedEntity("partition", *s.Partition)
 	case s.Deployment != "":
-		about = analyze.NamedEntity("deployment", s.Deployment)
+		entity = analyze.NamedEntity("deployment", s.Deployment)
 	case s.Node != nil && s.Document == "":
-		about = analyze.NumberedEntity("node", *s.Node)
+		entity = analyze.NumberedEntity("node", *s.Node)
 	}
-	return p.outcomes[f.Rule].State == analyze.Undecided && !p.Lacks(about)
+	return state.outcomes[f.Rule].State == analyze.Undecided && !state.Lacks(entity)
 }
 
 func (d *Difference) addFindings(before, after *State) {
-	was := make(map[string]*lint.Finding)
+	unmatched := make(map[string]*lint.Finding)
 	for i := range before.Findings {
-		was[before.Findings[i].Fingerprint] = &before.Findings[i]
+		unmatched[before.Findings[i].Fingerprint] = &before.Findings[i]
 	}
 	add := func(kind ChangeKind, f *lint.Finding) {
 		d.Findings = append(d.Findings, FindingChange{kind, f.Fingerprint, f.Severity, f.Title, f})
 	}
 	for i := range after.Findings {
 		f := &after.Findings[i]
-		old := was[f.Fingerprint]
-		delete(was, f.Fingerprint)
-		switch more := weight(f) - weight(old); {
-		case old == nil && before.leavesOpen(f):
+		old := unmatched[f.Fingerprint]
+		delete(unmatched, f.Fingerprint)
+		switch delta := effectiveSeverity(f) - effectiveSeverity(old); {
+		case old == nil && before.isUndecidedFor(f):
 			add(Seen, f)
 		case old == nil:
 			add(New, f)
-		case more > 0:
+		case delta > 0:
 			add(Graver, f)
-		case more < 0:
+		case delta < 0:
 			add(Milder, f)
 		}
 	}
 	for i := range before.Findings {
 		f := &before.Findings[i]
 		switch _, ran := after.outcomes[f.Rule]; {
-		case was[f.Fingerprint] == nil: // is in both
-		case after.leavesOpen(f): // a rule that cannot decide solves nothing
+		case unmatched[f.Fingerprint] == nil: // the finding is in both states
+		// an undecided rule does not prove that the problem is resolved
+		case after.isUndecidedFor(f):
 			add(Unseen, f)
-		case ran || after.outcomes == nil: // nothing is known of what another set of rules found
+		case ran || after.outcomes == nil: // a rule that did not run resolves nothing
 			add(Gone, f)
 		}
 	}
@@ -248,53 +270,62 @@ func (d *Difference) addFindings(before, after *State) {
 	})
 }
 
-// With is the picture with other facts and findings, by the same rules.
-func (p *State) With(facts map[analyze.Entity]analyze.Facts, findings []lint.Finding) *State {
-	return &State{Facts: facts, Findings: findings, outcomes: p.outcomes, restarting: p.restarting}
+// WithContents returns a state with the given facts and findings and the receiver's rule outcomes.
+// The result has no Chains.
+func (state *State) With(facts map[analyze.Entity]analyze.Facts, findings []lint.Finding) *State {
+	return &State{Facts: facts, Findings: findings, outcomes: state.outcomes, recentRestart: state.recentRestart}
 }
 
-// onTheirWay reports whether a fact is about the copies of partitions while a node restarts: they are back in a minute.
-func (p *State) onTheirWay(fact string) bool { return p.restarting && fact == "replicas" }
+// isTransientFact reports whether fact is a replica set captured just after a node restarted.
+// Replicas move back within about a minute.
+func (state *State) isTransientFact(fact string) bool {
+	return state.recentRestart && fact == "replicas"
+}
 
-// Lasting is the picture without what changes by itself.
-func (p *State) Lasting() *State {
-	lasting := p.With(make(map[analyze.Entity]analyze.Facts), p.Findings)
-	for e, facts := range p.Facts {
+// DurableState returns a copy of the state with only the facts of SignificanceDurable. Golden files
+// store this subset.
+func (state *State) Lasting() *State {
+	lasting := state.With(make(map[analyze.Entity]analyze.Facts), state.Findings)
+	for e, facts := range state.Facts {
 		kept := make(analyze.Facts)
 		for fact, value := range facts {
-			if lasts(e.Kind, fact) && !p.onTheirWay(fact) {
-				value.Secret = 0 // not even the hash of a secret is committed
+			if isDurableFact(e.Kind, fact) && !state.isTransientFact(fact) {
+				value.Secret = 0 // golden files are committed, so drop even the hash of a secret
 				kept[fact] = value
 			}
 		}
-		if len(kept) > 0 || lasts("cluster", e.Kind+"s") { // where they are counted, each is there
+		// if the number of these entities is durable, so is the existence of each
+		if len(kept) > 0 || isDurableFact("cluster", e.Kind+"s") {
 			lasting.Facts[e] = kept
 		}
 	}
 	return lasting
 }
 
-// weight is how much a finding counts: 0 if it is suppressed or not there.
-func weight(f *lint.Finding) int {
+// effectiveSeverity returns the severity of f as an integer, or 0 if f is nil or suppressed.
+func effectiveSeverity(f *lint.Finding) int {
 	if f == nil || f.Suppressed != nil {
 		return 0
 	}
 	return int(f.Severity)
 }
 
-// A Diff says what happened to a cluster between two captures.
+// A Diff is the result of the diff command: the status of a cluster in two captures and the changes
+// between them.
 type Diff struct {
 	analyze.Heading
-	// BeforeName is the name of the first capture. Heading is about the second one.
+	// BeforeName is the name of the earlier capture. The embedded header describes the later one.
 	BeforeName text.Untrusted         `json:"since"`
 	Before     *remediation.Diagnosis `json:"before"`
 	After      *remediation.Diagnosis `json:"after"`
-	// Services are those of the second capture.
+	// Services are the services registered in the later capture.
 	Services []analyze.ServiceDescription `json:"services,omitzero"`
 	*Difference
 }
 
-// NewDiff compares two results.
+// NewDiff compares the check results of two captures. version is the version of restate-lint, for
+// the report header.
 func NewDiff(version string, before, after *analyze.Result) *Diff {
-	return &Diff{analyze.NewHeading(version, after.Snapshot), before.Name, before.Condition, after.Condition, analyze.DescribeServices(after.Snapshot), Compare(StateOf(before), StateOf(after))}
+	return &Diff{analyze.NewHeading(version, after.Snapshot), before.Name, before.Condition, after.Condition,
+		analyze.DescribeServices(after.Snapshot), Compare(StateOf(before), StateOf(after))}
 }

@@ -23,16 +23,17 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// A moment is one capture of a series, with what was done before it.
-type moment struct {
-	name, how string
-	result    *analyze.Result
+// A seriesStep is one capture of a series, with the action that preceded it.
+type seriesStep struct {
+	name, action string
+	result       *analyze.Result
 }
 
-// serieses are captures of one cluster each, in the order in which they were made.
-func serieses(t *testing.T) map[string][]moment {
+// loadSeries returns the checked captures of each test cluster in chronological order, keyed by
+// series name.
+func loadSeries(t *testing.T) map[string][]seriesStep {
 	t.Helper()
-	all := make(map[string][]moment)
+	all := make(map[string][]seriesStep)
 	add := func(series string, capture load.Capture) {
 		snapshot, err := capture.Read()
 		if err != nil {
@@ -46,7 +47,8 @@ func serieses(t *testing.T) map[string][]moment {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all[series] = append(all[series], moment{path.Base(capture.Name), strings.TrimSpace(string(how)), analyze.Check(snapshot, rules.All(), analyze.Options{})})
+		all[series] = append(all[series], seriesStep{path.Base(capture.Name), strings.TrimSpace(string(how)),
+			analyze.Check(snapshot, rules.All(), analyze.Options{})})
 	}
 	for _, series := range []string{"removed-node-1.7.12", "zone-aware-1.7.12", "upgrade-3node-1.5.3-to-1.7.12"} {
 		found, err := load.Find("../../snapshots/testdata/captures/" + series + "/...")
@@ -87,60 +89,65 @@ func serieses(t *testing.T) map[string][]moment {
 	return all
 }
 
-// The events between captures of real clusters are what was done to them, and what followed from it.
-func TestEventsAreWhatWasDone(t *testing.T) {
-	for series, moments := range serieses(t) {
-		var told bytes.Buffer
-		for i := range moments[1:] {
-			before, after := moments[i], moments[i+1]
-			fmt.Fprintf(&told, "== %s: %s ==\n", after.name, after.how)
+// The events between consecutive real captures must reflect the recorded action and its
+// consequences.
+func TestCompare_RealCaptureSeries(t *testing.T) {
+	for series, steps := range loadSeries(t) {
+		var described bytes.Buffer
+		for i := range steps[1:] {
+			before, after := steps[i], steps[i+1]
+			fmt.Fprintf(&described, "== %s: %s ==\n", after.name, after.action)
 			d := statediff.Compare(statediff.StateOf(before.result), statediff.StateOf(after.result))
 			for _, event := range d.Events {
 				var entities []string
 				for _, changed := range event.Entities {
 					entities = append(entities, changed.Entity)
 				}
-				fmt.Fprintf(&told, "%s %s: %s\n", event.Kind, strings.Join(entities, ", "), event.What)
+				fmt.Fprintf(&described, "%s %s: %s\n", event.Kind, strings.Join(entities, ", "), event.What)
 			}
 		}
-		goldie.New(t, goldie.WithFixtureDir("testdata/series"), goldie.WithNameSuffix(".events.txt")).Assert(t, series, told.Bytes())
+		goldie.New(t, goldie.WithFixtureDir("testdata/series"), goldie.WithNameSuffix(".events.txt")).Assert(t, series, described.Bytes())
 	}
 }
 
-// A change is one of one entity.
-type change struct{ kind, fact, entity, before, after string }
+// An entityChange is the change of one fact of one entity, in comparable form.
+type entityChange struct{ kind, fact, entity, before, after string }
 
-func changesOf(d *statediff.Difference) (changes []change) {
+func changesOf(d *statediff.Difference) (changes []entityChange) {
 	for _, event := range d.Events {
 		for _, changed := range event.Entities {
-			changes = append(changes, change{event.Kind, event.Fact, changed.Entity, changed.Before.String(), changed.After.String()})
+			changes = append(changes, entityChange{event.Kind, event.Fact, changed.Entity, changed.Before.String(), changed.After.String()})
 		}
 	}
-	slices.SortFunc(changes, func(a, b change) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+	slices.SortFunc(changes, func(a, b entityChange) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
 	return changes
 }
 
-// remembered are facts that nodes forget: only that they grew is told.
-var remembered = []string{"trimmed", "snapshot", "applied"}
+// increaseOnlyFacts are facts that nodes can lose, so only their increase is reported.
+var increaseOnlyFacts = []string{"trimmed", "snapshot", "applied"}
 
-// The way back has the same changes as the way there.
-func TestDifferencesMirrorEachOther(t *testing.T) {
-	for series, moments := range serieses(t) {
-		for _, a := range moments {
-			for _, b := range moments {
+// Comparing in the reverse direction must yield the inverse changes.
+func TestCompare_IsSymmetric(t *testing.T) {
+	for series, steps := range loadSeries(t) {
+		for _, a := range steps {
+			for _, b := range steps {
 				one, other := statediff.StateOf(a.result), statediff.StateOf(b.result)
 				there, back := statediff.Compare(one, other), statediff.Compare(other, one)
-				exactly := func(c change) bool { return slices.Contains(remembered, c.fact) }
+				exactly := func(c entityChange) bool { return slices.Contains(increaseOnlyFacts, c.fact) }
 				want := slices.DeleteFunc(changesOf(there), exactly)
 				got := slices.DeleteFunc(changesOf(back), exactly)
 				for i := range got {
 					got[i].before, got[i].after = got[i].after, got[i].before
 				}
-				slices.SortFunc(got, func(a, b change) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+				slices.SortFunc(got, func(a, b entityChange) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
 				if !slices.Equal(got, want) {
 					t.Errorf("%s, %s to %s:\n%v\nand back:\n%v", series, a.name, b.name, want, got)
 				}
-				for kind, opposite := range map[statediff.ChangeKind]statediff.ChangeKind{statediff.New: statediff.Gone, statediff.Graver: statediff.Milder, statediff.Seen: statediff.Unseen} {
+				for kind, opposite := range map[statediff.ChangeKind]statediff.ChangeKind{
+					statediff.New:    statediff.Gone,
+					statediff.Graver: statediff.Milder,
+					statediff.Seen:   statediff.Unseen,
+				} {
 					if len(there.Of(kind)) != len(back.Of(opposite)) || len(there.Of(opposite)) != len(back.Of(kind)) {
 						t.Errorf("%s, %s to %s: findings are %s, and not %s on the way back", series, a.name, b.name, kind, opposite)
 					}
@@ -153,9 +160,9 @@ func TestDifferencesMirrorEachOther(t *testing.T) {
 	}
 }
 
-// pictures draws one of a small cluster, of which everything was captured.
-func pictures(t *rapid.T, label string) *statediff.State {
-	all := map[string]texts{"cluster": {"log replication": rapid.SampledFrom([]string{"{node: 1}", "{node: 2}"}).Draw(t, label)}}
+// drawState generates the state of a small, completely captured cluster.
+func drawState(t *rapid.T, label string) *statediff.State {
+	all := map[string]factTexts{"cluster": {"log replication": rapid.SampledFrom([]string{"{node: 1}", "{node: 2}"}).Draw(t, label)}}
 	for kind, values := range map[string]map[string][]string{
 		"node":      {"storage": {"read-write", "gone"}, "run": {"1", "2", "10"}, "liveness": {"alive", "dead"}},
 		"partition": {"replicas": {"N1 N2", "N2 N3", "N1 N2 N3"}, "leader": {"N1", "N2"}},
@@ -166,7 +173,7 @@ func pictures(t *rapid.T, label string) *statediff.State {
 				continue
 			}
 			count++
-			facts := make(texts)
+			facts := make(factTexts)
 			for fact, of := range values {
 				facts[fact] = rapid.SampledFrom(of).Draw(t, label)
 			}
@@ -174,19 +181,20 @@ func pictures(t *rapid.T, label string) *statediff.State {
 		}
 		all["cluster"][kind+"s"] = fmt.Sprint(count)
 	}
-	return written(all)
+	return stateFromFacts(all)
 }
 
-// What happened from A to B, and then from B to C, is what happened from A to C.
-func TestDifferencesAddUp(t *testing.T) {
+// The changes from A to B followed by those from B to C must equal the changes from A to C.
+func TestCompare_DifferencesCompose(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		a, b, c := pictures(t, "a"), pictures(t, "b"), pictures(t, "c")
+		a, b, c := drawState(t, "a"), drawState(t, "b"), drawState(t, "c")
 		type key struct{ kind, fact, entity string }
-		sum, away := make(map[key]change), make(map[string]bool)
+		sum, away := make(map[key]entityChange), make(map[string]bool)
 		for _, step := range []*statediff.Difference{statediff.Compare(a, b), statediff.Compare(b, c)} {
 			for _, c := range changesOf(step) {
 				if c.fact == "" {
-					away[c.kind+c.entity] = true // what else changed meanwhile, only its return would tell
+					// changes to an entity that is absent in between cannot be composed
+					away[c.kind+c.entity] = true
 				}
 				k := key{c.kind, c.fact, c.entity}
 				if earlier, known := sum[k]; known {
@@ -216,42 +224,48 @@ func TestDifferencesAddUp(t *testing.T) {
 	})
 }
 
-// However many partitions leave a node, one event says it.
-func TestManyChangesAreSummedUp(t *testing.T) {
+// Any number of partitions that move off one node must form a single event.
+func TestCompare_GroupsManyChangesIntoOneEvent(t *testing.T) {
 	for _, test := range []struct{ before, after, want string }{
 		{"N1 N2", "N1 N%d", "moved from N2 to other nodes"},
 		{"N1 N%d", "N1 N2", "moved from other nodes to N2"},
 		{"N%d N1", "N1%d N1", "moved to other nodes"},
 	} {
-		before, after := make(map[string]texts), make(map[string]texts)
+		before, after := make(map[string]factTexts), make(map[string]factTexts)
 		for id := range 512 {
 			name, another := fmt.Sprint("partition ", id), fmt.Sprint(3+id%20)
-			before[name] = texts{"replicas": strings.ReplaceAll(test.before, "%d", another)}
+			before[name] = factTexts{"replicas": strings.ReplaceAll(test.before, "%d", another)}
 			after[name] = before[name]
 			if id < 312 {
-				after[name] = texts{"replicas": strings.ReplaceAll(test.after, "%d", another)}
+				after[name] = factTexts{"replicas": strings.ReplaceAll(test.after, "%d", another)}
 			}
 		}
-		events := statediff.Compare(written(before), written(after)).Events
+		events := statediff.Compare(stateFromFacts(before), stateFromFacts(after)).Events
 		if len(events) != 1 || events[0].What != test.want || len(events[0].Entities) != 312 || events[0].Of != 512 {
 			t.Errorf("want that 312 of 512 %s, got %d events: %+v", test.want, len(events), events[0].What)
 		}
 	}
 }
 
-func TestEditedSegmentsAreToldInTheirOrder(t *testing.T) {
+func TestCompare_ReportsEditedSegmentsInOrder(t *testing.T) {
 	before, after := &snapshots.Log{ID: 1}, &snapshots.Log{ID: 1}
 	var want, got []string
 	for segment := range cluster.SegmentIndex(8) {
 		other := cluster.NodeID(segment + 2)
-		before.Segments = append(before.Segments, snapshots.Segment{Index: segment, Placement: &snapshots.Placement{Nodeset: []cluster.NodeID{1, other}}})
-		after.Segments = append(after.Segments, snapshots.Segment{Index: segment, Placement: &snapshots.Placement{Nodeset: []cluster.NodeID{1}}})
+		before.Segments = append(before.Segments, snapshots.Segment{
+			Index:     segment,
+			Placement: &snapshots.Placement{Nodeset: []cluster.NodeID{1, other}},
+		})
+		after.Segments = append(after.Segments, snapshots.Segment{
+			Index:     segment,
+			Placement: &snapshots.Placement{Nodeset: []cluster.NodeID{1}},
+		})
 		want = append(want, "segment edited: no longer on "+other.String())
 	}
-	picture := func(log *snapshots.Log) *statediff.State {
+	newState := func(log *snapshots.Log) *statediff.State {
 		return &statediff.State{Chains: map[cluster.LogID]*snapshots.Log{log.ID: log}}
 	}
-	for _, e := range statediff.Compare(picture(before), picture(after)).Events {
+	for _, e := range statediff.Compare(newState(before), newState(after)).Events {
 		got = append(got, e.What)
 	}
 	if !slices.Equal(got, want) {
@@ -259,19 +273,20 @@ func TestEditedSegmentsAreToldInTheirOrder(t *testing.T) {
 	}
 }
 
-// A server that finds an empty volume makes a new cluster under the old name. Nothing may be deleted then.
-func TestANewEmptyClusterIsNotTheOldOne(t *testing.T) {
-	picture := func(fingerprint, services string) *statediff.State {
-		return written(map[string]texts{"cluster": {"fingerprint": fingerprint, "services": services}})
+// A server that starts on an empty volume creates a new cluster with the old name. The diff must
+// warn against deleting the old volume.
+func TestCompare_DetectsDifferentCluster(t *testing.T) {
+	newState := func(fingerprint, services string) *statediff.State {
+		return stateFromFacts(map[string]factTexts{"cluster": {"fingerprint": fingerprint, "services": services}})
 	}
 	for _, test := range []struct {
 		before, after *statediff.State
 		want          string
 	}{
-		{picture("a", "2"), picture("b", "0"), "This is a new, empty cluster. The old data is on the old volume: do not delete it."},
-		{picture("a", "2"), picture("b", "2"), "This is another cluster: its fingerprint differs."},
-		{picture("a", "2"), picture("a", "0"), ""},
-		{&statediff.State{}, picture("a", "0"), ""},
+		{newState("a", "2"), newState("b", "0"), "This is a new, empty cluster. The old data is on the old volume: do not delete it."},
+		{newState("a", "2"), newState("b", "2"), "This is another cluster: its fingerprint differs."},
+		{newState("a", "2"), newState("a", "0"), ""},
+		{&statediff.State{}, newState("a", "0"), ""},
 	} {
 		if got := statediff.Compare(test.before, test.after).Headline; got != test.want {
 			t.Errorf("got %q, want %q", got, test.want)
@@ -279,57 +294,58 @@ func TestANewEmptyClusterIsNotTheOldOne(t *testing.T) {
 	}
 }
 
-// Where nobody asked for the epochs of partitions, a golden still has the partitions.
-func TestPartitionsOfWhichLittleWasCapturedAreNotGone(t *testing.T) {
-	before := written(map[string]texts{"cluster": {"partitions": "1"}, "partition 0": {"keys": "0 to 9", "policies": "none"}})
-	after := written(map[string]texts{"cluster": {"partitions": "1"}, "partition 0": {"keys": "0 to 9"}})
+// Partitions whose epoch metadata was not captured must not be reported as removed from a golden
+// state.
+func TestCompare_PartiallyCapturedPartitionIsNotRemoved(t *testing.T) {
+	before := stateFromFacts(map[string]factTexts{"cluster": {"partitions": "1"}, "partition 0": {"keys": "0 to 9", "policies": "none"}})
+	after := stateFromFacts(map[string]factTexts{"cluster": {"partitions": "1"}, "partition 0": {"keys": "0 to 9"}})
 	d := statediff.Compare(before.Lasting(), after.Lasting())
 	if len(d.Events) > 0 || !slices.Equal(d.Unseen, []string{"partition policies"}) {
 		t.Errorf("got %v, and not captured any more: %v", d.Events, d.Unseen)
 	}
 }
 
-// A node that did not say its settings has not changed them, and another release has other defaults.
-func TestSettingsAreComparedNodeByNode(t *testing.T) {
-	picture := func(nodes, release string, id, interval texts) *statediff.State {
-		return written(map[string]texts{
+// Settings are compared only on nodes that reported them in both states and ran the same release.
+func TestCompare_ComparesSettingsPerNode(t *testing.T) {
+	newState := func(nodes, release string, id, interval factTexts) *statediff.State {
+		return stateFromFacts(map[string]factTexts{
 			"cluster": {"settings": nodes}, "node N2": {"release": release}, "setting force-node-id": id, "setting interval": interval,
 		})
 	}
-	own := texts{"N1": "1", "N2": "2"}
-	before := picture("N1 N2", "1.8.1", own, texts{"value": "200"})
+	own := factTexts{"N1": "1", "N2": "2"}
+	before := newState("N1 N2", "1.8.1", own, factTexts{"value": "200"})
 	for _, test := range []struct {
 		after *statediff.State
 		want  string
 	}{
 		{before, ""},
-		{picture("N1", "1.8.1", texts{"value": "1"}, texts{"value": "200"}), ""},
-		{picture("N1", "1.8.1", texts{"value": "1"}, texts{"value": "50"}), "200 → 50"},
-		{picture("N1 N2", "1.8.1", own, texts{"N1": "50", "N2": "200"}), "200 → 50 on N1"},
-		{picture("N1 N2", "1.8.1", own, texts{"N1": "50", "N2": "60"}), "200 → different"},
-		{picture("N1 N2", "1.9.0", own, texts{"N1": "200", "N2": "300"}), ""},
-		{picture("N3", "1.8.1", texts{"value": "3"}, texts{"value": "50"}), ""},
+		{newState("N1", "1.8.1", factTexts{"value": "1"}, factTexts{"value": "200"}), ""},
+		{newState("N1", "1.8.1", factTexts{"value": "1"}, factTexts{"value": "50"}), "200 → 50"},
+		{newState("N1 N2", "1.8.1", own, factTexts{"N1": "50", "N2": "200"}), "200 → 50 on N1"},
+		{newState("N1 N2", "1.8.1", own, factTexts{"N1": "50", "N2": "60"}), "200 → different"},
+		{newState("N1 N2", "1.9.0", own, factTexts{"N1": "200", "N2": "300"}), ""},
+		{newState("N3", "1.8.1", factTexts{"value": "3"}, factTexts{"value": "50"}), ""},
 	} {
-		var told []string
+		var described []string
 		for _, event := range statediff.Compare(before, test.after).Events {
 			if event.Kind == "setting" {
-				told = append(told, event.What)
+				described = append(described, event.What)
 			}
 		}
-		if got := strings.Join(told, ", "); got != test.want {
+		if got := strings.Join(described, ", "); got != test.want {
 			t.Errorf("got %q, want %q", got, test.want)
 		}
 	}
 }
 
-type texts = map[string]string
+type factTexts = map[string]string
 
-// written is a picture with facts as a golden has them.
-func written(facts map[string]texts) *statediff.State {
-	p := &statediff.State{}
+// stateFromFacts builds a State from facts in the JSON form of golden files.
+func stateFromFacts(facts map[string]factTexts) *statediff.State {
+	state := &statediff.State{}
 	text, _ := json.Marshal(facts)
-	if err := json.Unmarshal(text, &p.Facts); err != nil {
+	if err := json.Unmarshal(text, &state.Facts); err != nil {
 		panic(err)
 	}
-	return p
+	return state
 }

@@ -1,3 +1,7 @@
+// Package statediff compares two states of a Restate cluster. StateOf reduces a check result to
+// facts about entities (nodes, logs, partitions, settings, services) and findings, and Compare
+// turns two such states into events and finding changes. The diff command compares two captures;
+// package golden compares a capture with the state stored in a golden file.
 package statediff
 
 import (
@@ -19,65 +23,76 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A State is what a report says of a cluster, in a form that can be compared. A golden is a picture in a file.
+// A State is a comparable summary of a checked cluster: facts about its entities, and its findings.
+// A golden file stores the durable part of a State.
 type State struct {
-	// Facts has nothing of what was not captured.
+	// Facts holds the facts of each entity. Facts that were not captured are absent.
 	Facts map[analyze.Entity]analyze.Facts
-	// Chains have the nodesets of all segments. These never change, unless somebody edits the metadata.
+	// Chains holds each log with the nodesets of all its segments. A segment's nodeset changes only
+	// if an operator edits the metadata.
 	Chains map[cluster.LogID]*snapshots.Log
-	// Findings have every fingerprint once.
+	// Findings have unique fingerprints.
 	Findings []lint.Finding
 
-	// outcomes says what became of the rules; nil for a picture from a file.
+	// outcomes maps rule ids to their outcomes. It is nil for a State read from a golden file.
 	outcomes map[string]analyze.Outcome
-	// restarting is true if a node had just started.
-	restarting bool
+	// recentRestart is set if some node had been up for less than restartSettleTime.
+	recentRestart bool
 }
 
-// justStarted is how long copies of partitions are on their way after a restart.
-const justStarted = 2 * time.Minute
+// restartSettleTime is how long after a node's restart the replica sets of partitions count as
+// transient.
+const restartSettleTime = 2 * time.Minute
 
-// StateOf takes the picture of a result.
+// StateOf extracts the State from a check result. A result without a snapshot, as read from a saved
+// report, yields findings but no facts.
 func StateOf(r *analyze.Result) *State {
-	p := &State{Facts: make(map[analyze.Entity]analyze.Facts), Chains: make(map[cluster.LogID]*snapshots.Log), Findings: r.Findings, outcomes: make(map[string]analyze.Outcome)}
+	state := &State{
+		Facts:    make(map[analyze.Entity]analyze.Facts),
+		Chains:   make(map[cluster.LogID]*snapshots.Log),
+		Findings: r.Findings,
+		outcomes: make(map[string]analyze.Outcome),
+	}
 	for _, o := range r.Outcomes {
-		p.outcomes[o.Rule] = o
+		state.outcomes[o.Rule] = o
 	}
 	if r.Snapshot == nil {
-		return p
+		return state
 	}
-	used := r.Snapshot.EffectiveMetadata()
-	p.condition(r.Condition)
-	p.settings(r.Snapshot, &used)
-	if used.Nodes != nil {
-		p.nodes(r.Snapshot, used.Nodes, r.Condition)
-		p.restarting = len(used.Nodes.Registered(func(n *snapshots.Node) bool {
+	metadata := r.Snapshot.EffectiveMetadata()
+	state.addStatus(r.Condition)
+	state.addClusterFacts(r.Snapshot, &metadata)
+	if metadata.Nodes != nil {
+		state.addNodes(r.Snapshot, metadata.Nodes, r.Condition)
+		state.recentRestart = len(metadata.Nodes.Registered(func(n *snapshots.Node) bool {
 			uptime := r.Snapshot.Observations.Uptime(n.ID)
-			return uptime > 0 && uptime < justStarted
+			return uptime > 0 && uptime < restartSettleTime
 		})) > 0
-		p.serverSettings(r.Snapshot.Live)
+		state.addServerSettings(r.Snapshot.Live)
 	}
-	p.logs(r.Snapshot, &used)
-	p.partitions(r.Snapshot, &used)
-	p.services(r.Snapshot.Registry)
-	return p
+	state.addLogs(r.Snapshot, &metadata)
+	state.addPartitions(r.Snapshot, &metadata)
+	state.addServices(r.Snapshot.Registry)
+	return state
 }
 
-func (p *State) of(e analyze.Entity) analyze.Facts {
-	if p.Facts[e] == nil {
-		p.Facts[e] = make(analyze.Facts)
+func (state *State) factsFor(e analyze.Entity) analyze.Facts {
+	if state.Facts[e] == nil {
+		state.Facts[e] = make(analyze.Facts)
 	}
-	return p.Facts[e]
+	return state.Facts[e]
 }
 
-// byConfiguration is what the cluster can do if every node lives. Where that was observed, nobody misses it.
-const byConfiguration = "service by configuration"
+// configuredServiceFact names the availability that follows from the configuration if all nodes are
+// up. Its absence is not reported, because the observed availability replaces it.
+const configuredServiceFact = "service by configuration"
 
-// condition says what the cluster can do. What holds by configuration alone is another fact than what was observed.
-func (p *State) condition(c *remediation.Diagnosis) {
-	facts, service := p.of(analyze.Entity{Kind: "condition"}), "service"
+// addStatus records availability, data safety and redundancy. Observed availability and
+// availability inferred from the configuration are separate facts.
+func (state *State) addStatus(c *remediation.Diagnosis) {
+	facts, service := state.factsFor(analyze.Entity{Kind: "condition"}), "service"
 	if c.Basis == health.Configuration {
-		service = byConfiguration
+		service = configuredServiceFact
 	}
 	if c.Service != health.UndecidedService {
 		facts.Add(service, c.Service)
@@ -88,17 +103,18 @@ func (p *State) condition(c *remediation.Diagnosis) {
 		facts.Add("data", c.Data)
 	}
 	if c.Basis == health.Observed && c.Service != health.UndecidedService {
-		reserve := analyze.None
+		redundancy := analyze.None
 		if c.ToleratesNodeFailure() {
-			reserve = "any one node can be lost"
+			redundancy = "any one node can be lost"
 		}
-		facts.Add("reserve", reserve)
+		facts.Add("reserve", redundancy)
 	}
 }
 
-// settings are what somebody set for the whole cluster, and how many entities of a kind it has, if all were captured.
-func (p *State) settings(s *snapshots.Snapshot, used *snapshots.CachedMetadata) {
-	facts := p.of(analyze.WholeCluster)
+// addClusterFacts records the cluster-wide configuration, and the number of entities of each kind
+// that was captured completely.
+func (state *State) addClusterFacts(s *snapshots.Snapshot, metadata *snapshots.CachedMetadata) {
+	facts := state.factsFor(analyze.WholeCluster)
 	facts.Known("name", string(s.ClusterName()))
 	if s.Nodes != nil && s.Nodes.Fingerprint != 0 {
 		facts.Add("fingerprint", s.Nodes.Fingerprint)
@@ -112,14 +128,14 @@ func (p *State) settings(s *snapshots.Snapshot, used *snapshots.CachedMetadata) 
 	if s.Partitions != nil && s.Partitions.Replication != (cluster.Replication{}) {
 		facts.Add("partition replication", s.Partitions.Replication)
 	}
-	if used.Nodes != nil && used.Nodes.Document.Complete {
-		facts.Add("nodes", len(registered(used.Nodes)))
+	if metadata.Nodes != nil && metadata.Nodes.Document.Complete {
+		facts.Add("nodes", len(registeredNodes(metadata.Nodes)))
 	}
-	if used.Logs != nil && used.Logs.Document.Complete {
-		facts.Add("logs", used.Logs.Len())
+	if metadata.Logs != nil && metadata.Logs.Document.Complete {
+		facts.Add("logs", metadata.Logs.Len())
 	}
-	if used.Partitions != nil && used.Partitions.Document.Complete {
-		facts.Add("partitions", used.Partitions.Len())
+	if metadata.Partitions != nil && metadata.Partitions.Document.Complete {
+		facts.Add("partitions", metadata.Partitions.Len())
 	}
 	if s.HasNoSchema() {
 		facts.Add("deployments", "0")
@@ -137,13 +153,13 @@ func (p *State) settings(s *snapshots.Snapshot, used *snapshots.CachedMetadata) 
 	}
 }
 
-func registered(nodes *snapshots.NodesConfiguration) []*snapshots.Node {
+func registeredNodes(nodes *snapshots.NodesConfiguration) []*snapshots.Node {
 	return nodes.Registered(func(*snapshots.Node) bool { return true })
 }
 
-func (p *State) nodes(s *snapshots.Snapshot, nodes *snapshots.NodesConfiguration, c *remediation.Diagnosis) {
-	for _, node := range registered(nodes) {
-		facts := p.of(analyze.NumberedEntity("node", node.ID))
+func (state *State) addNodes(s *snapshots.Snapshot, nodes *snapshots.NodesConfiguration, c *remediation.Diagnosis) {
+	for _, node := range registeredNodes(nodes) {
+		facts := state.factsFor(analyze.NumberedEntity("node", node.ID))
 		if node.Unreadable {
 			continue
 		}
@@ -153,7 +169,7 @@ func (p *State) nodes(s *snapshots.Snapshot, nodes *snapshots.NodesConfiguration
 		facts.Known("storage", string(node.Storage))
 		facts.Known("worker", string(node.Worker))
 		facts.Known("metadata", string(node.Metadata))
-		facts.Add("release", "unknown") // before 1.6, nodes did not say it
+		facts.Add("release", "unknown") // nodes report their release only since Restate 1.6
 		if !node.Release.IsZero() {
 			facts.Add("release", node.Release)
 		}
@@ -165,11 +181,13 @@ func (p *State) nodes(s *snapshots.Snapshot, nodes *snapshots.NodesConfiguration
 	}
 }
 
-// toldElsewhere are settings that facts about the cluster and its nodes are made of.
-var toldElsewhere = []string{"advertised-address", "cluster-name", "location", "node-name", "roles"}
+// redundantSettings are server settings that are skipped, because other facts about the cluster and
+// its nodes already cover them.
+var redundantSettings = []string{"advertised-address", "cluster-name", "location", "node-name", "roles"}
 
-// serverSettings are what the nodes said that they run with: one value if all said the same, or else one for each node.
-func (p *State) serverSettings(live *snapshots.Live) {
+// addServerSettings records the settings that running nodes reported: one value if all nodes agree,
+// and otherwise one for each node.
+func (state *State) addServerSettings(live *snapshots.Live) {
 	if live == nil || len(live.Settings) == 0 {
 		return
 	}
@@ -179,39 +197,39 @@ func (p *State) serverSettings(live *snapshots.Live) {
 		nodes = append(nodes, setting.Node)
 		value := analyze.Value{Text: strings.ToValidUTF8(setting.Value, "\uFFFD")}
 		switch {
-		case slices.Contains(toldElsewhere, setting.Key):
+		case slices.Contains(redundantSettings, setting.Key):
 			continue
 		case !setting.Is(setting.Value):
 			value.Text, value.Secret = cmp.Or(value.Text, "(secret)"), setting.Hash
-		case setting.Key == snapshots.MetadataAddresses: // their order makes no difference
+		case setting.Key == snapshots.MetadataAddresses: // the order of the addresses is irrelevant
 			value.Text = strings.ToValidUTF8(strings.Join(slices.Sorted(slices.Values(setting.Texts())), ", "), "\uFFFD")
 		}
-		p.of(analyze.NamedEntity("setting", setting.Key))[setting.Node.String()] = value
+		state.factsFor(analyze.NamedEntity("setting", setting.Key))[setting.Node.String()] = value
 	}
-	said := analyze.NodeSet(nodes)
-	p.of(analyze.WholeCluster)["settings"] = said
-	for e, facts := range p.Facts {
-		if e.Kind == "setting" && len(facts) == len(said.Nodes) {
+	reporting := analyze.NodeSet(nodes)
+	state.factsFor(analyze.WholeCluster)["settings"] = reporting
+	for e, facts := range state.Facts {
+		if e.Kind == "setting" && len(facts) == len(reporting.Nodes) {
 			if values := slices.CompactFunc(slices.Collect(maps.Values(facts)), analyze.Value.Same); len(values) == 1 {
-				p.Facts[e] = analyze.Facts{ofAll: values[0]}
+				state.Facts[e] = analyze.Facts{uniformValueFact: values[0]}
 			}
 		}
 	}
 }
 
-// ofAll is the name of a value that a setting has on all nodes.
-const ofAll = "value"
+// uniformValueFact is the fact name for the value of a setting that is the same on all nodes.
+const uniformValueFact = "value"
 
-func (p *State) logs(s *snapshots.Snapshot, used *snapshots.CachedMetadata) {
-	for log := range used.Logs.All() {
-		p.Chains[log.ID] = log
-		facts, tail := p.of(analyze.NumberedEntity("log", log.ID)), log.Tail()
+func (state *State) addLogs(s *snapshots.Snapshot, metadata *snapshots.CachedMetadata) {
+	for log := range metadata.Logs.All() {
+		state.Chains[log.ID] = log
+		facts, tail := state.factsFor(analyze.NumberedEntity("log", log.ID)), log.Tail()
 		if tail == nil {
 			continue
 		}
 		if point := s.Live.TrimPoint(log); point.Worker != nil {
 			facts.Count("trimmed", uint64(max(point.LSN+1, log.Head().BaseLSN, 1)-1))
-		} else if used.Logs.Document.Complete {
+		} else if metadata.Logs.Document.Complete {
 			facts.Count("start", uint64(log.Head().BaseLSN))
 		}
 		facts.Add("state", analyze.SealedSegment)
@@ -226,8 +244,9 @@ func (p *State) logs(s *snapshots.Snapshot, used *snapshots.CachedMetadata) {
 	}
 }
 
-// placements are those of the segments of a log, by their index. The log may be nil.
-func placements(log *snapshots.Log) map[cluster.SegmentIndex]*snapshots.Placement {
+// segmentPlacements returns the placements of a log's segments by segment index, or nil if log is
+// nil.
+func segmentPlacements(log *snapshots.Log) map[cluster.SegmentIndex]*snapshots.Placement {
 	if log == nil {
 		return nil
 	}
@@ -240,12 +259,13 @@ func placements(log *snapshots.Log) map[cluster.SegmentIndex]*snapshots.Placemen
 	return placed
 }
 
-func (p *State) partitions(s *snapshots.Snapshot, used *snapshots.CachedMetadata) {
-	for partition := range used.Partitions.All() {
-		p.of(analyze.NumberedEntity("partition", partition.ID)).Add("keys", fmt.Sprintf("%d to %d", partition.Start, partition.End))
+func (state *State) addPartitions(s *snapshots.Snapshot, metadata *snapshots.CachedMetadata) {
+	for partition := range metadata.Partitions.All() {
+		state.factsFor(analyze.NumberedEntity("partition", partition.ID)).Add("keys",
+			fmt.Sprintf("%d to %d", partition.Start, partition.End))
 	}
 	for _, epoch := range s.Epochs {
-		facts := p.of(analyze.NumberedEntity("partition", epoch.Partition))
+		facts := state.factsFor(analyze.NumberedEntity("partition", epoch.Partition))
 		if epoch.Leader != nil {
 			facts.Add("leader", epoch.Leader.Node.ID)
 		}
@@ -253,7 +273,7 @@ func (p *State) partitions(s *snapshots.Snapshot, used *snapshots.CachedMetadata
 			facts["replicas"] = analyze.NodeSet(epoch.Current.ReplicaSet)
 		}
 		if s.Remembered(documents.EpochMetadata) {
-			continue // nodes do not say what is in the way of the controller
+			continue // cached epoch metadata does not include the policies
 		}
 		var set []string
 		if epoch.PlacementFreeze != nil {
@@ -271,19 +291,20 @@ func (p *State) partitions(s *snapshots.Snapshot, used *snapshots.CachedMetadata
 		return
 	}
 	for _, processor := range s.Live.Processors {
-		facts := p.of(analyze.NumberedEntity("partition", processor.Partition))
+		facts := state.factsFor(analyze.NumberedEntity("partition", processor.Partition))
 		facts.Count("applied", max(facts["applied"].Number, uint64(processor.LastAppliedLSN)))
 		facts.Count("snapshot", max(facts["snapshot"].Number, uint64(processor.ArchivedLSN)))
 	}
 }
 
-// services leaves out what may be a secret: the registry has only the host of an endpoint.
-func (p *State) services(registry *schema.Registry) {
+// addServices records deployments, services and subscriptions. It records no secrets: the registry
+// keeps only the host of each endpoint.
+func (state *State) addServices(registry *schema.Registry) {
 	if registry == nil {
 		return
 	}
 	for _, deployment := range registry.Deployments {
-		facts := p.of(analyze.NamedEntity("deployment", deployment.ID))
+		facts := state.factsFor(analyze.NamedEntity("deployment", deployment.ID))
 		facts.Known("endpoint", deployment.Endpoint.String())
 		var services []string
 		for _, service := range deployment.Services {
@@ -293,11 +314,12 @@ func (p *State) services(registry *schema.Registry) {
 	}
 	for id, services := range registry.Serving() {
 		for _, service := range services {
-			p.of(analyze.NamedEntity("service", service.Name)).Add("deployment", fmt.Sprintf("%s, revision %d", id, service.Revision))
+			state.factsFor(analyze.NamedEntity("service", service.Name)).Add("deployment",
+				fmt.Sprintf("%s, revision %d", id, service.Revision))
 		}
 	}
 	for _, subscription := range registry.Subscriptions {
-		facts := p.of(analyze.NamedEntity("subscription", subscription.ID))
+		facts := state.factsFor(analyze.NamedEntity("subscription", subscription.ID))
 		if subscription.Service != "" {
 			facts.Add("handler", subscription.Service.String()+"/"+subscription.Handler.String())
 		}

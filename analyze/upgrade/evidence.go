@@ -12,30 +12,33 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// An answer is what a capture says about a question. Without an observation it is no, or unknown if something is missing.
-type answer struct {
-	observed []string
-	at       []text.Position
-	missing  string
+// A detection is the evidence in a capture that a gate applies. If observed is empty, the gate does
+// not apply, or is undecided if missing names uncaptured documents.
+type detection struct {
+	observed  []string
+	positions []text.Position
+	missing   string
 }
 
-func (a *answer) add(at text.Position, format string, args ...any) {
-	a.observed, a.at = append(a.observed, fmt.Sprintf(format, args...)), append(a.at, at)
+func (a *detection) add(at text.Position, format string, args ...any) {
+	a.observed, a.positions = append(a.observed, fmt.Sprintf(format, args...)), append(a.positions, at)
 }
 
-const maxPlaces = 8
+const maxLocations = 8
 
-func active(s *snapshots.Snapshot) []*snapshots.Node {
+func registeredNodes(s *snapshots.Snapshot) []*snapshots.Node {
 	return s.Nodes.Registered(func(*snapshots.Node) bool { return true })
 }
 
-// A question asks a capture about something that a release cares for.
-type question func(*snapshots.Snapshot) answer
+// A detector searches a capture for evidence that a gate applies.
+type detector func(*snapshots.Snapshot) detection
 
-// sets asks whether servers run with a setting. They say it themselves, or their restate.toml does.
-func sets(setting string) question {
-	return func(s *snapshots.Snapshot) (a answer) {
-		named := make(map[text.Untrusted]bool) // nodes with a restate.toml; one that names no node is that of all
+// settingEnabled returns a detector for a server setting that is enabled in a restate.toml or in
+// the configuration that running nodes report.
+func settingEnabled(setting string) detector {
+	return func(s *snapshots.Snapshot) (a detection) {
+		// nodes with a restate.toml; a file without a node name applies to all nodes
+		named := make(map[text.Untrusted]bool)
 		for _, c := range s.Configs {
 			named[c.NodeName] = true
 			if c.Has(setting) && !c.Off(setting) {
@@ -46,15 +49,16 @@ func sets(setting string) question {
 			a.add(found.At(), "%v runs with %s", found.Node, setting)
 		}
 		lacking := func(node *snapshots.Node) bool { return !named[node.Name] && !named[""] }
-		if !s.Captured(documents.LiveConfig) && (len(named) == 0 || slices.ContainsFunc(active(s), lacking)) {
+		if !s.Captured(documents.LiveConfig) && (len(named) == 0 || slices.ContainsFunc(registeredNodes(s), lacking)) {
 			a.missing = "sql/config, or restate.toml of every node"
 		}
 		return a
 	}
 }
 
-// having are the processors of partitions that have each feature.
-func having(s *snapshots.Snapshot) map[string][]*snapshots.ProcessorStatus {
+// processorsByFeature returns the partition processors that have each feature enabled, keyed by
+// feature name.
+func processorsByFeature(s *snapshots.Snapshot) map[string][]*snapshots.ProcessorStatus {
 	processors := make(map[string][]*snapshots.ProcessorStatus)
 	for i := 0; s.Live != nil && i < len(s.Live.Processors); i++ {
 		for _, feature := range s.Live.Processors[i].Features {
@@ -64,22 +68,25 @@ func having(s *snapshots.Snapshot) map[string][]*snapshots.ProcessorStatus {
 	return processors
 }
 
-// with adds where some processors run.
-func (a answer) with(processors []*snapshots.ProcessorStatus) answer {
+// withProcessors returns the detection with an observation added for each partition processor.
+func (a detection) withProcessors(processors []*snapshots.ProcessorStatus) detection {
 	for _, p := range processors {
 		a.add(p.At(), "partition %d on %v", p.Partition, p.Node.ID)
 	}
 	return a
 }
 
-// migrated asks whether a partition has a feature, or may get it by a setting.
-func migrated(feature, setting string) question {
-	return func(s *snapshots.Snapshot) answer { return sets(setting)(s).with(having(s)[feature]) }
+// featureOrSettingEnabled returns a detector for partitions that have feature, and for the setting
+// that would enable it.
+func featureOrSettingEnabled(feature, setting string) detector {
+	return func(s *snapshots.Snapshot) detection {
+		return settingEnabled(setting)(s).withProcessors(processorsByFeature(s)[feature])
+	}
 }
 
-// says asks whether a setting of some restate.toml contains a text.
-func says(setting, part string) question {
-	return func(s *snapshots.Snapshot) (a answer) {
+// settingContains returns a detector for a setting whose value in some restate.toml contains part.
+func settingContains(setting, part string) detector {
+	return func(s *snapshots.Snapshot) (a detection) {
 		for _, c := range s.Configs {
 			if slices.ContainsFunc(c.Texts(setting), func(text string) bool { return strings.Contains(text, part) }) {
 				a.add(c.At(setting), "%s sets %s", c.Source.Name, setting)
@@ -89,9 +96,9 @@ func says(setting, part string) question {
 	}
 }
 
-// has asks whether a data directory has an entry.
-func has(entry string) question {
-	return func(s *snapshots.Snapshot) (a answer) {
+// dataDirContains returns a detector for a file or directory in the listing of a data directory.
+func dataDirContains(entry string) detector {
+	return func(s *snapshots.Snapshot) (a detection) {
 		for _, listing := range s.Listings {
 			if listing.Has(entry) {
 				a.add(listing.At(entry), "%s lists %s", listing.Source.Name, entry)
@@ -101,7 +108,7 @@ func has(entry string) question {
 	}
 }
 
-func clusterFeatures(s *snapshots.Snapshot) (a answer) {
+func detectClusterFeatures(s *snapshots.Snapshot) (a detection) {
 	if s.Nodes == nil || s.Remembered(documents.NodesConfig) {
 		a.missing = "nodes_config"
 	} else if len(s.Nodes.Features) > 0 {
@@ -110,20 +117,20 @@ func clusterFeatures(s *snapshots.Snapshot) (a answer) {
 	return a
 }
 
-func databaseForEachPartition(s *snapshots.Snapshot) (a answer) {
+func detectMultiDBLayout(s *snapshots.Snapshot) (a detection) {
 	for _, marker := range s.Markers {
 		if marker.MultiDB {
 			a.add(marker.MultiDBAt, "%s: use_multi_db_layout", marker.Document.Source.Name)
 		}
 	}
-	if len(s.Markers) < len(active(s)) {
+	if len(s.Markers) < len(registeredNodes(s)) {
 		a.missing = ".cluster-marker of every node"
 	}
 	return a
 }
 
-// newPointers are pointers to partition snapshots in the form of Restate 1.6.
-func newPointers(s *snapshots.Snapshot) (a answer) {
+// detectV2SnapshotPointers finds latest.json snapshot pointers in the V2 format of Restate 1.6.
+func detectV2SnapshotPointers(s *snapshots.Snapshot) (a detection) {
 	if s.Repository == nil {
 		return a
 	}
@@ -135,8 +142,8 @@ func newPointers(s *snapshots.Snapshot) (a answer) {
 	return a
 }
 
-// policies looks for partitions that somebody froze, pinned or placed.
-func policies(s *snapshots.Snapshot) (a answer) {
+// detectPartitionPolicies finds partitions with frozen or pinned leadership, or frozen placement.
+func detectPartitionPolicies(s *snapshots.Snapshot) (a detection) {
 	for _, epoch := range s.Epochs {
 		switch {
 		case epoch.LeadershipFreeze != nil:
@@ -150,11 +157,13 @@ func policies(s *snapshots.Snapshot) (a answer) {
 	return a
 }
 
-// withoutVqueues are nodes older than Restate 1.8 that lack the setting for vqueues, though partitions have them. Any node can get such a partition.
-func withoutVqueues(s *snapshots.Snapshot) map[cluster.NodeID]bool {
+// nodesMissingVqueuesSetting returns the nodes older than Restate 1.8 that lack
+// experimental-enable-vqueues although some partition uses vqueues. Such a partition can be
+// assigned to any node.
+func nodesMissingVqueuesSetting(s *snapshots.Snapshot) map[cluster.NodeID]bool {
 	without := make(map[cluster.NodeID]bool)
-	if s.Captured(documents.LiveConfig) && len(having(s)["vqueues"]) > 0 {
-		for _, node := range active(s) {
+	if s.Captured(documents.LiveConfig) && len(processorsByFeature(s)["vqueues"]) > 0 {
+		for _, node := range registeredNodes(s) {
 			if !node.Release.AtLeast(1, 8, 0) {
 				without[node.ID] = true
 			}
@@ -166,13 +175,15 @@ func withoutVqueues(s *snapshots.Snapshot) map[cluster.NodeID]bool {
 	return without
 }
 
-// toMigrate are the partitions that no leader of Restate 1.8 has migrated yet.
-func toMigrate(s *snapshots.Snapshot) (a answer) {
-	if s.Partitions == nil || s.CompactSchema { // which is written after all nodes ran 1.8
+// detectUnmigratedPartitions finds the partitions that have not been migrated to vqueues, which
+// their first leader on Restate 1.8 does.
+func detectUnmigratedPartitions(s *snapshots.Snapshot) (a detection) {
+	// the compact schema is written only after all nodes ran 1.8
+	if s.Partitions == nil || s.CompactSchema {
 		return a
 	}
 	migrated := make(map[cluster.PartitionID]bool)
-	for _, processor := range having(s)["vqueues"] {
+	for _, processor := range processorsByFeature(s)["vqueues"] {
 		migrated[processor.Partition] = true
 	}
 	var left []cluster.PartitionID
@@ -182,13 +193,15 @@ func toMigrate(s *snapshots.Snapshot) (a answer) {
 		}
 	}
 	if len(left) > 0 {
-		a.add(s.Partitions.Document.At(s.Partitions.Document.Offset, ""), "%d of %d partitions: %s", len(left), s.Partitions.Len(), wording.Numbers(left))
+		a.add(s.Partitions.Document.At(s.Partitions.Document.Offset, ""), "%d of %d partitions: %s", len(left),
+			s.Partitions.Len(), wording.Numbers(left))
 	}
 	return a
 }
 
-// oldProtocols are deployments whose invocations may still speak a service protocol that Restate 1.8 dropped.
-func oldProtocols(s *snapshots.Snapshot) (a answer) {
+// detectOldProtocols finds deployments that support service protocol 3 or older, which Restate 1.8
+// dropped.
+func detectOldProtocols(s *snapshots.Snapshot) (a detection) {
 	if s.Registry == nil {
 		return a
 	}
@@ -200,11 +213,12 @@ func oldProtocols(s *snapshots.Snapshot) (a answer) {
 	return a
 }
 
-// limitsInvocations looks for a limit of concurrent invocations that is not the default of Restate 1.7 or 1.8.
-func limitsInvocations(s *snapshots.Snapshot) (a answer) {
+// detectCustomInvocationLimit finds a limit of concurrent invocations other than the defaults of
+// Restate 1.7 and 1.8.
+func detectCustomInvocationLimit(s *snapshots.Snapshot) (a detection) {
 	const limit = "worker.invoker.concurrent-invocations-limit"
 	if !s.Captured(documents.LiveConfig) {
-		return sets(limit)(s)
+		return settingEnabled(limit)(s)
 	}
 	for _, setting := range s.Live.Set(limit) {
 		if setting.Value != "1000" && setting.Value != "24000" {
@@ -214,7 +228,7 @@ func limitsInvocations(s *snapshots.Snapshot) (a answer) {
 	return a
 }
 
-func compactSchema(s *snapshots.Snapshot) (a answer) {
+func detectCompactSchema(s *snapshots.Snapshot) (a detection) {
 	switch {
 	case s.CompactSchema:
 		a.add(text.Position{}, "schema_registry is in this encoding")
@@ -224,13 +238,15 @@ func compactSchema(s *snapshots.Snapshot) (a answer) {
 	return a
 }
 
-// compactSoon asks whether the next change of the schema registry brings the new encoding. Restate 1.9 writes no other.
-func compactSoon(s *snapshots.Snapshot) (a answer) {
+// detectPendingCompactSchema finds evidence that the next change of the schema registry will use
+// the compact encoding: the experimental setting, or a node on Restate 1.9, which writes no other
+// encoding.
+func detectPendingCompactSchema(s *snapshots.Snapshot) (a detection) {
 	if s.CompactSchema {
 		return a
 	}
-	a = sets("experimental-enable-schema-bilrost-encoding")(s)
-	for _, node := range active(s) {
+	a = settingEnabled("experimental-enable-schema-bilrost-encoding")(s)
+	for _, node := range registeredNodes(s) {
 		if node.Release.AtLeast(1, 9, 0) {
 			a.add(node.ReleaseAt, "%v runs Restate %v", node.ID, node.Release)
 		}
@@ -238,8 +254,8 @@ func compactSoon(s *snapshots.Snapshot) (a answer) {
 	return a
 }
 
-// replicated asks whether partitions have copies on several nodes.
-func replicated(s *snapshots.Snapshot) (a answer) {
+// detectReplicatedPartitions finds a partition replication of more than one replica.
+func detectReplicatedPartitions(s *snapshots.Snapshot) (a detection) {
 	if s.Partitions != nil && s.Partitions.Replication.Copies() > 1 {
 		a.add(s.Partitions.ReplicationAt, "replication %v", s.Partitions.Replication)
 	}

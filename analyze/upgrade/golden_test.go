@@ -20,8 +20,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// What every captured cluster has to do for each release that it can go to, or back to. -update writes it anew.
-func TestWaysOfRealClusters(t *testing.T) {
+// The golden file records the report for every real capture and every release that it can upgrade
+// or roll back to. Run with -update to regenerate it.
+func TestEvaluate_RealCaptures(t *testing.T) {
 	var all []*snapshots.Snapshot
 	for _, pattern := range []string{"../health/testdata/captures/*.txtar", "testdata/*.txtar"} {
 		paths, err := filepath.Glob(pattern)
@@ -30,7 +31,7 @@ func TestWaysOfRealClusters(t *testing.T) {
 		}
 		for _, path := range paths {
 			name := strings.TrimSuffix(filepath.Base(path), ".txtar")
-			s := snapshotOf(t, captured(t, name))
+			s := snapshotOf(t, capturedFiles(t, name))
 			s.Name = text.Untrusted(name)
 			all = append(all, s)
 		}
@@ -53,10 +54,12 @@ func TestWaysOfRealClusters(t *testing.T) {
 	places := make(map[string]string)
 	for _, s := range all {
 		fmt.Fprintf(&text, "== %s\n", s.Name)
-		for i, release := range releases {
-			for _, request := range []Request{{RollbackTo: release.newest}, {To: release.newest}} {
+		for i, release := range knownReleases {
+			for _, request := range []Request{{RollbackTo: release.latestPatch}, {To: release.latestPatch}} {
 				report, err := Evaluate("test", s, rules.All(), request)
-				if err != nil || report.To.IsZero() && (i+1 == len(releases) || !strings.HasPrefix(report.From.String(), fmt.Sprintf("1.%d.", releases[i+1].newest.Minor))) {
+				if err != nil || report.To.IsZero() &&
+					(i+1 == len(knownReleases) ||
+						!strings.HasPrefix(report.From.String(), fmt.Sprintf("1.%d.", knownReleases[i+1].latestPatch.Minor))) {
 					continue
 				}
 				if encoded, err := json.Marshal(report); err != nil || bytes.Contains(encoded, []byte(`":null`)) {
@@ -68,7 +71,7 @@ func TestWaysOfRealClusters(t *testing.T) {
 						title = fmt.Sprintf("%s back to %s", report.From, report.RollbackTo)
 					}
 					fmt.Fprintf(&text, "%s: %s", title, report.Verdict)
-					if answer := words(report, remediation.Diagnose(s)); places[answer] != "" {
+					if answer := summarizeReport(report, remediation.Diagnose(s)); places[answer] != "" {
 						fmt.Fprintf(&text, ", as %s\n", places[answer])
 					} else {
 						places[answer] = string(s.Name) + " from " + title
@@ -78,22 +81,24 @@ func TestWaysOfRealClusters(t *testing.T) {
 			}
 		}
 	}
-	goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"), goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, "captures", []byte(text.String()))
+	goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"),
+		goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, "captures", []byte(text.String()))
 }
 
-// words are an answer without what the condition says: that has goldens of its own.
-func words(r *Report, now *remediation.Diagnosis) string {
+// summarizeReport returns a compact text form of r. It abbreviates the remediation steps of the
+// cluster status, which have their own golden files.
+func summarizeReport(r *Report, now *remediation.Diagnosis) string {
 	var text strings.Builder
 	for mark, items := range [][]Item{r.Blockers, r.Warnings} {
 		for _, item := range items {
 			if item.Row == "skips-release" || item.Row == "too-far-back" || mark == 1 && item.Row == "condition" {
-				item.Observed = item.Message // the others are always the same
+				item.Observed = item.Message // only these messages vary between captures
 			}
 			fmt.Fprintf(&text, "  %s %s: %s\n", []string{"blocker", "warning"}[mark], cmp.Or(item.Row, item.Check), item.Observed)
 		}
 	}
 	if len(r.Undecided) > 0 {
-		fmt.Fprintf(&text, "  undecided: %s\n", strings.Join(slices.Compact(rows(r.Undecided)), ", "))
+		fmt.Fprintf(&text, "  undecided: %s\n", strings.Join(slices.Compact(reasonIDs(r.Undecided)), ", "))
 	}
 	if r.WayBack != "" {
 		fmt.Fprintf(&text, "  way back: %s\n", r.WayBack)

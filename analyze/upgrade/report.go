@@ -1,6 +1,8 @@
-// Package upgrade answers whether a cluster may be upgraded to a release, or rolled back to one, by a capture of it.
+// Package upgrade decides from a capture whether a Restate cluster can be upgraded or rolled back
+// to a given release. Evaluate combines the cluster's health, the lint rules and release-specific
+// gates into a Report, which package format prints.
 //
-// What the releases ask for is in releases.go. Whoever knows a new release adds it there.
+// The constraints of each release are in releases.go. Add new Restate releases there.
 package upgrade
 
 import (
@@ -15,71 +17,83 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// NoFeature in Request.Uses says that no feature is in use but those that are named.
+// NoFeature, as an entry of Request.UsedFeatures, declares that no features are in use other than
+// those listed or detected.
 const NoFeature = "none"
 
-// A Request says what somebody wants to do with a cluster. The zero release stands for none; To or RollbackTo has to be there.
+// A Request describes an upgrade or a rollback to evaluate. At least one of To and RollbackTo must
+// be non-zero.
 type Request struct {
 	To cluster.Release
-	// RollbackTo is the release that one must be able to go back to.
+	// RollbackTo is the target of a rollback. If To is also set, it is the release to which a
+	// rollback must remain possible after the upgrade.
 	RollbackTo cluster.Release
-	// From is what the cluster runs, if the capture does not say it.
+	// From is the release of the nodes that do not report their own. Zero means that it is
+	// inferred.
 	From cluster.Release
-	// Uses are features that the capture does not show; see Features and NoFeature.
+	// UsedFeatures declares features that are in use although the capture may not show them. See
+	// FeatureNames and NoFeature.
 	Uses            []string
 	RequireComplete bool
 	rules           []*lint.Rule
-	// Settings are the options of rules. Severities and suppressions open no gate.
+	// Settings are the options of rules, keyed by rule id. Severity overrides and suppressions
+	// cannot remove a blocker.
 	Settings map[string]lint.Settings
 }
 
-// SchemaVersion is the version of the JSON form of a Report. Additions keep it; anything else raises it.
-const SchemaVersion = 2
+// schemaVersion is the version of a Report's JSON form. Increase it for any change other than an
+// addition.
+const schemaVersion = 2
 
-// A Verdict is the answer.
+// A Verdict states whether an upgrade or rollback may proceed.
 type Verdict string
 
-// The verdicts.
+// The verdicts on an upgrade or rollback.
 const (
 	Go   Verdict = "go"
 	NoGo Verdict = "no go"
 )
 
-// A Report is the answer with its reasons. Its JSON form holds no times or absolute paths.
+// A Report is the verdict on an upgrade or rollback, with its reasons and steps. Its JSON form
+// contains no timestamps or absolute paths.
 type Report struct {
 	SchemaVersion int            `json:"schema_version"`
 	Tool          analyze.Tool   `json:"tool"`
 	Capture       text.Untrusted `json:"snapshot"`
 	ClusterName   text.Untrusted `json:"cluster_name"`
-	// From is the oldest release that the cluster runs, and Running which nodes run what.
+	// From is the oldest release that any node runs. Running groups the nodes by release, oldest
+	// first.
 	From       cluster.Release `json:"from"`
 	Running    []Run           `json:"running"`
 	To         cluster.Release `json:"to,omitzero"`
 	RollbackTo cluster.Release `json:"rollback_to,omitzero"`
 	Verdict    Verdict         `json:"verdict"`
-	// WayBack says where one can go back to once To runs.
+	// RollbackOutlook describes which rollback remains possible after the upgrade. It may be empty.
 	WayBack   string `json:"way_back,omitempty"`
 	Blockers  []Item `json:"blockers"`
 	Warnings  []Item `json:"warnings"`
 	Undecided []Item `json:"undecided"`
-	// Steps are what has to be done, in order: what clears the blockers, then the upgrade itself. They are empty when nothing is to be done.
+	// Steps are the operator's actions in order: first those that clear the blockers, then the
+	// restarts. The list is empty if there is nothing to do.
 	Steps []remediation.Step `json:"steps"`
-	// Instead is the other way out of an upgrade or a rollback that is half done.
+	// Alternative evaluates the opposite direction if the nodes run different minor releases. It is
+	// nil otherwise.
 	Instead *Report `json:"instead,omitempty"`
 
-	// Crashed are rules that panicked.
+	// CrashedRules has the id and panic message of each rule that crashed.
 	Crashed []string `json:"-"`
 }
 
-// A Run is a release with the nodes that run it.
+// A ReleaseGroup is a Restate release and the nodes that run it.
 type Run struct {
 	Release cluster.Release
 	Nodes   []cluster.NodeID
-	// Assumed is true if nothing states the release. It is then the first of a minor release.
+	// Assumed is set if the release was inferred instead of reported. Release is then the first
+	// patch of the inferred minor release.
 	Assumed bool
 }
 
-// String is "1.7.12 on N1 and N2".
+// String returns a description such as "1.7.12 on N1 and N2".
 func (r Run) String() string {
 	if !r.Assumed {
 		return r.Release.String() + " on " + wording.And(r.Nodes)
@@ -91,26 +105,29 @@ func (r Run) String() string {
 	return release + " (assumed: " + wording.Say(r.Nodes, "reports no version)", "report no version)")
 }
 
-// MarshalText prints it in reports.
+// MarshalText encodes the group as its String form.
 func (r Run) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
-// An Item is one reason for or against.
+// A Reason is one blocker, warning or undecided check in a Report.
 type Item struct {
-	// Check is the rule or gate, and Row what exactly the gate looks at.
+	// Check is the id of a lint rule, or of one of GateRules. In the latter case, GateID identifies
+	// the specific gate.
 	Check   string `json:"check"`
 	Row     string `json:"row,omitempty"`
 	Message string `json:"message"`
-	// Observed is what was seen; Missing what would have to be captured, for what is undecided.
+	// Observed is the evidence from the capture. For an undecided check, Missing names the
+	// documents that would decide it.
 	Observed  string             `json:"observed,omitempty"`
 	Missing   string             `json:"missing,omitempty"`
 	Locations []text.Position    `json:"locations"`
 	Steps     []remediation.Step `json:"steps"`
 	Evidence  string             `json:"evidence,omitempty"`
 
-	oldest cluster.Release // if the only remedy is to go back no further than this
+	oldestAllowed cluster.Release // set if the only remedy is to target this release or a newer one
 }
 
-// Locate fills in the lines of all locations.
+// Locate resolves the line and column of every location in the report and its Alternative. It
+// returns the errors of reading the sources.
 func (r *Report) Locate() error {
 	var all []*text.Position
 	for ; r != nil; r = r.Instead {
@@ -126,22 +143,23 @@ func (r *Report) Locate() error {
 	return err
 }
 
-// Category is that of the gates.
-const Category lint.Category = "upgrade"
+// gateCategory is the rule category of GateRules.
+const gateCategory lint.Category = "upgrade"
 
-// The ids of the gates.
+// The rule ids under which upgrade gates and rollback gates are reported.
 const (
-	blocked   = "upgrade-blocked"
-	noWayBack = "no-way-back"
+	upgradeBlockedID = "upgrade-blocked"
+	noRollbackID     = "no-way-back"
 )
 
-// Gates returns the documentation of what only an upgrade or a rollback is judged by, sorted by id.
-func Gates() []*lint.Rule { return slices.Clone(gates) }
+// GateRules returns the rules that document the upgrade and rollback gates, sorted by id. They have
+// no check function of their own.
+func Gates() []*lint.Rule { return slices.Clone(gateRules) }
 
 //go:embed docs
 var docs embed.FS
 
-var gates = []*lint.Rule{
-	lint.Documented(docs, lint.Rule{ID: noWayBack, Severity: lint.Warning, Category: Category}),
-	lint.Documented(docs, lint.Rule{ID: blocked, Severity: lint.Error, Category: Category}),
+var gateRules = []*lint.Rule{
+	lint.Documented(docs, lint.Rule{ID: noRollbackID, Severity: lint.Warning, Category: gateCategory}),
+	lint.Documented(docs, lint.Rule{ID: upgradeBlockedID, Severity: lint.Error, Category: gateCategory}),
 }

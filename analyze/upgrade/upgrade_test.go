@@ -35,8 +35,8 @@ func snapshotOf(t testing.TB, files map[string]string) *snapshots.Snapshot {
 	return snapshot
 }
 
-// captured has the documents of a real cluster, and some of its tables.
-func captured(t testing.TB, name string) map[string]string {
+// capturedFiles returns the files of the named txtar capture of a real cluster.
+func capturedFiles(t testing.TB, name string) map[string]string {
 	t.Helper()
 	archive, err := txtar.ParseFile("../health/testdata/captures/" + name + ".txtar")
 	if err != nil {
@@ -52,7 +52,7 @@ func captured(t testing.TB, name string) map[string]string {
 	return files
 }
 
-func target(t testing.TB, text string) (r cluster.Release) {
+func mustParseTarget(t testing.TB, text string) (r cluster.Release) {
 	t.Helper()
 	if text != "" {
 		var err error
@@ -63,9 +63,12 @@ func target(t testing.TB, text string) (r cluster.Release) {
 	return r
 }
 
-func ask(t testing.TB, files map[string]string, to, back string) *Report {
+func mustEvaluate(t testing.TB, files map[string]string, to, back string) *Report {
 	t.Helper()
-	report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: target(t, to), RollbackTo: target(t, back)})
+	report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{
+		To:         mustParseTarget(t, to),
+		RollbackTo: mustParseTarget(t, back),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,8 +78,8 @@ func ask(t testing.TB, files map[string]string, to, back string) *Report {
 	return report
 }
 
-// rows are the gates and rules among some items.
-func rows(items []Item) (names []string) {
+// reasonIDs returns the gate id of each item, or its rule id if it has no gate.
+func reasonIDs(items []Item) (names []string) {
 	for _, item := range items {
 		if item.Row == "" {
 			item.Row = item.Check
@@ -86,7 +89,7 @@ func rows(items []Item) (names []string) {
 	return names
 }
 
-func steps(r *Report) string {
+func stepsText(r *Report) string {
 	var all []string
 	for _, step := range r.Steps {
 		all = append(all, step.Do.String(), step.Command.String())
@@ -94,7 +97,7 @@ func steps(r *Report) string {
 	return strings.Join(all, "\n")
 }
 
-func TestRealClustersGetTheAnswerThatTheyProvedRight(t *testing.T) {
+func TestEvaluate_MatchesObservedOutcomes(t *testing.T) {
 	for _, c := range []struct {
 		capture, to, back string
 		want              Verdict
@@ -116,11 +119,11 @@ func TestRealClustersGetTheAnswerThatTheyProvedRight(t *testing.T) {
 		{"faults-1.8.1-20-rollback-outage", "", "1.7.11", NoGo, "condition", "Start all nodes with Restate 1.8.1"},
 	} {
 		name := fmt.Sprintf("%s to %s%s", c.capture, c.to, c.back)
-		report := ask(t, captured(t, c.capture), c.to, c.back)
-		if report.Verdict != c.want || c.blocker != "" && !slices.Contains(rows(report.Blockers), c.blocker) {
-			t.Errorf("%s: %s, want %s: %q", name, report.Verdict, c.want, rows(report.Blockers))
+		report := mustEvaluate(t, capturedFiles(t, c.capture), c.to, c.back)
+		if report.Verdict != c.want || c.blocker != "" && !slices.Contains(reasonIDs(report.Blockers), c.blocker) {
+			t.Errorf("%s: %s, want %s: %q", name, report.Verdict, c.want, reasonIDs(report.Blockers))
 		}
-		if text := steps(report); !strings.Contains(text, c.step) || c.step == "" && c.want == Go && text != "" {
+		if text := stepsText(report); !strings.Contains(text, c.step) || c.step == "" && c.want == Go && text != "" {
 			t.Errorf("%s: the steps are\n%s\nwithout %q", name, text, c.step)
 		}
 		half := strings.HasPrefix(c.capture, "upgrade") || c.capture == "half-rolled-back"
@@ -130,93 +133,116 @@ func TestRealClustersGetTheAnswerThatTheyProvedRight(t *testing.T) {
 	}
 }
 
-// oneNode is a cluster of one node.
-func oneNode(release string) map[string]string {
+// singleNodeFiles returns the nodes configuration of a single-node cluster that runs release.
+func singleNodeFiles(release string) map[string]string {
 	return map[string]string{"nodes_config.json": strings.Replace(`{"version": 5, "cluster_name": "c", "cluster_fingerprint": 7, "name_lookup": {"n1": 1}, "nodes": [[1, {"Node": {"name": "n1",
 "address": "http://n1:5122/", "current_generation": [1, 1], "location": "", "roles": ["worker", "admin", "metadata-server", "log-server", "http-ingress"], "log_server_config": {"storage_state": "read-write"},
 "metadata_server_config": {"metadata_server_state": "member"}, "worker_config": {"worker_state": "active"}, "binary_version": "RELEASE"}}]]}`, "RELEASE", release, 1)}
 }
 
-// One node went back before somebody saw that it cannot read the registry. The others still work.
-func TestOnlyTheNodeThatCannotReadTheRegistryMovesOn(t *testing.T) {
-	files := captured(t, "compact-schema")
+// One node was rolled back to a release that cannot read the schema registry. The other nodes still
+// work.
+func TestUpgrade_RestartsOnlyNodeThatCannotReadRegistry(t *testing.T) {
+	files := capturedFiles(t, "compact-schema")
 	files["metadata/nodes_config.json"] = strings.Replace(files["metadata/nodes_config.json"], `"1.8.1"`, `"1.7.12"`, 1)
-	report := ask(t, files, "1.8", "")
-	if report.Verdict != Go || !strings.Contains(steps(report), "Restart N8 with Restate 1.8.1.") || report.Instead.Verdict != NoGo {
-		t.Errorf("%s\n%s\nor %s", report.Verdict, steps(report), report.Instead.Verdict)
+	report := mustEvaluate(t, files, "1.8", "")
+	if report.Verdict != Go || !strings.Contains(stepsText(report), "Restart N8 with Restate 1.8.1.") || report.Instead.Verdict != NoGo {
+		t.Errorf("%s\n%s\nor %s", report.Verdict, stepsText(report), report.Instead.Verdict)
 	}
 }
 
-// A newer patch of 1.7 reads the registry no better than the one that runs. That needs no table of who works.
-func TestNoUpgradeToAReleaseThatCannotReadTheRegistry(t *testing.T) {
-	files := captured(t, "faults-1.8.1-20-rollback-outage")
+// No patch of 1.7 can read the compact schema registry. This must be detected even without liveness
+// tables.
+func TestUpgrade_BlockedIfTargetCannotReadRegistry(t *testing.T) {
+	files := capturedFiles(t, "faults-1.8.1-20-rollback-outage")
 	maps.DeleteFunc(files, func(name, _ string) bool { return strings.Contains(name, "sql-") })
-	report := ask(t, files, "1.7", "")
-	if !slices.Equal(rows(report.Blockers), []string{"schema-unreadable"}) || steps(report) != "Start all nodes with Restate 1.8.1 or newer again.\n" {
-		t.Errorf("%s because of %q:\n%s", report.Verdict, rows(report.Blockers), steps(report))
+	report := mustEvaluate(t, files, "1.7", "")
+	if !slices.Equal(reasonIDs(report.Blockers), []string{"schema-unreadable"}) ||
+		stepsText(report) != "Start all nodes with Restate 1.8.1 or newer again.\n" {
+		t.Errorf("%s because of %q:\n%s", report.Verdict, reasonIDs(report.Blockers), stepsText(report))
 	}
 }
 
-// Nodes that went back without the setting that 1.7 needs after 1.8 have to restart with it.
-func TestARollbackIsDoneWhenTheSettingsAreRight(t *testing.T) {
-	files := oneNode("1.7.12")
+// Nodes that were rolled back from 1.8 to 1.7 without experimental-enable-vqueues must restart with
+// it.
+func TestRollback_RequiresVqueuesSetting(t *testing.T) {
+	files := singleNodeFiles("1.7.12")
 	files["sql-partition_state.json"] = `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","target_mode":"leader","effective_mode":"leader","replay_status":"active","enabled_features":["vqueues"]}]`
-	for setting, want := range map[string]string{"auto-provision": vqueuesOn.Do.String() + "\n\nRestart N1 with Restate 1.7.12.\nrestatectl status", "experimental-enable-vqueues": ""} {
+	for setting, want := range map[string]string{
+		"auto-provision":              enableVqueuesStep.Do.String() + "\n\nRestart N1 with Restate 1.7.12.\nrestatectl status",
+		"experimental-enable-vqueues": "",
+	} {
 		files["sql-config.json"] = fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":%q,"value":"true"}]`, setting)
-		if text := steps(ask(t, files, "", "1.7.12")); text != want {
+		if text := stepsText(mustEvaluate(t, files, "", "1.7.12")); text != want {
 			t.Errorf("with %s: %q", setting, text)
 		}
 	}
 }
 
-// Each hurdle is met with a document, and not without it.
-func TestEveryHurdleIsMetWhereItStands(t *testing.T) {
+// Each gate must trigger with its evidence, but neither without the evidence nor for a request that
+// does not cross its release.
+func TestGates_TriggerOnlyWithEvidenceAndRelease(t *testing.T) {
 	toml := func(line string) [2]string { return [2]string{"restate.toml", "cluster-name = \"c\"\n" + line} }
 	epoch := func(policy string) [2]string {
-		return [2]string{"pp_epoch_0.json", `{"version":3,"leader_metadata":{"partition_id":0,"node_id":[1,1]},"epoch":2,"current":{"version":2,"replication":"{node: 1}","replica_set":[1],"modified_at":1,"context":{}},"next":null,` + policy + `}`}
+		return [2]string{"pp_epoch_0.json",
+			`{"version":3,"leader_metadata":{"partition_id":0,"node_id":[1,1]},"epoch":2,"current":{"version":2,"replication":"{node: 1}","replica_set":[1],"modified_at":1,"context":{}},"next":null,` + policy + `}`}
 	}
-	table := [2]string{"partition_table.json", `{"version":1,"num_partitions":1,"replication":{"limit":"{node: 1}"},"partitions":[[0,{"log_id":0,"key_range":{"start":0,"end":18446744073709551615}}]]}`}
+	table := [2]string{"partition_table.json",
+		`{"version":1,"num_partitions":1,"replication":{"limit":"{node: 1}"},"partitions":[[0,{"log_id":0,"key_range":{"start":0,"end":18446744073709551615}}]]}`}
 	documents := map[string][2]string{
-		"local-metadata-store":    {"data.txt", "data/n1/db\ndata/n1/log-store\ndata/n1/local-metadata-store\n"},
-		"snapshots-to-files":      toml("[worker.snapshots]\ndestination = \"file:///snapshots\"\n"),
-		"vqueues-migration":       table,
-		"invocations-limit":       toml("[worker.invoker]\nconcurrent-invocations-limit = 50\n"),
-		"old-protocols":           {"schema_registry.json", `{"version":2,"deployments_v2":[{"id":"dp_1","ty":{"Http":{"address":"http://s:9080/"}},"supported_protocol_versions":{"start":3,"end":5},"sdk_version":"x","services":[]}],"subscriptions":[]}`},
-		"kafka-batch-ingestion":   {"sql-config.json", `[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"experimental-kafka-batch-ingestion","value":"true"}]`},
-		"latest-json-v2":          {"0/latest.json", `{"version":"V2","partition_id":0,"cluster_name":"c","node_name":"n1","created_at":"2026-11-23T02:14:01Z","snapshot_id":"snap_1","min_applied_lsn":10,"path":"x","latest_snapshot_id":"snap_1","retained_snapshots":[]}`},
-		"cluster-features":        {"nodes_config.json", strings.Replace(oneNode("1.7.12")["nodes_config.json"], `"version": 5`, `"version": 5, "features": ["controlled-idempotent-sharding"]`, 1)},
-		"multi-db-layout":         {".cluster-marker", `{"cluster_name":"c","max_version":"1.7.12","current_version":"1.7.12","min_forward_compatible_version":"1.6.0","use_multi_db_layout":true}`},
-		"protocol-7":              toml("experimental-enable-protocol-v7 = true\n"),
-		"vqueues":                 {"sql-partition_state.json", `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","target_mode":"leader","effective_mode":"leader","replay_status":"active","enabled_features":["vqueues"]}]`},
-		"unique-random-seeds":     toml("experimental-enable-unique-random-seeds = true\n"),
-		"partition-policies":      epoch(`"placement_policy":{"freeze":{"reason":"x"}}`),
-		"vqueues-skip-completed":  toml("experimental-enable-vqueues-migration-skip-completed = true\n"),
-		"vqueue-cleanup":          toml("experimental-enable-vqueue-obsolete-cleanup = true\n"),
-		"schema-in-bilrost":       {"schema_registry.json.stderr", "failed reading codec: unknown discriminant '8'"},
-		"schema-in-bilrost-soon":  toml("experimental-enable-schema-bilrost-encoding = true\n"),
-		"state-mutation-cleanup":  toml("experimental-enable-inconsistent-state-mutation-cleanup = true\n"),
-		"preflight-signals":       toml("experimental-enable-preflight-signal-recording = true\n"),
-		"grace-period":            {"partition_table.json", `{"version":1,"num_partitions":1,"replication":{"limit":"{node: 2}"},"partitions":[[0,{"log_id":0,"key_range":{"start":0,"end":18446744073709551615}}]]}`},
-		"journal-v1-option":       toml("experimental-enable-retire-journal-v1 = true\n"),
-		"journal-v1":              {"schema_registry.json", `{"version":2,"deployments_v2":[{"id":"dp_1","ty":{"Http":{"address":"http://s:9080/"}},"supported_protocol_versions":{"start":3,"end":5},"sdk_version":"x","services":[]}],"subscriptions":[]}`},
-		"journal-v1-retired":      {"sql-partition_state.json", `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","effective_mode":"leader","replay_status":"active","enabled_features":["journal_v1_retired"]}]`},
+		"local-metadata-store": {"data.txt", "data/n1/db\ndata/n1/log-store\ndata/n1/local-metadata-store\n"},
+		"snapshots-to-files":   toml("[worker.snapshots]\ndestination = \"file:///snapshots\"\n"),
+		"vqueues-migration":    table,
+		"invocations-limit":    toml("[worker.invoker]\nconcurrent-invocations-limit = 50\n"),
+		"old-protocols": {"schema_registry.json",
+			`{"version":2,"deployments_v2":[{"id":"dp_1","ty":{"Http":{"address":"http://s:9080/"}},"supported_protocol_versions":{"start":3,"end":5},"sdk_version":"x","services":[]}],"subscriptions":[]}`},
+		"kafka-batch-ingestion": {"sql-config.json",
+			`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"experimental-kafka-batch-ingestion","value":"true"}]`},
+		"latest-json-v2": {"0/latest.json",
+			`{"version":"V2","partition_id":0,"cluster_name":"c","node_name":"n1","created_at":"2026-11-23T02:14:01Z","snapshot_id":"snap_1","min_applied_lsn":10,"path":"x","latest_snapshot_id":"snap_1","retained_snapshots":[]}`},
+		"cluster-features": {"nodes_config.json",
+			strings.Replace(singleNodeFiles("1.7.12")["nodes_config.json"], `"version": 5`,
+				`"version": 5, "features": ["controlled-idempotent-sharding"]`, 1)},
+		"multi-db-layout": {".cluster-marker",
+			`{"cluster_name":"c","max_version":"1.7.12","current_version":"1.7.12","min_forward_compatible_version":"1.6.0","use_multi_db_layout":true}`},
+		"protocol-7": toml("experimental-enable-protocol-v7 = true\n"),
+		"vqueues": {"sql-partition_state.json",
+			`[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","target_mode":"leader","effective_mode":"leader","replay_status":"active","enabled_features":["vqueues"]}]`},
+		"unique-random-seeds":    toml("experimental-enable-unique-random-seeds = true\n"),
+		"partition-policies":     epoch(`"placement_policy":{"freeze":{"reason":"x"}}`),
+		"vqueues-skip-completed": toml("experimental-enable-vqueues-migration-skip-completed = true\n"),
+		"vqueue-cleanup":         toml("experimental-enable-vqueue-obsolete-cleanup = true\n"),
+		"schema-in-bilrost":      {"schema_registry.json.stderr", "failed reading codec: unknown discriminant '8'"},
+		"schema-in-bilrost-soon": toml("experimental-enable-schema-bilrost-encoding = true\n"),
+		"state-mutation-cleanup": toml("experimental-enable-inconsistent-state-mutation-cleanup = true\n"),
+		"preflight-signals":      toml("experimental-enable-preflight-signal-recording = true\n"),
+		"grace-period": {"partition_table.json",
+			`{"version":1,"num_partitions":1,"replication":{"limit":"{node: 2}"},"partitions":[[0,{"log_id":0,"key_range":{"start":0,"end":18446744073709551615}}]]}`},
+		"journal-v1-option": toml("experimental-enable-retire-journal-v1 = true\n"),
+		"journal-v1": {"schema_registry.json",
+			`{"version":2,"deployments_v2":[{"id":"dp_1","ty":{"Http":{"address":"http://s:9080/"}},"supported_protocol_versions":{"start":3,"end":5},"sdk_version":"x","services":[]}],"subscriptions":[]}`},
+		"journal-v1-retired": {"sql-partition_state.json",
+			`[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","effective_mode":"leader","replay_status":"active","enabled_features":["journal_v1_retired"]}]`},
 		"invocation-creation-seq": toml("experimental-enable-invocation-creation-seq = true\n"),
 	}
 	before := func(r cluster.Release) cluster.Release {
 		if r.Patch > 0 {
-			return version(r.Minor, r.Patch-1)
+			return release1x(r.Minor, r.Patch-1)
 		}
-		return releases[r.Minor-6].newest
+		return knownReleases[r.Minor-6].latestPatch
 	}
 	var text strings.Builder
-	for i, h := range slices.Concat(toRelease, back) {
+	for i, h := range slices.Concat(upgradeGates, rollbackGates) {
 		older, document := before(h.since), documents[h.id]
-		running, there, past := older, Request{To: h.since}, Request{To: newer(find(h.since).newest, h.since), From: h.since}
-		if i >= len(toRelease) {
+		running, there, past := older, Request{To: h.since}, Request{
+			To:   maxRelease(lookupRelease(h.since).latestPatch, h.since),
+			From: h.since,
+		}
+		if i >= len(upgradeGates) {
 			running, there, past = h.since, Request{RollbackTo: older}, Request{RollbackTo: older, From: older}
 		}
 		met := func(running cluster.Release, request Request, with bool) *Item {
-			files := oneNode(running.String())
+			files := singleNodeFiles(running.String())
 			if with {
 				files[document[0]] = strings.ReplaceAll(document[1], "1.7.12", running.String())
 			}
@@ -228,33 +254,37 @@ func TestEveryHurdleIsMetWhereItStands(t *testing.T) {
 				t.Fatal(err)
 			}
 			items := report.Warnings
-			if h.blocks {
+			if h.isBlocker {
 				items = report.Blockers
 			}
-			if i := slices.Index(rows(items), h.id); i >= 0 {
+			if i := slices.Index(reasonIDs(items), h.id); i >= 0 {
 				return &items[i]
 			}
 			return nil
 		}
 		item := met(running, there, true)
 		if item == nil || met(running, there, false) != nil || met(past.From, past, true) != nil {
-			t.Errorf("%s: with its document %+v, without %+v, elsewhere %+v", h.id, item, met(running, there, false), met(past.From, past, true))
+			t.Errorf("%s: with its document %+v, without %+v, elsewhere %+v", h.id, item, met(running, there, false),
+				met(past.From, past, true))
 			continue
 		}
-		fmt.Fprintf(&text, "== %s: %s\nfrom %v to %v: %s", h.id, item.Message, running, newer(there.To, there.RollbackTo), item.Observed)
+		fmt.Fprintf(&text, "== %s: %s\nfrom %v to %v: %s", h.id, item.Message, running,
+			maxRelease(there.To, there.RollbackTo), item.Observed)
 		for _, at := range item.Locations {
 			fmt.Fprintf(&text, " (%s:%d%s)", at.File, at.Line, at.Pointer)
 		}
 		fmt.Fprintf(&text, "\n  %s\n", strings.Join(remediation.FormatSteps(item.Steps, "- "), "\n  "))
 	}
-	goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"), goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, "hurdles", []byte(text.String()))
+	goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"),
+		goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, "gates", []byte(text.String()))
 }
 
-// A feature that a release does not know, or may not know, is never a "go", whichever way somebody wants to go.
-func TestFeaturesOfPartitionsAreFences(t *testing.T) {
+// A partition feature that the target release does not support, or may not support, blocks both
+// upgrades and rollbacks.
+func TestEvaluate_UnsupportedPartitionFeatureBlocks(t *testing.T) {
 	for _, c := range []struct {
 		running, feature, to, back string
-		want                       string // in the message of the blocker
+		want                       string // substring of the blocker's message
 	}{
 		{"1.7.12", "journal_v2", "1.8", "", ""},
 		{"1.8.1", "unique_random_seeds", "", "1.7", ""},
@@ -267,9 +297,9 @@ func TestFeaturesOfPartitionsAreFences(t *testing.T) {
 		{"1.8.2", "journal_v1_retired", "", "1.8.1", "retired journal v1"},
 		{"1.9.0", "journal_v1_retired", "", "1.8.1", "retired journal v1"},
 	} {
-		files := oneNode(c.running)
+		files := singleNodeFiles(c.running)
 		files["sql-partition_state.json"] = `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","effective_mode":"leader","replay_status":"active","enabled_features":["` + c.feature + `"]}]`
-		report := ask(t, files, c.to, c.back)
+		report := mustEvaluate(t, files, c.to, c.back)
 		found := slices.ContainsFunc(report.Blockers, func(i Item) bool { return c.want != "" && strings.Contains(i.Message, c.want) })
 		if found != (c.want != "") || (report.Verdict == NoGo) != found {
 			t.Errorf("%+v: %s, %+v", c, report.Verdict, report.Blockers)
@@ -277,34 +307,37 @@ func TestFeaturesOfPartitionsAreFences(t *testing.T) {
 	}
 }
 
-// The way back leads to the newest release of a line, if that can open the partitions. Without an upgrade there is none.
-func TestTheWayBackOpensThePartitions(t *testing.T) {
+// The rollback outlook names the latest patch of the previous minor release if that supports the
+// partitions' features. A blocked upgrade has no outlook.
+func TestUpgrade_RollbackOutlookRespectsPartitionFeatures(t *testing.T) {
 	for _, c := range []struct{ running, feature, to, want string }{
 		{"1.7.12", "journal_v2", "1.8", "to 1.7.14, with "},
-		{"1.7.12", "vqueues_skip_completed", "1.8", "to 1.7.14, with "}, // which 1.7.3 does not know
+		// a feature that 1.7.3 does not support
+		{"1.7.12", "vqueues_skip_completed", "1.8", "to 1.7.14, with "},
 		{"1.8.1", "preflight_signal_recording", "1.8", "none to 1.7. Signals are recorded"},
 		{"1.6.0", "journal_v2", "1.6", "none to 1.5. Partitions have the feature journal_v2. Restate 1.5.3 does not know it"},
 		{"1.8.1", "byte_offsets", "1.8", ""},
 		{"1.8.1", "tomorrow", "1.8", ""},
 	} {
-		files := oneNode(c.running)
+		files := singleNodeFiles(c.running)
 		files["sql-partition_state.json"] = `[{"partition_id":0,"plain_node_id":"N1","gen_node_id":"N1:1","effective_mode":"leader","replay_status":"active","enabled_features":["` + c.feature + `"]}]`
-		if got := ask(t, files, c.to, "").WayBack; !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
+		if got := mustEvaluate(t, files, c.to, "").WayBack; !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%+v: %q", c, got)
 		}
 	}
 }
 
-// Servers read neither names with underscores nor the table [common], though release notes show both.
-func TestASettingThatRestateIgnoresForbidsNothing(t *testing.T) {
-	files := oneNode("1.7.12")
+// Restate ignores setting names with underscores and the [common] table, although its release notes
+// show both.
+func TestRollback_IgnoredSettingDoesNotBlock(t *testing.T) {
+	files := singleNodeFiles("1.7.12")
 	files["restate.toml"] = "cluster-name = \"c\"\nexperimental_enable_vqueues = true\n[common]\nexperimental-enable-vqueues = true\n"
-	if report := ask(t, files, "", "1.6"); report.Verdict != Go {
-		t.Errorf("%q", rows(report.Blockers))
+	if report := mustEvaluate(t, files, "", "1.6"); report.Verdict != Go {
+		t.Errorf("%q", reasonIDs(report.Blockers))
 	}
 }
 
-func TestReleasesFollowEachOther(t *testing.T) {
+func TestEvaluate_EnforcesReleaseOrder(t *testing.T) {
 	const probes = "Let probes ask /health of the admin port. Restate 1.8 has no /cluster-health.\n\n"
 	for _, c := range []struct {
 		running, to string
@@ -330,75 +363,85 @@ func TestReleasesFollowEachOther(t *testing.T) {
 		{"1.6.0", "back 1.5.0", Go, "Restart N1 with Restate 1.5.0"},
 	} {
 		to, back, _ := strings.Cut(c.to, "back ")
-		report := ask(t, oneNode(c.running), strings.TrimSpace(to), back)
-		if text := strings.ReplaceAll(steps(report), ".\nrestatectl status", "\nrestatectl status"); report.Verdict != c.want || !strings.HasPrefix(text, c.step) {
-			t.Errorf("%s to %s: %s, want %s: %q\n%s", c.running, c.to, report.Verdict, c.want, rows(report.Blockers), text)
+		report := mustEvaluate(t, singleNodeFiles(c.running), strings.TrimSpace(to), back)
+		if text := strings.ReplaceAll(stepsText(report), ".\nrestatectl status", "\nrestatectl status"); report.Verdict != c.want || !strings.HasPrefix(text, c.step) {
+			t.Errorf("%s to %s: %s, want %s: %q\n%s", c.running, c.to, report.Verdict, c.want, reasonIDs(report.Blockers), text)
 		}
 	}
 }
 
-// Somebody may ask with an old restate-lint, in the middle of an upgrade to a release that it does not know.
-func TestAReleaseThatIsNotKnownIsUndecided(t *testing.T) {
+// An old restate-lint may be run during an upgrade to a release that it does not know.
+func TestEvaluate_UnknownReleaseIsUndecided(t *testing.T) {
 	for _, running := range []string{"1.4.0", "1.8.1", "1.9.0", "2.0.0"} {
 		s := snapshotOf(t, map[string]string{"nodes_config.json": `{"version":1,"cluster_name":"c","nodes":[
 [1,{"Node":{"name":"a","binary_version":"` + running + `"}}],[2,{"Node":{"name":"b","binary_version":"1.8.1"}}]]}`})
-		for _, request := range []Request{{RollbackTo: version(8, 1)}, {RollbackTo: version(7, 14)}, {To: version(8, 1)}, {To: version(10, 0)}, {To: version(10, 0), RollbackTo: version(8, 1)}} {
+		for _, request := range []Request{{RollbackTo: release1x(8, 1)}, {RollbackTo: release1x(7, 14)},
+			{To: release1x(8, 1)}, {To: release1x(10, 0)}, {To: release1x(10, 0), RollbackTo: release1x(8, 1)}} {
 			report, err := Evaluate("test", s, rules.All(), request)
 			if err != nil {
-				continue // the request makes no sense for this cluster
+				continue // the request is invalid for this cluster
 			}
 			for _, r := range []*Report{report, report.Instead} {
-				if r != nil && (r.To.String() == "1.9.0" || r.To.String() == "2.0.0" || r.To.String() == "1.10.0" || r.To.IsZero() && running > "1.9") && !slices.Contains(rows(r.Undecided), "unknown-release") {
-					t.Errorf("%s to %s, or back to %s: undecided is %q", running, r.To, r.RollbackTo, rows(r.Undecided))
+				if r != nil && (r.To.String() == "1.9.0" || r.To.String() == "2.0.0" || r.To.String() == "1.10.0" ||
+					r.To.IsZero() && running > "1.9") && !slices.Contains(reasonIDs(r.Undecided), "unknown-release") {
+					t.Errorf("%s to %s, or back to %s: undecided is %q", running, r.To, r.RollbackTo, reasonIDs(r.Undecided))
 				}
 			}
 		}
 	}
 }
 
-func TestRequestsHaveToMakeSense(t *testing.T) {
+func TestEvaluate_RejectsInvalidRequests(t *testing.T) {
 	for want, request := range map[string]Request{
-		"name a release to upgrade to, or to roll back to":                                        {},
-		"1.8.1 is newer than 1.7.13: one cannot roll back to it":                                  {To: version(7, 13), RollbackTo: version(8, 1)},
-		"the cluster runs 1.7.12 already: ask with --rollback-to whether it can go back to 1.7.3": {To: version(7, 3)},
-		"1.8.1 is newer than 1.7.12, which the cluster runs: ask with --to":                       {RollbackTo: version(8, 1)},
+		"name a release to upgrade to, or to roll back to": {},
+		"1.8.1 is newer than 1.7.13: one cannot roll back to it": {
+			To:         release1x(7, 13),
+			RollbackTo: release1x(8, 1),
+		},
+		"the cluster runs 1.7.12 already: ask with --rollback-to whether it can go back to 1.7.3": {To: release1x(7, 3)},
+		"1.8.1 is newer than 1.7.12, which the cluster runs: ask with --to":                       {RollbackTo: release1x(8, 1)},
 	} {
-		if report, err := Evaluate("test", snapshotOf(t, oneNode("1.7.12")), rules.All(), request); err == nil || err.Error() != want {
+		if report, err := Evaluate("test", snapshotOf(t, singleNodeFiles("1.7.12")), rules.All(), request); err == nil || err.Error() != want {
 			t.Errorf("%+v, %v, want %s", report, err, want)
 		}
 	}
 }
 
-// Restate 1.4 and older make no fingerprint, and 1.5 does not state its release.
-func TestOldNodesDoNotStateTheirRelease(t *testing.T) {
-	files := oneNode("1.7.12")
+// Nodes before Restate 1.6 do not report their release. Only 1.5 and later create a cluster
+// fingerprint.
+func TestEvaluate_InfersReleaseOfOldNodes(t *testing.T) {
+	files := singleNodeFiles("1.7.12")
 	config := strings.Replace(files["nodes_config.json"], `, "binary_version": "1.7.12"`, "", 1)
-	for fingerprint, want := range map[string]string{"7": "1.5 (assumed: N1 reports no version)", "0": "1.4 or older (assumed: N1 reports no version)"} {
+	for fingerprint, want := range map[string]string{
+		"7": "1.5 (assumed: N1 reports no version)",
+		"0": "1.4 or older (assumed: N1 reports no version)",
+	} {
 		files["nodes_config.json"] = strings.Replace(config, `"cluster_fingerprint": 7`, `"cluster_fingerprint": `+fingerprint, 1)
-		if report := ask(t, files, "1.6", ""); wording.Joined(report.Running, ";") != want || report.From.String() != want[:3]+".0" {
+		if report := mustEvaluate(t, files, "1.6", ""); wording.Joined(report.Running, ";") != want ||
+			report.From.String() != want[:3]+".0" {
 			t.Errorf("%s, and runs %q", report.From, report.Running)
 		}
 	}
 }
 
-// What somebody says counts, and nothing is assumed then.
-func TestSomebodyKnowsWhatOldNodesRun(t *testing.T) {
-	files := oneNode("1.7.12")
+// With Request.From set, the release of old nodes is not marked as assumed.
+func TestEvaluate_FromOverridesInferredRelease(t *testing.T) {
+	files := singleNodeFiles("1.7.12")
 	files["nodes_config.json"] = strings.Replace(files["nodes_config.json"], `, "binary_version": "1.7.12"`, "", 1)
-	report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{From: version(5, 3), To: version(6, 2)})
+	report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{From: release1x(5, 3), To: release1x(6, 2)})
 	if err != nil || wording.Joined(report.Running, ";") != "1.5.3 on N1" {
 		t.Errorf("%v, and runs %q", err, report.Running)
 	}
 }
 
-// What servers say about the limit counts, and not what stands in a file.
-func TestTheDefaultLimitOfInvocationsIsNoHurdle(t *testing.T) {
-	files := oneNode("1.7.12")
+// The limit that running servers report takes precedence over restate.toml.
+func TestUpgrade_DefaultInvocationLimitDoesNotWarn(t *testing.T) {
+	files := singleNodeFiles("1.7.12")
 	files["restate.toml"] = "cluster-name = \"c\"\n[worker.invoker]\nconcurrent-invocations-limit = 60\n"
 	for value, want := range map[string]string{"50": "50 of N1", "1000": "", "24000": ""} {
 		files["sql-config.json"] = fmt.Sprintf(`[{"plain_node_id":"N1","gen_node_id":"N1:1","key":"worker.invoker.concurrent-invocations-limit","value":%q}]`, value)
 		observed := ""
-		for _, warning := range ask(t, files, "1.8", "").Warnings {
+		for _, warning := range mustEvaluate(t, files, "1.8", "").Warnings {
 			if warning.Row == "invocations-limit" {
 				observed = warning.Observed
 			}
@@ -409,7 +452,7 @@ func TestTheDefaultLimitOfInvocationsIsNoHurdle(t *testing.T) {
 	}
 }
 
-func TestThereIsNoAnswerForAReleaseThatIsNotOut(t *testing.T) {
+func TestParseTarget(t *testing.T) {
 	for text, want := range map[string]string{
 		"1.9": "is not out", "1.8.2": "is not out", "2.0": "is not out", "v1.9.0": "is not out", "1.4": "knows releases from 1.5 on",
 		"1.x": "is not a release such as", "": "is not a release such as", "1.8.1.1": "is not a release such as",
@@ -418,30 +461,36 @@ func TestThereIsNoAnswerForAReleaseThatIsNotOut(t *testing.T) {
 			t.Errorf("%q: %v, %v", text, release, err)
 		}
 	}
-	for text, want := range map[string]cluster.Release{"1.8": version(8, 1), "v1.8": version(8, 1), "v1.8.1": version(8, 1), "1.7.3": version(7, 3), "1.7": version(7, 14)} {
+	for text, want := range map[string]cluster.Release{
+		"1.8":    release1x(8, 1),
+		"v1.8":   release1x(8, 1),
+		"v1.8.1": release1x(8, 1),
+		"1.7.3":  release1x(7, 3),
+		"1.7":    release1x(7, 14),
+	} {
 		if release, err := ParseTarget(text); err != nil || release != want {
 			t.Errorf("%q: %v, %v", text, release, err)
 		}
 	}
 }
 
-func TestWithoutNodesAndAReleaseThereIsNoAnswer(t *testing.T) {
+func TestEvaluate_RequiresKnownRunningRelease(t *testing.T) {
 	files := map[string]string{"partition_table.json": `{"version":1,"num_partitions":0,"partitions":[]}`}
-	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: version(7, 12)}); !errors.Is(err, ErrNoAnswer) {
+	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: release1x(7, 12)}); !errors.Is(err, ErrNoAnswer) {
 		t.Errorf("%v, %+v", err, report)
 	}
-	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: version(7, 12), From: version(6, 2)}); err != nil || !strings.HasPrefix(steps(report), "Restart all nodes with Restate 1.7.12") {
+	if report, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: release1x(7, 12), From: release1x(6, 2)}); err != nil || !strings.HasPrefix(stepsText(report), "Restart all nodes with Restate 1.7.12") {
 		t.Errorf("%v, %+v", err, report)
 	}
 	files[".cluster-marker"] = `{"cluster_name":"c","max_version":"1.6.2","current_version":"1.6.2"}`
-	if _, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: version(7, 12)}); err != nil {
+	if _, err := Evaluate("test", snapshotOf(t, files), rules.All(), Request{To: release1x(7, 12)}); err != nil {
 		t.Error(err)
 	}
 }
 
-// A setting that one file has not may be in the file of another node.
-func TestSettingsAreKnownOnceEveryNodeHasAFile(t *testing.T) {
-	files := captured(t, "healthy-3node-1.7.12")
+// A setting that is absent from one restate.toml may be set in that of another node.
+func TestRollback_SettingsUndecidedUntilEveryNodeHasConfig(t *testing.T) {
+	files := capturedFiles(t, "healthy-3node-1.7.12")
 	for _, c := range []struct {
 		names []string
 		known bool
@@ -449,38 +498,40 @@ func TestSettingsAreKnownOnceEveryNodeHasAFile(t *testing.T) {
 		for i, name := range c.names {
 			files[fmt.Sprintf("config/%d/restate.toml", i)] = fmt.Sprintf("cluster-name = \"c\"\nnode-name = %q\n", name)
 		}
-		if report := ask(t, files, "", "1.6"); slices.Contains(rows(report.Undecided), "protocol-7") == c.known {
-			t.Errorf("with those of %q: undecided is %q", c.names, rows(report.Undecided))
+		if report := mustEvaluate(t, files, "", "1.6"); slices.Contains(reasonIDs(report.Undecided), "protocol-7") == c.known {
+			t.Errorf("with those of %q: undecided is %q", c.names, reasonIDs(report.Undecided))
 		}
 	}
 }
 
-// What a capture lacks blocks only if somebody wants everything to be decided, and what the user says counts.
-func TestWhatTheCaptureDoesNotShowIsUndecided(t *testing.T) {
-	s := snapshotOf(t, oneNode("1.7.12"))
+// Missing evidence blocks only with RequireComplete. Features that the operator declares count as
+// evidence.
+func TestRollback_MissingEvidenceIsUndecided(t *testing.T) {
+	s := snapshotOf(t, singleNodeFiles("1.7.12"))
 	for _, c := range []struct {
 		request Request
 		want    Verdict
 	}{
-		{Request{RollbackTo: version(6, 2)}, Go},
-		{Request{RollbackTo: version(6, 2), RequireComplete: true}, NoGo},
-		{Request{RollbackTo: version(6, 2), Uses: []string{"vqueues"}}, NoGo},
-		{Request{RollbackTo: version(6, 2), Uses: []string{NoFeature}}, Go},
+		{Request{RollbackTo: release1x(6, 2)}, Go},
+		{Request{RollbackTo: release1x(6, 2), RequireComplete: true}, NoGo},
+		{Request{RollbackTo: release1x(6, 2), Uses: []string{"vqueues"}}, NoGo},
+		{Request{RollbackTo: release1x(6, 2), Uses: []string{NoFeature}}, Go},
 	} {
 		report, err := Evaluate("test", s, rules.All(), c.request)
 		if err != nil || report.Verdict != c.want {
 			t.Errorf("%+v: %v, %s, want %s", c.request, err, report.Verdict, c.want)
 		}
-		if none := slices.Contains(c.request.Uses, NoFeature); none == slices.Contains(rows(report.Undecided), "protocol-7") {
-			t.Errorf("%+v: %q", c.request, rows(report.Undecided))
+		if none := slices.Contains(c.request.Uses, NoFeature); none == slices.Contains(reasonIDs(report.Undecided), "protocol-7") {
+			t.Errorf("%+v: %q", c.request, reasonIDs(report.Undecided))
 		}
 	}
 }
 
 const capturesDir = "../../snapshots/testdata/captures/"
 
-// No node may be restarted while the cluster cannot spare it, or a server that starts could not read the metadata. Each cause is said once.
-func TestCapturedFaultsBlock(t *testing.T) {
+// An upgrade is blocked if the cluster cannot tolerate a restart, or if a restarted server could
+// not read the metadata. Each cause is reported once.
+func TestUpgrade_BlockedByCapturedFaults(t *testing.T) {
 	for capture, want := range map[string][]string{
 		"patched-faults-1.7.12/02-partition_table-overlap":       {"key-ranges-broken"},
 		"patched-faults-1.7.12/09-bifrost-bad-index":             {"metadata-corrupt"},
@@ -496,11 +547,11 @@ func TestCapturedFaultsBlock(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		report, err := Evaluate("test", s, rules.All(), Request{To: version(8, 1)})
+		report, err := Evaluate("test", s, rules.All(), Request{To: release1x(8, 1)})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := rows(report.Blockers); !slices.Equal(got, want) {
+		if got := reasonIDs(report.Blockers); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", capture, got, want)
 		}
 		commands := make(map[string]bool)
@@ -516,8 +567,9 @@ func TestCapturedFaultsBlock(t *testing.T) {
 	}
 }
 
-// A cluster that works and has no reserve by design can be upgraded. People have to know what stops meanwhile.
-func TestRestartsWithoutReserveSayWhatStops(t *testing.T) {
+// A healthy cluster without redundancy can be upgraded, with a warning about what is unavailable
+// during each restart.
+func TestEvaluate_WarnsOfRestartsWithoutRedundancy(t *testing.T) {
 	for capture, want := range map[string]string{
 		"faults-1.8.1-3-n2-removed":      "While N1 or N3 restarts, a part of the cluster stops: without N1: the metadata store; without N3: the metadata store and partition 2",
 		"single-node-default-1.5.3-idle": "N1 is the only node. Nothing works while it restarts.: ",
@@ -527,7 +579,7 @@ func TestRestartsWithoutReserveSayWhatStops(t *testing.T) {
 		if strings.Contains(capture, "1.5.3") {
 			to, back = "1.6", ""
 		}
-		report, got := ask(t, captured(t, capture), to, back), ""
+		report, got := mustEvaluate(t, capturedFiles(t, capture), to, back), ""
 		for _, warning := range report.Warnings {
 			if strings.Contains(warning.Message, "restarts") {
 				got += warning.Message + ": " + warning.Observed
@@ -539,25 +591,25 @@ func TestRestartsWithoutReserveSayWhatStops(t *testing.T) {
 	}
 }
 
-func TestAlikeProblemsAreOneBlocker(t *testing.T) {
-	files := oneNode("1.7.12")
+func TestUpgrade_MergesSimilarProblemsIntoOneBlocker(t *testing.T) {
+	files := singleNodeFiles("1.7.12")
 	files["partition_table.json"] = `{"version":1,"num_partitions":3,"replication":{"limit":"{node: 1}"},"partitions":[[0,{"log_id":0,"key_range":{"start":0,"end":9}}],
 [1,{"log_id":1,"key_range":{"start":8,"end":20}}],[2,{"log_id":2,"key_range":{"start":19,"end":18446744073709551615}}]]}`
-	report := ask(t, files, "1.8", "")
+	report := mustEvaluate(t, files, "1.8", "")
 	if len(report.Blockers) != 1 || !strings.HasSuffix(report.Blockers[0].Message, "(check lists 1 more)") {
 		t.Errorf("%+v", report.Blockers)
 	}
 }
 
-func FuzzJudge(f *testing.F) {
+func FuzzEvaluate(f *testing.F) {
 	for _, name := range []string{"upgrade-3node-1.7.12-to-1.8.1-2-mixed-1.7.12-1.8.1", "faults-1.8.1-20-rollback-outage"} {
-		for _, text := range captured(f, name) {
+		for _, text := range capturedFiles(f, name) {
 			f.Add([]byte(text), uint8(8))
 		}
 	}
 	f.Fuzz(func(t *testing.T, data []byte, minor uint8) {
 		s, _ := load.Read("case", fstest.MapFS{"a.json": {Data: data}, "b": {Data: data}}, "a.json", "b")
-		target := version(int(minor), 0)
+		target := release1x(int(minor), 0)
 		for _, request := range []Request{{To: target}, {RollbackTo: target}, {To: target, RollbackTo: target}} {
 			_, _ = Evaluate("test", s, rules.All(), request)
 		}

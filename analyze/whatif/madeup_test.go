@@ -15,17 +15,18 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// A madeUp is a small cluster that a test makes up.
-type madeUp struct {
-	nodes      []madeUpNode
-	logs       [][]madeUpSegment // the last segment of each is open
-	replicas   [][]uint32        // of each partition
-	frozen     []int             // the partitions whose elections are frozen; the first replica led last
-	provider   string            // the default replication
-	partitions string            // the default replication of partitions
+// A syntheticCluster describes a small test cluster from which metadata documents are generated.
+type syntheticCluster struct {
+	nodes    []syntheticNode
+	logs     [][]syntheticSegment // segments of each log; the last one is open
+	replicas [][]uint32           // replica set of each partition
+	// partitions with frozen leadership; the first replica was the last leader
+	frozenPartitions     []int
+	logReplication       string // default replication of new segments
+	partitionReplication string // default replication of partitions
 }
 
-type madeUpNode struct {
+type syntheticNode struct {
 	id                        uint32
 	removed                   bool
 	unreadable                bool
@@ -34,13 +35,13 @@ type madeUpNode struct {
 	roles                     []string
 }
 
-type madeUpSegment struct {
+type syntheticSegment struct {
 	replication cluster.Replication
 	nodeset     []uint32
 }
 
-// files are the documents of the cluster.
-func (m *madeUp) files() fstest.MapFS {
+// files returns the cluster's metadata documents.
+func (m *syntheticCluster) files() fstest.MapFS {
 	files := fstest.MapFS{}
 	add := func(name, format string, args ...any) {
 		files[name] = &fstest.MapFile{Data: fmt.Appendf(nil, format, args...)}
@@ -65,51 +66,59 @@ func (m *madeUp) files() fstest.MapFS {
 		var segments []string
 		for i, segment := range chain {
 			replication := map[string]uint8{}
-			for scope, factor := range map[string]uint8{"node": segment.replication.Node, "zone": segment.replication.Zone, "region": segment.replication.Region} {
+			for scope, factor := range map[string]uint8{
+				"node":   segment.replication.Node,
+				"zone":   segment.replication.Zone,
+				"region": segment.replication.Region,
+			} {
 				if factor > 0 {
 					replication[scope] = factor
 				}
 			}
 			params, _ := json.Marshal(map[string]any{
-				"loglet_id": uint64(cluster.NewLogletID(cluster.LogID(log), cluster.SegmentIndex(i))), "sequencer": "N1:1", "replication": replication, "nodeset": segment.nodeset,
+				"loglet_id": uint64(cluster.NewLogletID(cluster.LogID(log), cluster.SegmentIndex(i))),
+				"sequencer": "N1:1", "replication": replication, "nodeset": segment.nodeset,
 			})
 			segments = append(segments, fmt.Sprintf(`[%d,{"index":%d,"kind":"replicated","params":%q}]`, 1+10*i, i, params))
 		}
 		logs = append([]string{fmt.Sprintf(`[%d,{"chain":[%s]}]`, log, strings.Join(segments, ","))}, logs...)
 	}
-	add("bifrost_config.json", `{"version":1,"config":{"default_provider":{"replicated":{"replication_property":%q,"target_nodeset_size":0}}},"logs":[%s]}`, m.provider, strings.Join(logs, ",\n"))
+	add("bifrost_config.json", `{"version":1,"config":{"default_provider":{"replicated":{"replication_property":%q,"target_nodeset_size":0}}},"logs":[%s]}`, m.logReplication, strings.Join(logs, ",\n"))
 	var table []string
 	for partition, replicas := range m.replicas {
 		table = append(table, fmt.Sprintf(`[%d,{"key_range":{"start":%d,"end":%d}}]`, partition, partition, partition))
 		set, _ := json.Marshal(replicas)
 		policy := ""
-		for _, frozen := range m.frozen {
+		for _, frozen := range m.frozenPartitions {
 			if frozen == partition {
 				policy = `"leadership_policy":{"freeze":{"reason":"test"}},`
 			}
 		}
-		add(fmt.Sprintf("pp_epoch_%d.json", partition), `{"version":3,"epoch":2,%s"leader_metadata":{"node_id":[%d,1],"partition_id":%d},"current":{"version":1,"replication":"{node: 2}","replica_set":%s},"next":null}`,
+		add(fmt.Sprintf("pp_epoch_%d.json", partition),
+			`{"version":3,"epoch":2,%s"leader_metadata":{"node_id":[%d,1],"partition_id":%d},"current":{"version":1,"replication":"{node: 2}","replica_set":%s},"next":null}`,
 			policy, replicas[0], partition, set)
 	}
-	add("partition_table.json", `{"version":1,"num_partitions":%d,"partitions":[%s],"replication":{"limit":%q}}`, len(m.replicas), strings.Join(table, ","), m.partitions)
+	add("partition_table.json", `{"version":1,"num_partitions":%d,"partitions":[%s],"replication":{"limit":%q}}`,
+		len(m.replicas), strings.Join(table, ","), m.partitionReplication)
 	return files
 }
 
-func (m *madeUp) snapshot(t interface{ Fatal(...any) }) *snapshots.Snapshot {
+func (m *syntheticCluster) snapshot(t interface{ Fatal(...any) }) *snapshots.Snapshot {
 	files := m.files()
 	var names []string
 	for name := range files {
 		names = append(names, name)
 	}
 	s, err := load.Read("made up", files, names...)
-	if err != nil && !slices.ContainsFunc(m.nodes, func(n madeUpNode) bool { return n.unreadable }) {
+	if err != nil && !slices.ContainsFunc(m.nodes, func(n syntheticNode) bool { return n.unreadable }) {
 		t.Fatal(err)
 	}
 	return s
 }
 
-// observed is the cluster as one of its nodes saw it, with some others dead.
-func (m *madeUp) observed(t *rapid.T) *snapshots.Snapshot {
+// snapshotWithLiveness returns a capture that includes a nodes table, in which random nodes other
+// than the first are dead.
+func (m *syntheticCluster) snapshotWithLiveness(t *rapid.T) *snapshots.Snapshot {
 	files := m.files()
 	var rows []string
 	for i, n := range m.nodes {
@@ -129,16 +138,18 @@ func (m *madeUp) observed(t *rapid.T) *snapshots.Snapshot {
 	return s
 }
 
-// drawCluster draws a cluster of up to 8 nodes in any state, with nodesets that also name removed and unknown ones.
-func drawCluster(t *rapid.T) *madeUp {
-	m := &madeUp{provider: "{node: 2}", partitions: "{node: 2}"}
+// drawCluster generates a cluster of up to 8 nodes in arbitrary states. Its nodesets may reference
+// removed and unknown nodes.
+func drawCluster(t *rapid.T) *syntheticCluster {
+	m := &syntheticCluster{logReplication: "{node: 2}", partitionReplication: "{node: 2}"}
 	size := rapid.IntRange(1, 8).Draw(t, "nodes")
 	for id := range uint32(size) {
 		m.nodes = append(m.nodes, drawNode(t, id+1))
 	}
-	member := rapid.Uint32Range(1, uint32(size)+uint32(rapid.IntRange(0, 1).Draw(t, "unknown"))) // the id behind the last is unknown
+	// the id after the last node is an unknown node
+	member := rapid.Uint32Range(1, uint32(size)+uint32(rapid.IntRange(0, 1).Draw(t, "unknown")))
 	for range rapid.IntRange(1, 4).Draw(t, "logs") {
-		var chain []madeUpSegment
+		var chain []syntheticSegment
 		for range rapid.IntRange(1, 2).Draw(t, "segments") {
 			r := cluster.Replication{Node: uint8(rapid.IntRange(1, 4).Draw(t, "copies"))}
 			if rapid.Bool().Draw(t, "zones") {
@@ -148,21 +159,22 @@ func drawCluster(t *rapid.T) *madeUp {
 				r.Region = uint8(rapid.IntRange(1, int(max(1, min(r.Node, r.Zone)))).Draw(t, "region"))
 			}
 			nodeset := rapid.SliceOfNDistinct(member, 1, size, rapid.ID[uint32]).Draw(t, "nodeset")
-			chain = append(chain, madeUpSegment{r, nodeset})
+			chain = append(chain, syntheticSegment{r, nodeset})
 		}
 		m.logs = append(m.logs, chain)
 	}
 	for partition := range rapid.IntRange(1, 3).Draw(t, "partitions") {
 		m.replicas = append(m.replicas, rapid.SliceOfNDistinct(member, 1, size, rapid.ID[uint32]).Draw(t, "replicas"))
 		if rapid.IntRange(0, 3).Draw(t, "frozen") == 0 {
-			m.frozen = append(m.frozen, partition)
+			m.frozenPartitions = append(m.frozenPartitions, partition)
 		}
 	}
 	return m
 }
 
-// heal gives every node all roles, and asks for two copies of everything.
-func (m *madeUp) heal() {
+// makeHealthy makes every node active with all roles, and sets the replication of every segment to
+// at most two copies.
+func (m *syntheticCluster) makeHealthy() {
 	for i := range m.nodes {
 		n := &m.nodes[i]
 		n.removed, n.storage, n.worker, n.metadata, n.roles = false, "read-write", "active", "member", []string{"admin", "worker", "log-server", "metadata-server"}
@@ -174,14 +186,16 @@ func (m *madeUp) heal() {
 	}
 }
 
-func drawNode(t *rapid.T, id uint32) madeUpNode {
-	return madeUpNode{
-		id:       id,
-		removed:  rapid.IntRange(0, 9).Draw(t, "removed") == 0,
-		storage:  rapid.SampledFrom([]string{"read-write", "read-write", "read-write", "read-write", "read-only", "gone", "data-loss", "provisioning", "disabled"}).Draw(t, "storage"),
+func drawNode(t *rapid.T, id uint32) syntheticNode {
+	return syntheticNode{
+		id:      id,
+		removed: rapid.IntRange(0, 9).Draw(t, "removed") == 0,
+		storage: rapid.SampledFrom([]string{"read-write", "read-write", "read-write", "read-write", "read-only",
+			"gone", "data-loss", "provisioning", "disabled"}).Draw(t, "storage"),
 		worker:   rapid.SampledFrom([]string{"active", "active", "draining", "disabled"}).Draw(t, "worker"),
 		metadata: rapid.SampledFrom([]string{"member", "member", "standby"}).Draw(t, "metadata"),
 		location: rapid.SampledFrom([]string{"r.a", "r.a", "r.b", "r.c", "s.a", "r", ""}).Draw(t, "location"),
-		roles:    rapid.SampledFrom([][]string{{"admin", "worker", "log-server", "metadata-server"}, {"worker", "log-server", "metadata-server"}, {"log-server", "metadata-server"}, {"worker"}}).Draw(t, "roles"),
+		roles: rapid.SampledFrom([][]string{{"admin", "worker", "log-server", "metadata-server"},
+			{"worker", "log-server", "metadata-server"}, {"log-server", "metadata-server"}, {"worker"}}).Draw(t, "roles"),
 	}
 }

@@ -16,38 +16,41 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A Verdict says whether a node may be removed from its cluster.
+// A RemovalVerdict states whether a node can be removed from its cluster.
 type Verdict string
 
-// The verdicts.
+// The verdicts on removing a node.
 const (
-	// Safe says that nothing needs the node any more, or, of a removed one, that nothing did.
+	// RemovalSafe means that nothing depends on the node. It also applies to a node that was
+	// removed cleanly.
 	Safe Verdict = "safe"
-	// Blocked says that something still needs it.
+	// RemovalBlocked means that the cluster still depends on the node.
 	Blocked Verdict = "blocked"
-	// RemovedTooEarly says that the node was removed although something needed it, and still names it.
+	// RemovedTooEarly means that the node was removed while the cluster depended on it, and
+	// metadata still references it.
 	RemovedTooEarly Verdict = "already removed too early"
-	// NotKnown says that nothing was found in the way, but that evidence is missing.
+	// RemovalUndecided means that no blocker was found, but the capture lacks evidence.
 	NotKnown Verdict = "undecided"
 )
 
-// A Removable says which nodes of a cluster may be removed.
+// A RemovalReport states which nodes of a cluster can be removed.
 type Removable struct {
 	analyze.Heading
 	Condition *remediation.Diagnosis `json:"condition"`
-	// Nodes are judged each alone.
+	// Nodes has the verdict for each node, assuming that it is the only one removed.
 	Nodes []NodeRemoval `json:"nodes"`
-	// Together judges all nodes that were given; nil where less than two registered ones were.
+	// JointRemoval evaluates removing all selected nodes at once. It is nil unless at least two
+	// registered nodes were selected.
 	Together *Together `json:"together,omitempty"`
-	// Undecided says what could not be looked at. Without it no verdict is Safe.
+	// Undecided lists the checks that lacked evidence. If there are any, no verdict is RemovalSafe.
 	Undecided []analyze.UndecidedPart `json:"undecided"`
 	Gaps      []analyze.Gap           `json:"gaps"`
 }
 
-// A NodeRemoval says whether one node may be removed.
+// A NodeRemoval is the verdict on removing one node, with its blockers and steps.
 type NodeRemoval struct {
 	Node cluster.NodeID `json:"node"`
-	// What follows, up to Location, is left out of a node that is not registered.
+	// Name, Roles, StorageState and WorkerState are empty if the node is not registered.
 	Name         text.Untrusted       `json:"name,omitempty"`
 	Class        cluster.Class        `json:"class"`
 	Roles        []cluster.Role       `json:"roles,omitempty"`
@@ -55,68 +58,86 @@ type NodeRemoval struct {
 	WorkerState  cluster.WorkerState  `json:"worker_state,omitempty"`
 
 	Verdict Verdict `json:"verdict"`
-	// Blockers are everything that is in the way; of a node that was removed too early, everything that still names it.
+	// Blockers are the reasons why the node cannot be removed. For a node that was removed too
+	// early, they are the remaining references to it.
 	Blockers   []Blocker        `json:"blockers"`
 	Restatectl RestatectlAnswer `json:"restatectl"`
-	// Steps make the removal safe, in this order, or repair one that came too early.
+	// Steps, in order, make the removal safe or repair a premature one.
 	Steps []remediation.Step `json:"steps"`
-	// Afterwards says what could not be lost any more without the node; nil where all nodes are listed, or if it holds nothing.
+	// RemainingRisk lists the nodes that become single points of failure after the removal. It is
+	// nil in a report on all nodes, and if the node holds neither logs nor metadata.
 	Afterwards *Afterwards `json:"afterwards,omitempty"`
 }
 
-// Bounds where all nodes are listed: the loglets that are named for each, and the nodes whose absence is tried.
+// Limits of a report on all nodes: the loglets listed for each blocker, and the number of nodes up
+// to which removals are simulated.
 const (
-	logletsOfMany = 8
-	nodesOfMany   = 1000
+	maxListedLoglets     = 8
+	maxSimulatedRemovals = 1000
 )
 
-// NewRemovable judges the nodes that the words name, as for NewWhatIf, or all. The error is that of NewWhatIf.
-func NewRemovable(version string, s *snapshots.Snapshot, words []string) (*Removable, error) {
-	ids, err := analyze.NodesOf(s, words)
+// NewRemovalReport evaluates the removal of the selected nodes, or of each node if selectors is
+// empty. The parameters and errors are those of NewWhatIf.
+func NewRemovable(version string, s *snapshots.Snapshot, selectors []string) (*Removable, error) {
+	ids, err := analyze.NodesOf(s, selectors)
 	if err != nil {
 		return nil, err
 	}
-	all := len(words) == 0
+	all := len(selectors) == 0
 	if all {
 		ids = analyze.ListedNodes(s)
 	}
-	r := &remover{snapshot: s, now: remediation.Diagnose(s), undecided: analyze.UndecidedParts{}, references: noderefs.To(s, ids...)}
-	r.worlds = r.now.Evidence().Scenarios()
-	r.lacks()
-	if all && len(ids) > nodesOfMany {
-		r.undecided.Add("capacity", fmt.Sprintf("there are more than %d nodes. Name some to see whether enough nodes would remain", nodesOfMany))
-		r.restKnown = false
+	r := &removalChecker{
+		snapshot:   s,
+		status:     remediation.Diagnose(s),
+		undecided:  analyze.UndecidedParts{},
+		references: noderefs.To(s, ids...),
 	}
-	answer := &Removable{Heading: analyze.NewHeading(version, s), Condition: r.now, Nodes: []NodeRemoval{}, Undecided: r.undecided, Gaps: analyze.GapsOf(s)}
+	r.scenarios = r.status.Evidence().Scenarios()
+	r.recordMissingEvidence()
+	if all && len(ids) > maxSimulatedRemovals {
+		r.undecided.Add("capacity", fmt.Sprintf("there are more than %d nodes. Name some to see whether enough nodes would remain", maxSimulatedRemovals))
+		r.canSimulate = false
+	}
+	answer := &Removable{
+		Heading:   analyze.NewHeading(version, s),
+		Condition: r.status,
+		Nodes:     []NodeRemoval{},
+		Undecided: r.undecided,
+		Gaps:      analyze.GapsOf(s),
+	}
 	for _, id := range ids {
-		removal := r.removal(id)
+		removal := r.evaluateNode(id)
 		if all {
 			for i, b := range removal.Blockers {
-				removal.Blockers[i].Loglets = b.Loglets[:min(len(b.Loglets), logletsOfMany)]
+				removal.Blockers[i].Loglets = b.Loglets[:min(len(b.Loglets), maxListedLoglets)]
 			}
 		} else {
-			if slices.ContainsFunc(removal.Steps, func(step remediation.Step) bool { return step.Action == remediation.RemoveMetadataMember }) {
-				r.gone = append(r.gone, id)
+			if slices.ContainsFunc(removal.Steps, func(step remediation.Step) bool {
+				return step.Action == remediation.RemoveMetadataMember
+			}) {
+				r.leavingMetadata = append(r.leavingMetadata, id)
 			}
-			removal.Afterwards = r.afterwards(analyze.NodeList{id})
+			removal.Afterwards = r.remainingRisk(analyze.NodeList{id})
 		}
 		answer.Nodes = append(answer.Nodes, removal)
 	}
 	if !all {
-		answer.Together = r.together(ids)
+		answer.Together = r.evaluateJointRemoval(ids)
 	}
 	return answer, nil
 }
 
-func (r *remover) lacks() {
+func (r *removalChecker) recordMissingEvidence() {
 	s := r.snapshot
 	unreadable, _ := s.Nodes.Unreadable()
-	r.restKnown = len(unreadable) == 0
-	if !r.restKnown {
-		r.undecided.Add("nodes", "nobody can tell what would remain without a node: "+analyze.CannotBeRead(unreadable), documents.NodesConfig)
+	r.canSimulate = len(unreadable) == 0
+	if !r.canSimulate {
+		r.undecided.Add("nodes", "nobody can tell what would remain without a node: "+analyze.CannotBeRead(unreadable),
+			documents.NodesConfig)
 	}
 	if s.ClusterMismatch() != nil {
-		r.restKnown = false
+		r.canSimulate = false
 		r.undecided.Add("clusters", "the capture has documents of two clusters", documents.NodesConfig)
 	}
 	switch {
@@ -128,7 +149,8 @@ func (r *remover) lacks() {
 		r.undecided.Add("nodesets", "the nodeset of "+wording.Count(r.references.Undecodable, "segment")+" cannot be decoded", documents.BifrostConfig)
 	}
 	if !s.Captured(documents.EpochMetadata) {
-		r.undecided.Add("replica sets", "the capture does not show which replica sets and leadership policies name a node", documents.EpochMetadata)
+		r.undecided.Add("replica sets",
+			"the capture does not show which replica sets and leadership policies name a node", documents.EpochMetadata)
 	} else if slices.ContainsFunc(s.Epochs, func(e *snapshots.Epoch) bool { return e.Current == nil }) {
 		r.undecided.Add("replica sets", "the epoch metadata has no replica sets, as up to Restate 1.3")
 	}
@@ -137,11 +159,11 @@ func (r *remover) lacks() {
 	}
 }
 
-func (r *remover) removal(id cluster.NodeID) NodeRemoval {
-	node, named := r.snapshot.Nodes.Get(id), r.references.Of(id)
-	removal := NodeRemoval{Node: id, Class: r.snapshot.Nodes.Class(id), Restatectl: r.restatectl(node, named)}
+func (r *removalChecker) evaluateNode(id cluster.NodeID) NodeRemoval {
+	node, refs := r.snapshot.Nodes.Get(id), r.references.Of(id)
+	removal := NodeRemoval{Node: id, Class: r.snapshot.Nodes.Class(id), Restatectl: r.predictRestatectl(node, refs)}
 	registered := removal.Class == cluster.Active
-	blockers := r.inTheWay(node, named, registered)
+	blockers := r.collectBlockers(node, refs, registered)
 	if registered {
 		removal.Name, removal.Roles = node.Name, slices.Sorted(slices.Values(node.Roles))
 		removal.StorageState, removal.WorkerState = node.Storage, node.Worker
@@ -149,8 +171,8 @@ func (r *remover) removal(id cluster.NodeID) NodeRemoval {
 	removal.Blockers = analyze.OrEmpty(blockers)
 	switch {
 	case node != nil && node.Unreadable:
-		removal.Verdict = NotKnown // it may be a node or a tombstone
-	case node != nil && node.Removed && named.Needed():
+		removal.Verdict = NotKnown // an unreadable entry may be a node or a tombstone
+	case node != nil && node.Removed && refs.Needed():
 		removal.Verdict = RemovedTooEarly
 	case len(blockers) > 0:
 		removal.Verdict = Blocked
@@ -161,24 +183,26 @@ func (r *remover) removal(id cluster.NodeID) NodeRemoval {
 	}
 	var steps []remediation.Step
 	switch {
-	case r.now.Service == health.Outage && removal.Verdict != Safe:
-		steps = slices.Clone(r.now.Steps)
+	case r.status.Service == health.Outage && removal.Verdict != Safe:
+		steps = slices.Clone(r.status.Steps)
 		if registered {
 			steps = append(steps, remediation.ActionSet{remediation.RecheckRemovable: message.Nodes(node.ID)}.Steps(r.snapshot)...)
 		}
 	case registered:
-		needs := r.needs(node, named, blockers)
-		if len(blockers) > 0 && blockers[0].Kind == BlockedByOutage { // it can go once others are back
-			steps = slices.Clone(r.now.Steps)
-			delete(needs, remediation.CreateMissingSnapshots) // these have it
+		needs := r.requiredActions(node, refs, blockers)
+		// the removal must wait until other nodes have recovered
+		if len(blockers) > 0 && blockers[0].Kind == BlockedByOutage {
+			steps = slices.Clone(r.status.Steps)
+			// the cluster's remediation steps already include this action
+			delete(needs, remediation.CreateMissingSnapshots)
 		} else {
-			steps = r.now.StepsBeforeRemoval(id)
+			steps = r.status.StepsBeforeRemoval(id)
 		}
 		steps = append(steps, needs.Steps(r.snapshot)...)
 	case node != nil && node.Unreadable:
 		steps = []remediation.Step{{Do: message.New("See what it is."), Command: message.New("restatectl nodes list")}}
-	case named.Needed():
-		steps = remediation.RemovalActions(r.now, r.references, named, true).Steps(r.snapshot)
+	case refs.Needed():
+		steps = remediation.RemovalActions(r.status, r.references, refs, true).Steps(r.snapshot)
 	}
 	removal.Steps = analyze.OrEmpty(steps)
 	return removal

@@ -17,10 +17,10 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A BlockerKind says what is in the way of a removal.
+// A BlockerKind classifies what prevents the removal of a node.
 type BlockerKind string
 
-// The kinds of blockers.
+// The kinds of removal blockers.
 const (
 	BlockedByOutage            BlockerKind = "outage"
 	BlockedByMissingSnapshot   BlockerKind = "snapshot-missing"
@@ -42,93 +42,108 @@ const (
 	BlockedByPartitionCapacity BlockerKind = "partition-capacity"
 )
 
-// A Blocker is one thing that is in the way of a removal.
+// A Blocker is one reason why a node cannot be removed yet.
 type Blocker struct {
 	Kind    BlockerKind `json:"kind"`
 	Message string      `json:"message"`
-	// Count is how many segments or partitions there are. Where all nodes are listed, only the first few loglets are given.
+	// Count is the number of affected segments or partitions. In a report on all nodes, Loglets has
+	// only the first few of them.
 	Count      int                   `json:"count,omitempty"`
 	Loglets    []cluster.LogletID    `json:"loglets,omitempty"`
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
 }
 
-// A remover judges nodes by what names them, and by what would be left.
-type remover struct {
+// A removalChecker evaluates node removals by the metadata that references each node and by
+// simulating the remaining cluster.
+type removalChecker struct {
 	snapshot   *snapshots.Snapshot
-	now        *remediation.Diagnosis
-	worlds     sim.Scenarios
+	status     *remediation.Diagnosis
+	scenarios  sim.Scenarios
 	undecided  analyze.UndecidedParts
 	references *noderefs.Index
-	gone       analyze.NodeList // the nodes that the steps so far take out of the metadata store
-	restKnown  bool             // it can be told what would be left
+	// nodes that the steps planned so far remove from the metadata cluster
+	leavingMetadata analyze.NodeList
+	// the remaining nodes are known, and few enough, to simulate a removal
+	canSimulate bool
 }
 
-type blockers []Blocker
+type blockerSummaries []Blocker
 
-func (b *blockers) when(is bool, kind BlockerKind, message string) {
-	if is {
+func (b *blockerSummaries) addIf(condition bool, kind BlockerKind, message string) {
+	if condition {
 		*b = append(*b, Blocker{Kind: kind, Message: message})
 	}
 }
 
-// loglets says what the node has to do with some segments: "it is the sequencer of 2 open segments".
-func (b *blockers) loglets(kind BlockerKind, list noderefs.Segments, is, noun string) {
+// addLoglets adds a blocker for a non-empty list of segments, with a message such as "it is the
+// sequencer of 2 open segments".
+func (b *blockerSummaries) addLoglets(kind BlockerKind, list noderefs.Segments, prefix, noun string) {
 	if count := len(list); count > 0 {
-		*b = append(*b, Blocker{Kind: kind, Count: count, Loglets: list.IDs(), Message: is + " " + wording.Count(count, noun)})
+		*b = append(*b, Blocker{Kind: kind, Count: count, Loglets: list.IDs(), Message: prefix + " " + wording.Count(count, noun)})
 	}
 }
 
-func (b *blockers) partitions(kind BlockerKind, ids []cluster.PartitionID, is string) {
+func (b *blockerSummaries) addPartitions(kind BlockerKind, ids []cluster.PartitionID, prefix string) {
 	if len(ids) > 0 {
-		*b = append(*b, Blocker{Kind: kind, Count: len(ids), Partitions: ids, Message: is + " " + wording.Count(len(ids), "partition")})
+		*b = append(*b, Blocker{Kind: kind, Count: len(ids), Partitions: ids, Message: prefix + " " + wording.Count(len(ids), "partition")})
 	}
 }
 
-// inTheWay is everything that is in the way of a node; of one that is not registered, what names it.
-func (r *remover) inTheWay(node *snapshots.Node, named *noderefs.Node, registered bool) blockers {
-	var b blockers
+// collectBlockers returns everything that prevents the removal of node. For an unregistered node,
+// which may be nil, it returns only the references to it.
+func (r *removalChecker) collectBlockers(node *snapshots.Node, refs *noderefs.Node, registered bool) blockerSummaries {
+	var b blockerSummaries
 	if registered {
-		if r.now.Service == health.Outage {
-			b.when(true, BlockedByOutage, "the cluster has an outage: "+r.now.Headline.String())
-		} else if r.restKnown {
-			without := remediation.DiagnoseEvidence(r.now.Evidence(), node.ID)
-			b.when(without.Service == health.Outage, BlockedByOutage, "without it, the cluster would have an outage: "+without.Headline.String())
+		if r.status.Service == health.Outage {
+			b.addIf(true, BlockedByOutage, "the cluster has an outage: "+r.status.Headline.String())
+		} else if r.canSimulate {
+			without := remediation.DiagnoseEvidence(r.status.Evidence(), node.ID)
+			b.addIf(without.Service == health.Outage, BlockedByOutage,
+				"without it, the cluster would have an outage: "+without.Headline.String())
 		}
-		b.partitions(BlockedByMissingSnapshot, slices.DeleteFunc(slices.Clone(named.Current), func(id cluster.PartitionID) bool {
-			return !slices.Contains(r.now.SnapshotCoverage.Missing, id)
+		b.addPartitions(BlockedByMissingSnapshot, slices.DeleteFunc(slices.Clone(refs.Current), func(id cluster.PartitionID) bool {
+			return !slices.Contains(r.status.SnapshotCoverage.Missing, id)
 		}), "data is at risk: no usable snapshot can replace its copy of")
-		b.when(node.Storage == cluster.StorageReadWrite, BlockedByStorageState, "its storage state is read-write: it is still chosen for new segments")
-		b.when(node.Has(cluster.RoleWorker) && node.Worker == cluster.WorkerActive && !r.now.IsUnresponsive(node.ID), BlockedByWorkerState, "its worker state is active: it is still chosen for replica sets")
-		b.when(isMetadataServer(node), BlockedByMetadata, "it is a member of the metadata store")
+		b.addIf(node.Storage == cluster.StorageReadWrite, BlockedByStorageState,
+			"its storage state is read-write: it is still chosen for new segments")
+		b.addIf(node.Has(cluster.RoleWorker) && node.Worker == cluster.WorkerActive && !r.status.IsUnresponsive(node.ID),
+			BlockedByWorkerState, "its worker state is active: it is still chosen for replica sets")
+		b.addIf(isMetadataServer(node), BlockedByMetadata, "it is a member of the metadata store")
 	}
-	b.loglets(BlockedByOpenNodeset, named.Nodesets.Only(noderefs.Open), "it is in the nodeset of", "open segment")
-	b.loglets(BlockedBySealedNodeset, named.Nodesets.Only(noderefs.Sealed), "it is in the nodeset of", "sealed segment")
-	b.loglets(BlockedBySequencer, named.Sequences.Only(noderefs.Open), "it is the sequencer of", "open segment")
-	b.partitions(BlockedByReplicaSet, named.Current, "it is in the replica set of")
-	b.partitions(BlockedByNextReplicaSet, named.Next, "it is in the pending replica set of")
-	b.partitions(BlockedByPin, named.Pinned, "it is pinned as the leader of")
-	b.partitions(BlockedByFreeze, named.Frozen, "a frozen election keeps it the leader of")
+	b.addLoglets(BlockedByOpenNodeset, refs.Nodesets.Only(noderefs.Open), "it is in the nodeset of", "open segment")
+	b.addLoglets(BlockedBySealedNodeset, refs.Nodesets.Only(noderefs.Sealed), "it is in the nodeset of", "sealed segment")
+	b.addLoglets(BlockedBySequencer, refs.Sequences.Only(noderefs.Open), "it is the sequencer of", "open segment")
+	b.addPartitions(BlockedByReplicaSet, refs.Current, "it is in the replica set of")
+	b.addPartitions(BlockedByNextReplicaSet, refs.Next, "it is in the pending replica set of")
+	b.addPartitions(BlockedByPin, refs.Pinned, "it is pinned as the leader of")
+	b.addPartitions(BlockedByFreeze, refs.Frozen, "a frozen election keeps it the leader of")
 	if !registered {
 		return b
 	}
-	// Nobody needs trimmed segments, but restatectl refuses to remove a node for them.
-	b.loglets(BlockedByTrimmedNodeset, named.Nodesets.Only(noderefs.Trimmed), "until the next trim it is in the nodeset of", "trimmed segment")
-	if r.makesLocalSegments() {
-		b.when(true, BlockedByProvider, fmt.Sprintf("new segments are of kind %v: a single node holds them", r.snapshot.Logs.DefaultProvider.Kind))
+	// Trimmed segments hold no needed data, but restatectl refuses to remove a node in their
+	// nodesets.
+	b.addLoglets(BlockedByTrimmedNodeset, refs.Nodesets.Only(noderefs.Trimmed),
+		"until the next trim it is in the nodeset of", "trimmed segment")
+	if r.hasSingleNodeProvider() {
+		b.addIf(true, BlockedByProvider,
+			fmt.Sprintf("new segments are of kind %v: a single node holds them", r.snapshot.Logs.DefaultProvider.Kind))
 	}
-	b.loglets(BlockedByLocalLoglet, r.references.Local, "the metadata does not tell which node holds", "local segment")
-	return append(b, r.shortages(analyze.NodeList{node.ID})...)
+	b.addLoglets(BlockedByLocalLoglet, r.references.Local, "the metadata does not tell which node holds", "local segment")
+	return append(b, r.capacityBlockers(analyze.NodeList{node.ID})...)
 }
 
-// makesLocalSegments reports whether a single node holds each new segment.
-func (r *remover) makesLocalSegments() bool {
+// hasSingleNodeProvider reports whether the default loglet provider is local or in-memory, so that
+// each new segment lives on one node.
+func (r *removalChecker) hasSingleNodeProvider() bool {
 	logs := r.snapshot.Logs
-	return logs != nil && logs.DefaultProvider != nil && (logs.DefaultProvider.Kind == snapshots.Local || logs.DefaultProvider.Kind == snapshots.InMemory)
+	return logs != nil && logs.DefaultProvider != nil &&
+		(logs.DefaultProvider.Kind == snapshots.Local || logs.DefaultProvider.Kind == snapshots.InMemory)
 }
 
-// shortages are what would be missing without some registered nodes.
-func (r *remover) shortages(leaving analyze.NodeList) (b blockers) {
-	if !r.restKnown {
+// capacityBlockers returns blockers for the roles and the replication capacity that the cluster
+// would lack without the leaving nodes.
+func (r *removalChecker) capacityBlockers(leaving analyze.NodeList) (b blockerSummaries) {
+	if !r.canSimulate {
 		return nil
 	}
 	left := make(map[cluster.Role]bool)
@@ -138,69 +153,82 @@ func (r *remover) shortages(leaving analyze.NodeList) (b blockers) {
 		}
 	}
 	roles := slices.DeleteFunc(slices.Sorted(maps.Keys(left)), func(role cluster.Role) bool { return left[role] || !role.Known() })
-	b.when(len(roles) > 0, BlockedByRole, "roles that no other node has: "+wording.Joined(roles, ", "))
+	b.addIf(len(roles) > 0, BlockedByRole, "roles that no other node has: "+wording.Joined(roles, ", "))
 	logs, partitions := r.logShortage(leaving), r.partitionShortage(leaving)
-	b.when(logs != "", BlockedByLogCapacity, logs)
-	b.when(partitions != "", BlockedByPartitionCapacity, partitions)
+	b.addIf(logs != "", BlockedByLogCapacity, logs)
+	b.addIf(partitions != "", BlockedByPartitionCapacity, partitions)
 	return b
 }
 
-// isMetadataServer is false for a member without the role: restatectl does not look at its state.
+// isMetadataServer reports whether node is a metadata cluster member and has the metadata-server
+// role. restatectl ignores the membership of a node without the role.
 func isMetadataServer(node *snapshots.Node) bool {
 	return node.IsMetadataMember() && node.Has(cluster.RoleMetadataServer)
 }
 
-// membersBut are the members of the metadata cluster that stay.
-func (r *remover) membersBut(leaving analyze.NodeList) analyze.NodeList {
-	return analyze.IdsOf(r.snapshot.Nodes.Registered(func(node *snapshots.Node) bool { return isMetadataServer(node) && !leaving.Has(node.ID) }))
+// remainingMetadataMembers returns the members of the metadata cluster that are not leaving.
+func (r *removalChecker) remainingMetadataMembers(leaving analyze.NodeList) analyze.NodeList {
+	return analyze.IdsOf(r.snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
+		return isMetadataServer(node) && !leaving.Has(node.ID)
+	}))
 }
 
-// anyOf reports whether something holds for a registered node among those that leave.
-func (r *remover) anyOf(leaving analyze.NodeList, holds func(*snapshots.Node) bool) bool {
+// anyNodeMatches reports whether the predicate holds for any leaving node that the nodes
+// configuration lists.
+func (r *removalChecker) anyNodeMatches(leaving analyze.NodeList, holds func(*snapshots.Node) bool) bool {
 	return slices.ContainsFunc(leaving, func(id cluster.NodeID) bool {
 		node := r.snapshot.Nodes.Get(id)
 		return node != nil && holds(node)
 	})
 }
 
-// logShortage says why no nodeset could be chosen without some nodes; empty when one can, or when they hold no logs.
-func (r *remover) logShortage(leaving analyze.NodeList) string {
+// logShortage explains why no nodeset could be selected without the leaving nodes. It returns "" if
+// a nodeset could be selected, or if none of them is a log server.
+func (r *removalChecker) logShortage(leaving analyze.NodeList) string {
 	provider := r.snapshot.Logs.Replicates()
-	if provider.Kind != snapshots.Replicated || !r.anyOf(leaving, func(node *snapshots.Node) bool {
+	if provider.Kind != snapshots.Replicated || !r.anyNodeMatches(leaving, func(node *snapshots.Node) bool {
 		return node.Has(cluster.RoleLogServer) || node.IsNodesetCandidate()
 	}) {
 		return ""
 	}
-	answer := nodesetsWith(r.snapshot, provider.Replication, leaving)
-	return shortage(leaving, "read-write log servers", "log replication", provider.Replication, &answer)
+	answer := selectNodeset(r.snapshot, provider.Replication, leaving)
+	return describeShortage(leaving, "read-write log servers", "log replication", provider.Replication, &answer)
 }
 
-// partitionShortage says why no replica set could be chosen without some nodes; empty when one can, or if none is a worker.
-func (r *remover) partitionShortage(leaving analyze.NodeList) string {
+// partitionShortage explains why no replica set could be selected without the leaving nodes. It
+// returns "" if a replica set could be selected, or if none of them is a worker.
+func (r *removalChecker) partitionShortage(leaving analyze.NodeList) string {
 	table := r.snapshot.Partitions
-	if !r.anyOf(leaving, func(node *snapshots.Node) bool { return node.Has(cluster.RoleWorker) }) || table == nil {
+	if !r.anyNodeMatches(leaving, func(node *snapshots.Node) bool { return node.Has(cluster.RoleWorker) }) || table == nil {
 		return ""
 	}
 	replication := table.Replication
 	if replication == (cluster.Replication{}) {
-		replication = cluster.Replication{Node: 1} // what is left out means one; "everywhere" is as many as there are
+		// the default is one replica, and "everywhere" needs no more than one worker
+		replication = cluster.Replication{Node: 1}
 	}
-	return shortage(leaving, "active workers", "partition replication", replication, replicaSetsWith(r.snapshot, replication, leaving))
+	return describeShortage(leaving, "active workers", "partition replication", replication,
+		selectReplicaSet(r.snapshot, replication, leaving))
 }
 
-func shortage(leaving analyze.NodeList, candidates, what string, replication cluster.Replication, answer *SelectionAnswer) string {
+func describeShortage(
+	leaving analyze.NodeList, candidates, property string, replication cluster.Replication, answer *SelectionAnswer,
+) string {
 	switch {
 	case answer.Possible:
 		return ""
 	case len(answer.Missing) == 0:
-		return fmt.Sprintf("%s %v cannot be fulfilled while %s no location", what, replication, wording.Say(answer.Unlocated, "has", "have"))
+		return fmt.Sprintf("%s %v cannot be fulfilled while %s no location", property, replication,
+			wording.Say(answer.Unlocated, "has", "have"))
 	}
-	return fmt.Sprintf("without %s, the remaining %s have only %s for %s %v", wording.Agree(len(leaving), "it", "them"), candidates, wording.And(answer.Missing), what, replication)
+	return fmt.Sprintf("without %s, the remaining %s have only %s for %s %v",
+		wording.Agree(len(leaving), "it", "them"), candidates, wording.And(answer.Missing), property, replication)
 }
 
-// needs are what has to be done before a registered node can leave, and how it leaves.
-func (r *remover) needs(node *snapshots.Node, named *noderefs.Node, blockers []Blocker) remediation.ActionSet {
-	needs, it := remediation.RemovalActions(r.now, r.references, named, r.now.IsUnresponsive(node.ID)), message.Nodes(node.ID)
+// requiredActions returns the actions that clear the blockers of a registered node or, if there are
+// none, that stop and remove it.
+func (r *removalChecker) requiredActions(node *snapshots.Node, refs *noderefs.Node, blockers []Blocker) remediation.ActionSet {
+	needs, thisNode := remediation.RemovalActions(r.status, r.references, refs, r.status.IsUnresponsive(node.ID)), message.Nodes(node.ID)
 	var shortages []string
 	for _, b := range blockers {
 		switch b.Kind {
@@ -210,62 +238,68 @@ func (r *remover) needs(node *snapshots.Node, named *noderefs.Node, blockers []B
 		case BlockedByProvider:
 			needs[remediation.ReplicateLogs] = message.Args{}
 		case BlockedByStorageState:
-			needs[remediation.DrainLogServer] = it
+			needs[remediation.DrainLogServer] = thisNode
 		case BlockedByWorkerState:
-			needs[remediation.DrainWorker] = it
+			needs[remediation.DrainWorker] = thisNode
 		case BlockedByMetadata:
-			r.leaveMetadata(needs, node.ID)
+			r.planMetadataExit(needs, node.ID)
 		}
 	}
-	if node.Storage == cluster.StorageDataLoss && r.now.DependsOnLostNodes() {
-		needs[remediation.AllowEmptyDiskBeforeTrim] = it
-		needs[remediation.StartEmptyBeforeTrim] = it
-		needs[remediation.AwaitWritableBeforeTrim] = it
+	if node.Storage == cluster.StorageDataLoss && r.status.DependsOnLostNodes() {
+		needs[remediation.AllowEmptyDiskBeforeTrim] = thisNode
+		needs[remediation.StartEmptyBeforeTrim] = thisNode
+		needs[remediation.AwaitWritableBeforeTrim] = thisNode
 	}
 	if _, missing := needs[remediation.ConfigureSnapshots]; missing {
-		r.setRepository(needs, node.ID)
+		r.scheduleRepositorySetup(needs, node.ID)
 	}
-	needs.Add(remediation.CreateMissingSnapshots, message.Partitions(r.now.SnapshotCoverage.Missing...))
+	needs.Add(remediation.CreateMissingSnapshots, message.Partitions(r.status.SnapshotCoverage.Missing...))
 	if len(blockers)+len(r.undecided) > 0 {
-		needs[remediation.RecheckRemovable] = it
+		needs[remediation.RecheckRemovable] = thisNode
 		return needs
 	}
-	if !r.now.IsUnresponsive(node.ID) {
-		needs[remediation.StopNodes] = it
+	if !r.status.IsUnresponsive(node.ID) {
+		needs[remediation.StopNodes] = thisNode
 	}
-	needs[remediation.RemoveNodes] = it
+	needs[remediation.RemoveNodes] = thisNode
 	return needs
 }
 
-// setRepository says when the nodes restart: while none has left yet, or once a dead one has, since the others are indispensable until then.
-func (r *remover) setRepository(needs remediation.ActionSet, leaving cluster.NodeID) {
-	critical := analyze.IdsOf(r.snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return r.now.IsCritical(n.ID) }))
-	when := remediation.ConfigureSnapshotsBeforeDrain
-	if r.now.IsUnresponsive(leaving) {
-		when = remediation.ConfigureSnapshots
+// scheduleRepositorySetup decides when to configure the snapshot repository, which restarts all
+// nodes: before a running node is drained, but after a dead node is replaced, because the other
+// nodes are critical until then.
+func (r *removalChecker) scheduleRepositorySetup(needs remediation.ActionSet, leaving cluster.NodeID) {
+	critical := analyze.IdsOf(r.snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return r.status.IsCritical(n.ID) }))
+	action := remediation.ConfigureSnapshotsBeforeDrain
+	if r.status.IsUnresponsive(leaving) {
+		action = remediation.ConfigureSnapshots
 	}
-	if slices.Equal(r.now.Unresponsive, analyze.NodeList{leaving}) {
-		if after := r.afterwards(analyze.NodeList{leaving}); after != nil {
+	if slices.Equal(r.status.Unresponsive, analyze.NodeList{leaving}) {
+		if after := r.remainingRisk(analyze.NodeList{leaving}); after != nil {
 			critical = slices.Compact(slices.Sorted(slices.Values(slices.Concat(after.Writes, after.Metadata))))
 		}
 	}
 	delete(needs, remediation.ConfigureSnapshots)
-	needs[when] = message.Nodes(critical...)
+	needs[action] = message.Nodes(critical...)
 }
 
-// keepsMajority reports whether the metadata store goes on for sure once some nodes have left it. Its last members hand over to another node first.
-func (r *remover) keepsMajority(leaving analyze.NodeList) bool {
-	return len(r.membersBut(leaving)) == 0 || r.worlds.Removing(leaving...).Worst((*sim.Scenario).HasMetadataQuorum) == sim.Yes
+// keepsMetadataQuorum reports whether the metadata cluster has a quorum in every scenario after the
+// leaving nodes are removed. It is true if no member remains, because the last members hand over to
+// another node first.
+func (r *removalChecker) keepsMetadataQuorum(leaving analyze.NodeList) bool {
+	return len(r.remainingMetadataMembers(leaving)) == 0 ||
+		r.scenarios.Removing(leaving...).Worst((*sim.Scenario).HasMetadataQuorum) == sim.Yes
 }
 
-// leaveMetadata lets another node become a member of the metadata store first, if the store would be left without reserve.
-func (r *remover) leaveMetadata(needs remediation.ActionSet, id cluster.NodeID) {
-	left := r.membersBut(analyze.NodeList{id})
-	if !r.keepsMajority(analyze.NodeList{id}) || !r.keepsMajority(slices.Concat(r.gone, analyze.NodeList{id})) {
-		return // it would take the majority from the others: they have to come back first
+// planMetadataExit adds the actions that remove a node from the metadata cluster. If fewer than
+// three members would remain, a standby node joins first.
+func (r *removalChecker) planMetadataExit(needs remediation.ActionSet, id cluster.NodeID) {
+	left := r.remainingMetadataMembers(analyze.NodeList{id})
+	if !r.keepsMetadataQuorum(analyze.NodeList{id}) || !r.keepsMetadataQuorum(slices.Concat(r.leavingMetadata, analyze.NodeList{id})) {
+		return // leaving would break the metadata quorum, so the other members must recover first
 	}
 	for node := range r.snapshot.Nodes.All() {
-		stays := node.Worker != cluster.WorkerDraining && node.Storage != cluster.StorageReadOnly && !r.now.IsUnresponsive(node.ID)
+		stays := node.Worker != cluster.WorkerDraining && node.Storage != cluster.StorageReadOnly && !r.status.IsUnresponsive(node.ID)
 		if len(left) < 3 && stays && !node.Removed && node.Has(cluster.RoleMetadataServer) && !node.IsMetadataMember() {
 			needs[remediation.AddMetadataMember] = message.Nodes(node.ID)
 			left = append(left, node.ID)
@@ -278,46 +312,54 @@ func (r *remover) leaveMetadata(needs remediation.ActionSet, id cluster.NodeID) 
 	needs[remediation.RemoveMetadataMember] = message.Nodes(id)
 }
 
-// Afterwards says which nodes a cluster must not lose once some others were removed from it, and everything was moved off
-// them. A list is nil where it is not known, or where nothing is left to lose, as a blocker says then.
+// RemainingRisk lists the single points of failure that remain after nodes are drained and removed.
+// A list is nil if it is unknown, or if the removal itself already breaks that function, which a
+// blocker then reports.
 type Afterwards struct {
-	// Writes are the nodes without each of which no new segment can be made with the default replication.
+	// CriticalForWrites are the nodes whose individual failure would prevent new segments with the
+	// default replication.
 	Writes []cluster.NodeID `json:"stops_writes"`
-	// Metadata are those whose loss takes the metadata majority.
+	// CriticalForMetadata are the nodes whose individual failure would break the metadata quorum.
 	Metadata []cluster.NodeID `json:"loses_metadata_quorum"`
-	// Warning says so in a sentence; empty where no such node is known.
+	// Warning describes both lists in one sentence. It is empty if both are empty.
 	Warning string `json:"warning,omitempty"`
 }
 
-// Together says what several removals mean that each node's own answer does not say.
+// A JointRemoval holds the consequences of removing several nodes together that the verdict on each
+// node does not show.
 type Together struct {
 	Nodes []cluster.NodeID `json:"nodes"`
-	// Blockers lie in what would be left without all of them.
+	// Blockers are the roles, capacity and quorum that the cluster would lack without all of Nodes.
 	Blockers   []Blocker   `json:"blockers"`
 	Afterwards *Afterwards `json:"afterwards,omitempty"`
 }
 
-// afterwards is nil where the leaving nodes hold neither logs nor metadata, or where it is not known what is left.
-func (r *remover) afterwards(leaving analyze.NodeList) *Afterwards {
-	if !r.restKnown || !r.anyOf(leaving, func(node *snapshots.Node) bool {
+// remainingRisk computes the single points of failure after the leaving nodes are removed. It
+// returns nil if they hold neither logs nor metadata, or if the remaining cluster cannot be
+// simulated.
+func (r *removalChecker) remainingRisk(leaving analyze.NodeList) *Afterwards {
+	if !r.canSimulate || !r.anyNodeMatches(leaving, func(node *snapshots.Node) bool {
 		return node.IsNodesetCandidate() || node.Has(cluster.RoleLogServer) || node.Has(cluster.RoleMetadataServer)
 	}) {
 		return nil
 	}
-	rest := r.worlds.Removing(leaving...)
-	// needed are the nodes without each of which a question is not answered with yes any more.
-	needed := func(asks func(*sim.Scenario) sim.Tristate) []cluster.NodeID {
-		if rest.Worst(asks) != sim.Yes {
+	rest := r.scenarios.Removing(leaving...)
+	// criticalNodes returns the live nodes whose failure makes the property uncertain or false, or
+	// nil if the property does not hold in the first place.
+	criticalNodes := func(holds func(*sim.Scenario) sim.Tristate) []cluster.NodeID {
+		if rest.Worst(holds) != sim.Yes {
 			return nil
 		}
-		return slices.DeleteFunc(analyze.OrEmpty(analyze.LivingNodes(r.snapshot, r.now)), func(id cluster.NodeID) bool { return rest.Without(id).Worst(asks) == sim.Yes })
+		return slices.DeleteFunc(analyze.OrEmpty(analyze.LivingNodes(r.snapshot, r.status)), func(id cluster.NodeID) bool {
+			return rest.Without(id).Worst(holds) == sim.Yes
+		})
 	}
 	a := &Afterwards{}
 	if r.snapshot.Logs.Replicates().Kind == snapshots.Replicated {
-		a.Writes = needed((*sim.Scenario).CanPlaceSegment)
+		a.Writes = criticalNodes((*sim.Scenario).CanPlaceSegment)
 	}
-	if r.now.Metadata.Members > 0 {
-		a.Metadata = needed((*sim.Scenario).HasMetadataQuorum)
+	if r.status.Metadata.Members > 0 {
+		a.Metadata = criticalNodes((*sim.Scenario).HasMetadataQuorum)
 	}
 	var warnings []string
 	if len(a.Writes) > 0 {
@@ -332,13 +374,14 @@ func (r *remover) afterwards(leaving analyze.NodeList) *Afterwards {
 	return a
 }
 
-// together judges the removal of several registered nodes; nil where less than two are to leave.
-func (r *remover) together(ids analyze.NodeList) *Together {
+// evaluateJointRemoval evaluates removing the registered nodes among ids together. It returns nil
+// if there are fewer than two.
+func (r *removalChecker) evaluateJointRemoval(ids analyze.NodeList) *Together {
 	leaving := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return r.snapshot.Nodes.Class(id) != cluster.Active })
 	if len(leaving) < 2 {
 		return nil
 	}
-	b := r.shortages(leaving)
-	b.when(r.restKnown && !r.keepsMajority(leaving), BlockedByOutage, "without them, too few of the other metadata servers vote")
-	return &Together{Nodes: leaving, Blockers: analyze.OrEmpty(b), Afterwards: r.afterwards(leaving)}
+	b := r.capacityBlockers(leaving)
+	b.addIf(r.canSimulate && !r.keepsMetadataQuorum(leaving), BlockedByOutage, "without them, too few of the other metadata servers vote")
+	return &Together{Nodes: leaving, Blockers: analyze.OrEmpty(b), Afterwards: r.remainingRisk(leaving)}
 }

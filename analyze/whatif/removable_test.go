@@ -39,8 +39,9 @@ func removalOf(t *testing.T, s *snapshots.Snapshot, id cluster.NodeID) whatif.No
 	return answer.Nodes[0]
 }
 
-// blockers are "kind" or "kind 0_0 1_0" or "kind 2 3".
-func blockers(removal whatif.NodeRemoval) (list []string) {
+// blockerSummaries returns each blocker as its kind followed by its loglets or partitions: "kind",
+// "kind 0_0 1_0" or "kind 2 3".
+func blockerSummaries(removal whatif.NodeRemoval) (list []string) {
 	for _, b := range removal.Blockers {
 		text := string(b.Kind)
 		for _, loglet := range b.Loglets {
@@ -54,17 +55,19 @@ func blockers(removal whatif.NodeRemoval) (list []string) {
 	return list
 }
 
-// What restatectl 1.7.12 printed at each step of the capture. It named another loglet each time.
+// Error messages that restatectl 1.7.12 printed while the capture was recorded. The loglet that it
+// named varied between runs.
 const (
-	readWrite = "log server cannot be disabled because it is in read-write state"
-	nodeset1  = "log server is part of a node set of loglet 1_0. You need to trim this loglet before disabling the log server"
-	nodeset2  = "log server is part of a node set of loglet 2_0. You need to trim this loglet before disabling the log server"
+	readWriteRefusal = "log server cannot be disabled because it is in read-write state"
+	loglet1Refusal   = "log server is part of a node set of loglet 1_0. You need to trim this loglet before disabling the log server"
+	loglet2Refusal   = "log server is part of a node set of loglet 2_0. You need to trim this loglet before disabling the log server"
 )
 
-// N4 was taken out by force, and N5 removed while alive. The steps are those of captures/removed-node-1.7.12; what
-// restatectl did at each is in its COMMANDS.md. It let N4 go when it was disabled, and six segments named a tombstone; it
-// let N5 go at every step, which was a replica of partition 1 to its end.
-func TestStepsOfARemovedNode(t *testing.T) {
+// In captures/removed-node-1.7.12, N4 was removed by force and N5 while alive; its COMMANDS.md
+// records what restatectl did at each step. restatectl accepted N4 once it was disabled, which left
+// six segments referencing a tombstone. It accepted N5 at every step, although N5 was still a
+// replica of partition 1.
+func TestRemoval_MatchesRecordedRemoval(t *testing.T) {
 	sealed := "nodeset-sealed 0_0 0_8 1_0 2_0 3_0 3_5"
 	for _, example := range []struct {
 		step     string
@@ -73,11 +76,13 @@ func TestStepsOfARemovedNode(t *testing.T) {
 		blockers []string
 		accepts  bool
 		ground   whatif.RestatectlReason
-		printed  []string // by restatectl
+		printed  []string // messages that restatectl printed
 	}{
-		{"0-before", 4, whatif.Blocked, []string{"storage-state", "worker-state", "nodeset-open 0_8 3_5", "nodeset-sealed 0_0 1_0 2_0 3_0", "sequencer 0_8 3_5", "replica-set 0 2 3"}, false, whatif.GroundReadWrite, []string{readWrite}},
-		{"1-read-only", 4, whatif.Blocked, []string{sealed}, false, whatif.GroundLoglet, []string{nodeset2, nodeset1}},
-		{"2-gone", 4, whatif.Blocked, []string{sealed}, false, whatif.GroundLoglet, []string{nodeset2}},
+		{"0-before", 4, whatif.Blocked,
+			[]string{"storage-state", "worker-state", "nodeset-open 0_8 3_5", "nodeset-sealed 0_0 1_0 2_0 3_0",
+				"sequencer 0_8 3_5", "replica-set 0 2 3"}, false, whatif.GroundReadWrite, []string{readWriteRefusal}},
+		{"1-read-only", 4, whatif.Blocked, []string{sealed}, false, whatif.GroundLoglet, []string{loglet2Refusal, loglet1Refusal}},
+		{"2-gone", 4, whatif.Blocked, []string{sealed}, false, whatif.GroundLoglet, []string{loglet2Refusal}},
 		{"3-disabled", 4, whatif.Blocked, []string{sealed}, true, whatif.GroundDisabled, nil},
 		{"4-tombstone", 4, whatif.RemovedTooEarly, []string{sealed}, true, whatif.GroundUnregistered, nil},
 		{"0-before", 5, whatif.Blocked, []string{"worker-state", "replica-set 1"}, true, whatif.GroundNothing, nil},
@@ -89,8 +94,9 @@ func TestStepsOfARemovedNode(t *testing.T) {
 		t.Run(fmt.Sprintf("%s/%v", example.step, example.node), func(t *testing.T) {
 			s := openCapture(t, "removed-node-1.7.12/"+example.step)
 			removal := removalOf(t, s, example.node)
-			if removal.Verdict != example.verdict || !slices.Equal(blockers(removal), example.blockers) {
-				t.Errorf("got %s, blocked by %q\nwant %s, %q", removal.Verdict, blockers(removal), example.verdict, example.blockers)
+			if removal.Verdict != example.verdict || !slices.Equal(blockerSummaries(removal), example.blockers) {
+				t.Errorf("got %s, blocked by %q\nwant %s, %q", removal.Verdict, blockerSummaries(removal),
+					example.verdict, example.blockers)
 			}
 			answer := removal.Restatectl
 			if *answer.Accepts != example.accepts || answer.Ground != example.ground {
@@ -120,11 +126,13 @@ func openCapture(t *testing.T, name string) *snapshots.Snapshot {
 	return s
 }
 
-// lines are the steps as lines.
-func lines(removal whatif.NodeRemoval) []string { return remediation.FormatSteps(removal.Steps, "# ") }
+// stepLines returns the removal steps as printed lines.
+func stepLines(removal whatif.NodeRemoval) []string {
+	return remediation.FormatSteps(removal.Steps, "# ")
+}
 
-// typed are the commands of the steps.
-func typed(removal whatif.NodeRemoval) (commands []string) {
+// stepCommands returns the shell commands of the removal steps.
+func stepCommands(removal whatif.NodeRemoval) (commands []string) {
 	for _, step := range removal.Steps {
 		if step.Command.String() != "" {
 			commands = append(commands, step.Command.String())
@@ -133,7 +141,7 @@ func typed(removal whatif.NodeRemoval) (commands []string) {
 	return commands
 }
 
-func TestCommandsComeInTheOrderInWhichTheyWork(t *testing.T) {
+func TestRemoval_OrdersCommands(t *testing.T) {
 	removal := removalOf(t, openCapture(t, "removed-node-1.7.12/0-before"), 4)
 	want := []string{
 		"restatectl nodes set-storage-state --nodes N4 --storage-state read-only",
@@ -144,16 +152,19 @@ func TestCommandsComeInTheOrderInWhichTheyWork(t *testing.T) {
 		"restatectl logs describe 0-3",
 		"restate-lint capture | sh | restate-lint removable N4 -",
 	}
-	if !slices.Equal(typed(removal), want) {
-		t.Errorf("got:\n%s", strings.Join(lines(removal), "\n"))
+	if !slices.Equal(stepCommands(removal), want) {
+		t.Errorf("got:\n%s", strings.Join(stepLines(removal), "\n"))
 	}
-	for name, s := range map[string]*snapshots.Snapshot{"unknown": openCapture(t, "unknown-node-1.7.12/b-tail-segment"), "zones": openCapture(t, "zone-aware-1.7.12/0-healthy")} {
+	for name, s := range map[string]*snapshots.Snapshot{
+		"unknown": openCapture(t, "unknown-node-1.7.12/b-tail-segment"),
+		"zones":   openCapture(t, "zone-aware-1.7.12/0-healthy"),
+	} {
 		answer, err := whatif.NewRemovable("", s, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, node := range answer.Nodes {
-			for _, command := range lines(node) {
+			for _, command := range stepLines(node) {
 				if regexp.MustCompile(`metadata (put|patch)|--force`).MatchString(command) {
 					t.Errorf("%s: %s is told to %s", name, node.Node, command)
 				}
@@ -162,12 +173,13 @@ func TestCommandsComeInTheOrderInWhichTheyWork(t *testing.T) {
 	}
 }
 
-// N4 leads partition 3 by a pin and partition 5 by a freeze; the placement of partition 2 is frozen with it.
-func TestPoliciesAreInTheWay(t *testing.T) {
+// N4 is the pinned leader of partition 3 and the frozen leader of partition 5, and is in the frozen
+// placement of partition 2.
+func TestRemoval_BlockedByPartitionPolicies(t *testing.T) {
 	removal := removalOf(t, openCapture(t, "placement-policies-1.7.12/1-policies"), 4)
 	for _, want := range []string{"replica-set 2 3 5", "leadership-pin 3", "leadership-freeze 5"} {
-		if !slices.Contains(blockers(removal), want) {
-			t.Errorf("%s is missing: %q", want, blockers(removal))
+		if !slices.Contains(blockerSummaries(removal), want) {
+			t.Errorf("%s is missing: %q", want, blockerSummaries(removal))
 		}
 	}
 	for _, want := range []string{
@@ -175,14 +187,15 @@ func TestPoliciesAreInTheWay(t *testing.T) {
 		"restatectl partitions leadership unfreeze 5",
 		"restatectl partitions placement unfreeze 2",
 	} {
-		if !slices.Contains(lines(removal), want) {
-			t.Errorf("%s is missing:\n%s", want, strings.Join(lines(removal), "\n"))
+		if !slices.Contains(stepLines(removal), want) {
+			t.Errorf("%s is missing:\n%s", want, strings.Join(stepLines(removal), "\n"))
 		}
 	}
 }
 
-// The logs of a command are put together; where there are too many ranges, one spans all.
-func TestManyLogsMakeFewRanges(t *testing.T) {
+// Log ids in a command are merged into ranges. Too many ranges collapse into one that spans them
+// all.
+func TestRemoval_MergesLogIDsIntoRanges(t *testing.T) {
 	for _, example := range []struct {
 		every, logs int
 		want        string
@@ -191,7 +204,7 @@ func TestManyLogsMakeFewRanges(t *testing.T) {
 		{1, 8, "restatectl logs reconfigure --log-id 0-7"},
 		{2, 100, "restatectl logs reconfigure --log-id 0-98"},
 	} {
-		m := drained()
+		m := drainedCluster()
 		segment := m.logs[0][0]
 		m.logs = nil
 		for log := range example.logs {
@@ -199,69 +212,82 @@ func TestManyLogsMakeFewRanges(t *testing.T) {
 			if log%example.every == 0 {
 				segment.nodeset = []uint32{1, 2, 4}
 			}
-			m.logs = append(m.logs, []madeUpSegment{segment})
+			m.logs = append(m.logs, []syntheticSegment{segment})
 		}
-		if got := typed(removalOf(t, m.snapshot(t), 4))[0]; got != example.want {
+		if got := stepCommands(removalOf(t, m.snapshot(t), 4))[0]; got != example.want {
 			t.Errorf("got %s\nwant %s", got, example.want)
 		}
 	}
 }
 
-// drained is a cluster that has let go of N4: its first nodes are as in small, and it is read-only, draining and unnamed.
-func drained() *madeUp {
-	m := small()
+// drainedCluster returns smallCluster plus a node N4 that is read-only, draining, and not
+// referenced by any metadata.
+func drainedCluster() *syntheticCluster {
+	m := smallCluster()
 	m.logs[0][0].nodeset = []uint32{1, 2, 3}
-	m.nodes = append(m.nodes, madeUpNode{id: 4, storage: "read-only", worker: "draining", metadata: "standby", location: "eu.b", roles: []string{"worker", "log-server"}})
+	m.nodes = append(m.nodes, syntheticNode{
+		id:       4,
+		storage:  "read-only",
+		worker:   "draining",
+		metadata: "standby",
+		location: "eu.b",
+		roles:    []string{"worker", "log-server"},
+	})
 	return m
 }
 
-func TestADrainedNodeIsSafe(t *testing.T) {
-	removal := removalOf(t, drained().snapshot(t), 4)
+func TestRemoval_DrainedNodeIsSafe(t *testing.T) {
+	removal := removalOf(t, drainedCluster().snapshot(t), 4)
 	if removal.Verdict != whatif.Safe || len(removal.Blockers) > 0 || !*removal.Restatectl.Accepts {
 		t.Errorf("got %+v", removal)
 	}
-	if want := []string{"# Stop N4.", "# Remove N4 from the cluster.", "restatectl nodes remove --nodes N4"}; !slices.Equal(lines(removal), want) {
-		t.Errorf("got %q", lines(removal))
+	if want := []string{"# Stop N4.", "# Remove N4 from the cluster.", "restatectl nodes remove --nodes N4"}; !slices.Equal(stepLines(removal), want) {
+		t.Errorf("got %q", stepLines(removal))
 	}
 }
 
-func TestEveryBlockerIsNamed(t *testing.T) {
+func TestRemoval_ReportsEveryBlockerKind(t *testing.T) {
 	for _, example := range []struct {
 		name   string
-		change func(*madeUp)
+		change func(*syntheticCluster)
 		want   string
 	}{
-		{"storage state", func(m *madeUp) { m.nodes[3].storage = "read-write" }, "storage-state; refuses: " + readWrite},
-		{"worker state", func(m *madeUp) { m.nodes[3].worker = "active" }, "worker-state; accepts"},
-		{"replica set", func(m *madeUp) { m.replicas[0] = []uint32{1, 4} }, "replica-set 0; accepts"},
-		{"frozen leadership", func(m *madeUp) { m.replicas[0], m.frozen = []uint32{4, 1}, []int{0} }, "outage, replica-set 0, leadership-freeze 0; accepts"},
-		{"metadata membership", func(m *madeUp) {
+		{"storage state", func(m *syntheticCluster) { m.nodes[3].storage = "read-write" }, "storage-state; refuses: " + readWriteRefusal},
+		{"worker state", func(m *syntheticCluster) { m.nodes[3].worker = "active" }, "worker-state; accepts"},
+		{"replica set", func(m *syntheticCluster) { m.replicas[0] = []uint32{1, 4} }, "replica-set 0; accepts"},
+		{"frozen leadership", func(m *syntheticCluster) {
+			m.replicas[0], m.frozenPartitions = []uint32{4, 1}, []int{0}
+		}, "outage, replica-set 0, leadership-freeze 0; accepts"},
+		{"metadata membership", func(m *syntheticCluster) {
 			m.nodes[3].metadata, m.nodes[3].roles = "member", []string{"metadata-server"}
 		}, "metadata-member; refuses: metadata server is an active member"},
-		{"membership without the role", func(m *madeUp) { m.nodes[3].metadata = "member" }, "; accepts"},
-		{"nodeset", func(m *madeUp) { m.logs[0][0].nodeset = []uint32{1, 2, 4} },
+		{"membership without the role", func(m *syntheticCluster) { m.nodes[3].metadata = "member" }, "; accepts"},
+		{"nodeset", func(m *syntheticCluster) { m.logs[0][0].nodeset = []uint32{1, 2, 4} },
 			"nodeset-open 0_0; refuses: log server is part of a node set of loglet 0_0. You need to trim this loglet before disabling the log server"},
-		{"nodeset of a disabled node", func(m *madeUp) {
+		{"nodeset of a disabled node", func(m *syntheticCluster) {
 			m.logs[0][0].nodeset = []uint32{1, 2, 4}
 			m.nodes[3].storage = "disabled"
 		}, "nodeset-open 0_0; accepts"},
-		{"last of a role", func(m *madeUp) { m.nodes[3].roles = []string{"admin"} }, "last-of-role; accepts"},
-		{"log capacity", func(m *madeUp) { m.nodes[1].storage, m.nodes[2].storage = "read-only", "gone" }, "log-capacity; accepts"},
-		{"log capacity in zones", func(m *madeUp) {
-			m.provider = "{zone: 2}"
+		{"last of a role", func(m *syntheticCluster) { m.nodes[3].roles = []string{"admin"} }, "last-of-role; accepts"},
+		{"log capacity", func(m *syntheticCluster) { m.nodes[1].storage, m.nodes[2].storage = "read-only", "gone" },
+			"log-capacity; accepts"},
+		{"log capacity in zones", func(m *syntheticCluster) {
+			m.logReplication = "{zone: 2}"
 			m.nodes[2].storage = "read-only"
 		}, "log-capacity; accepts"},
-		{"partition capacity", func(m *madeUp) { m.nodes[1].worker, m.nodes[2].worker = "draining", "disabled" }, "partition-capacity; accepts"},
-		{"capacity that the node does not give", func(m *madeUp) {
+		{"partition capacity", func(m *syntheticCluster) {
+			m.nodes[1].worker, m.nodes[2].worker = "draining", "disabled"
+		}, "partition-capacity; accepts"},
+		{"capacity that the node does not give", func(m *syntheticCluster) {
 			m.nodes[3].roles = []string{"admin"}
 			m.nodes[0].roles = append(m.nodes[0].roles, "admin")
 			m.nodes[1].storage, m.nodes[2].storage, m.nodes[3].storage = "read-only", "gone", "provisioning"
 		}, "; accepts"},
 	} {
-		m := drained()
+		m := drainedCluster()
 		example.change(m)
 		removal := removalOf(t, m.snapshot(t), 4)
-		got := strings.Join(blockers(removal), ", ") + "; "
+		got := strings.Join(blockerSummaries(removal), ", ") + "; "
 		if *removal.Restatectl.Accepts {
 			got += "accepts"
 		} else {
@@ -276,8 +302,8 @@ func TestEveryBlockerIsNamed(t *testing.T) {
 	}
 }
 
-func TestLocalLogletsKeepEveryNode(t *testing.T) {
-	m := drained()
+func TestRemoval_LocalLogletsBlockEveryNode(t *testing.T) {
+	m := drainedCluster()
 	files := m.files()
 	logs := strings.Replace(string(files["bifrost_config.json"].Data), `"logs":[`, `"logs":[
  [7,{"chain":[[1,{"index":0,"kind":"local","params":"30064771072"}]]}],`, 1)
@@ -294,25 +320,28 @@ func TestLocalLogletsKeepEveryNode(t *testing.T) {
 		return removalOf(t, s, 4)
 	}
 	removal := read(logs)
-	if got := removal.Restatectl.Refusals; removal.Verdict != whatif.Blocked || !slices.Equal(blockers(removal), []string{"local-loglet 7_0"}) ||
+	if got := removal.Restatectl.Refusals; removal.Verdict != whatif.Blocked ||
+		!slices.Equal(blockerSummaries(removal), []string{"local-loglet 7_0"}) ||
 		!slices.Equal(got, []string{"loglet 7_0 of kind local requires node N4. You need to trim this loglet before disabling the node"}) {
 		t.Errorf("got %+v", removal)
 	}
-	// restatectl names one segment of each log.
+	// restatectl reports only one segment of each log.
 	m.logs[0][0].nodeset = []uint32{1, 4}
-	both := strings.Replace(string(m.files()["bifrost_config.json"].Data), `[1,{"index":0,"kind":"replicated"`, `[1,{"index":0,"kind":"local","params":"7"}],[5,{"index":1,"kind":"replicated"`, 1)
+	both := strings.Replace(string(m.files()["bifrost_config.json"].Data), `[1,{"index":0,"kind":"replicated"`,
+		`[1,{"index":0,"kind":"local","params":"7"}],[5,{"index":1,"kind":"replicated"`, 1)
 	if got := read(both).Restatectl; got.Ground != whatif.GroundLoglet || len(got.Refusals) != 1 {
 		t.Errorf("got %+v", got)
 	}
 	removal = read(regexp.MustCompile(`"default_provider":\{.*?\}\}`).ReplaceAllString(logs, `"default_provider":"local"`))
-	if got := removal.Restatectl; got.Ground != whatif.GroundProvider || !slices.Equal(got.Refusals, []string{"current default loglet provider 'local', does not support disabling nodes"}) {
+	if got := removal.Restatectl; got.Ground != whatif.GroundProvider ||
+		!slices.Equal(got.Refusals, []string{"current default loglet provider 'local', does not support disabling nodes"}) {
 		t.Errorf("got %+v", got)
 	}
 }
 
-func TestMissingEvidenceIsNeverSafe(t *testing.T) {
+func TestRemoval_MissingEvidenceIsNeverSafe(t *testing.T) {
 	for _, document := range []string{"bifrost_config.json", "pp_epoch_0.json", "partition_table.json"} {
-		files := drained().files()
+		files := drainedCluster().files()
 		delete(files, document)
 		var names []string
 		for name := range files {
@@ -334,19 +363,20 @@ func TestMissingEvidenceIsNeverSafe(t *testing.T) {
 	}
 }
 
-func TestTombstonesAndStrangers(t *testing.T) {
-	m := drained()
+func TestRemoval_TombstonesAndUnknownNodes(t *testing.T) {
+	m := drainedCluster()
 	m.nodes[3].removed = true
 	removal := removalOf(t, m.snapshot(t), 4)
-	if removal.Verdict != whatif.Safe || removal.Class != cluster.Removed || len(lines(removal)) > 0 || !*removal.Restatectl.Accepts {
+	if removal.Verdict != whatif.Safe || removal.Class != cluster.Removed || len(stepLines(removal)) > 0 || !*removal.Restatectl.Accepts {
 		t.Errorf("a tombstone that nothing names: %+v", removal)
 	}
 	m.replicas[0] = []uint32{1, 4}
 	removal = removalOf(t, m.snapshot(t), 4)
-	if removal.Verdict != whatif.RemovedTooEarly || len(lines(removal)) == 0 {
+	if removal.Verdict != whatif.RemovedTooEarly || len(stepLines(removal)) == 0 {
 		t.Errorf("a tombstone in a replica set: %+v", removal)
 	}
-	if _, err := whatif.NewRemovable("", m.snapshot(t), []string{"N9"}); err == nil || err.Error() != "N9: neither the nodes configuration nor a nodeset names it; there are N1, N2, N3 and N4" {
+	if _, err := whatif.NewRemovable("", m.snapshot(t), []string{"N9"}); err == nil ||
+		err.Error() != "N9: neither the nodes configuration nor a nodeset names it; there are N1, N2, N3 and N4" {
 		t.Errorf("a stranger: %v", err)
 	}
 	m.logs[0][0].nodeset = []uint32{1, 9}
@@ -355,10 +385,11 @@ func TestTombstonesAndStrangers(t *testing.T) {
 	}
 }
 
-// Commands are pasted into shells, and the name of a node is text of a capture.
-func TestHostileNamesStayOutOfCommands(t *testing.T) {
-	files := drained().files()
-	files["nodes_config.json"].Data = []byte(strings.Replace(string(files["nodes_config.json"].Data), `"name":"n4"`, `"name":"n4\nrm -rf $HOME"`, 1))
+// Operators paste commands into a shell, so untrusted node names must not appear in them.
+func TestRemoval_HostileNamesStayOutOfCommands(t *testing.T) {
+	files := drainedCluster().files()
+	files["nodes_config.json"].Data = []byte(strings.Replace(string(files["nodes_config.json"].Data), `"name":"n4"`,
+		`"name":"n4\nrm -rf $HOME"`, 1))
 	var names []string
 	for name := range files {
 		names = append(names, name)
@@ -367,15 +398,15 @@ func TestHostileNamesStayOutOfCommands(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, command := range lines(removalOf(t, s, 4)) {
+	for _, command := range stepLines(removalOf(t, s, 4)) {
 		if strings.ContainsAny(command, "\n$") {
 			t.Errorf("got %q", command)
 		}
 	}
 }
 
-// A node has gone for good: of three nodes two are left, and everything needs both.
-func TestNoFurtherNodeMayFail(t *testing.T) {
+// After one of three nodes is removed, both remaining nodes are single points of failure.
+func TestRemoval_WarnsOfLostRedundancy(t *testing.T) {
 	answer, err := whatif.NewRemovable("", openCapture(t, "healthy-3node-1.7.12"), []string{"n2"})
 	if err != nil {
 		t.Fatal(err)
@@ -387,7 +418,8 @@ func TestNoFurtherNodeMayFail(t *testing.T) {
 	if got := answer.Nodes[0].Afterwards; !reflect.DeepEqual(got, want) || answer.Together != nil {
 		t.Errorf("got %+v", got)
 	}
-	for _, node := range []string{"N4", "N5"} { // a fourth log server, and a worker that holds no logs
+	// a fourth log server, and a worker that stores no logs
+	for _, node := range []string{"N4", "N5"} {
 		answer, err := whatif.NewRemovable("", openCapture(t, "removed-node-1.7.12/0-before"), []string{node})
 		if err != nil {
 			t.Fatal(err)
@@ -398,12 +430,14 @@ func TestNoFurtherNodeMayFail(t *testing.T) {
 	}
 }
 
-// What is too much after a removal is what a choice of nodesets without both nodes cannot do without.
-func TestRemovalsAgreeWithWhatCouldBeChosen(t *testing.T) {
+// A node is critical for writes after a removal exactly if no nodeset can be selected without both
+// nodes.
+func TestRemoval_AgreesWithNodesetSelection(t *testing.T) {
 	warned, spared := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawCluster(t)
-		m.provider = rapid.SampledFrom([]string{"{node: 1}", "{node: 2}", "{node: 3}", "{node: 2, zone: 2}", "{node: 3, zone: 2, region: 2}"}).Draw(t, "provider")
+		m.logReplication = rapid.SampledFrom([]string{"{node: 1}", "{node: 2}", "{node: 3}", "{node: 2, zone: 2}",
+			"{node: 3, zone: 2, region: 2}"}).Draw(t, "provider")
 		s := m.snapshot(t)
 		replication := s.Logs.DefaultProvider.Replication
 		chosen := func(words ...string) whatif.SelectionAnswer {
@@ -446,8 +480,11 @@ func TestRemovalsAgreeWithWhatCouldBeChosen(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				holds := leaves.storage == "read-write" || other.storage == "read-write" || slices.Contains(leaves.roles, "log-server") || slices.Contains(other.roles, "log-server")
-				if short := slices.ContainsFunc(together.Together.Blockers, func(b whatif.Blocker) bool { return b.Kind == whatif.BlockedByLogCapacity }); short != (holds && !both.Possible) {
+				holds := leaves.storage == "read-write" || other.storage == "read-write" ||
+					slices.Contains(leaves.roles, "log-server") || slices.Contains(other.roles, "log-server")
+				if short := slices.ContainsFunc(together.Together.Blockers, func(b whatif.Blocker) bool {
+					return b.Kind == whatif.BlockedByLogCapacity
+				}); short != (holds && !both.Possible) {
 					t.Errorf("without %s and %s: %+v, but possible %v", name, word, together.Together, both.Possible)
 				}
 			}
@@ -476,9 +513,9 @@ func TestRemovalsAgreeWithWhatCouldBeChosen(t *testing.T) {
 	}
 }
 
-// A node may be called by its name, unless two have it.
-func TestNodesHaveNames(t *testing.T) {
-	m := drained()
+// A node can be selected by its name, unless two nodes share that name.
+func TestRemoval_SelectsNodesByName(t *testing.T) {
+	m := drainedCluster()
 	files := m.files()
 	config := string(files["nodes_config.json"].Data)
 	read := func(config string) *snapshots.Snapshot {
@@ -493,7 +530,8 @@ func TestNodesHaveNames(t *testing.T) {
 		{config, "n4", "N4"},
 		{strings.Replace(config, `"name":"n4"`, `"name":"N3"`, 1), "N3", "N3"},
 		{strings.Replace(config, `"name":"n4"`, `"name":"1"`, 1), "1", "N1"},
-		{strings.Replace(config, `"name":"n4"`, `"name":"n3"`, 1), "n3", `error: "n3" is the name of N3 and N4: give one of these; there are N1, N2, N3 and N4`},
+		{strings.Replace(config, `"name":"n4"`, `"name":"n3"`, 1), "n3",
+			`error: "n3" is the name of N3 and N4: give one of these; there are N1, N2, N3 and N4`},
 		{config, "zone:eu.a", "N1 N2"},
 		{config, "n5", `error: "n5" is not a node such as N3, zone:eu.a, region:eu or @FILE, nor the name of one; there are N1, N2, N3 and N4`},
 	} {
@@ -512,8 +550,9 @@ func TestNodesHaveNames(t *testing.T) {
 	}
 }
 
-// Trimming waits for snapshots, and these for a place to keep them in. Where nobody said that there is none, nothing is told.
-func TestASnapshotRepositoryComesFirst(t *testing.T) {
+// Trimming requires snapshots, which require a repository. The setup step appears only if a node
+// reports that it has no repository.
+func TestRemoval_RequiresSnapshotRepositoryForTrimming(t *testing.T) {
 	const step = "# Set worker.snapshots.destination to an object store, such as s3://BUCKET/PREFIX, on all nodes and restart them one by one. Logs cannot be trimmed without snapshots."
 	row := func(node int, destination string) string {
 		return fmt.Sprintf(`{"plain_node_id":"N%d","gen_node_id":"N%[1]d:1","key":"worker.snapshots.destination","value":%q}`, node, destination)
@@ -526,9 +565,10 @@ func TestASnapshotRepositoryComesFirst(t *testing.T) {
 		{[]uint32{1, 2, 4}, row(1, "null") + "," + row(2, `"s3://bucket"`) + "," + row(3, "null"), true},
 		{[]uint32{1, 2, 4}, row(1, `"s3://bucket"`), false},
 		{[]uint32{1, 2, 4}, "", false},
-		{[]uint32{1, 2, 3}, row(1, "null") + "," + row(3, "null"), false}, // nothing is to be trimmed
+		// no segment needs trimming
+		{[]uint32{1, 2, 3}, row(1, "null") + "," + row(3, "null"), false},
 	} {
-		m := drained()
+		m := drainedCluster()
 		m.logs[0][0].nodeset = example.nodeset
 		files := m.files()
 		if example.config != "" {
@@ -538,45 +578,48 @@ func TestASnapshotRepositoryComesFirst(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if commands := lines(removalOf(t, s, 4)); slices.Contains(commands, step) != example.want {
+		if commands := stepLines(removalOf(t, s, 4)); slices.Contains(commands, step) != example.want {
 			t.Errorf("%v with %s: got\n%s", example.nodeset, example.config, strings.Join(commands, "\n"))
 		}
 	}
 }
 
-// A metadata store of three members stays one if another node can take the place.
-func TestAnotherNodeKeepsTheMetadata(t *testing.T) {
-	candidate := madeUpNode{id: 4, storage: "read-write", worker: "active", metadata: "standby", roles: []string{"metadata-server"}}
-	for name, change := range map[string]func(*madeUpNode){
-		"candidate": func(*madeUpNode) {},
-		"member":    func(n *madeUpNode) { n.metadata = "member" },
-		"removed":   func(n *madeUpNode) { n.removed = true },
-		"draining":  func(n *madeUpNode) { n.worker = "draining" },
-		"read-only": func(n *madeUpNode) { n.storage = "read-only" },
-		"no server": func(n *madeUpNode) { n.roles = []string{"worker"} },
+// A metadata cluster of three members keeps its size if a standby node can replace the leaving one.
+func TestRemoval_ReplacesMetadataMember(t *testing.T) {
+	candidate := syntheticNode{id: 4, storage: "read-write", worker: "active", metadata: "standby", roles: []string{"metadata-server"}}
+	for name, change := range map[string]func(*syntheticNode){
+		"candidate": func(*syntheticNode) {},
+		"member":    func(n *syntheticNode) { n.metadata = "member" },
+		"removed":   func(n *syntheticNode) { n.removed = true },
+		"draining":  func(n *syntheticNode) { n.worker = "draining" },
+		"read-only": func(n *syntheticNode) { n.storage = "read-only" },
+		"no server": func(n *syntheticNode) { n.roles = []string{"worker"} },
 	} {
-		m, other := drained(), candidate
+		m, other := drainedCluster(), candidate
 		change(&other)
 		m.nodes[3] = other
 		for i := range m.nodes[:3] {
 			m.nodes[i].metadata, m.nodes[i].roles = "member", []string{"metadata-server", "worker", "log-server"}
 		}
-		commands := typed(removalOf(t, m.snapshot(t), 1))
-		if slices.Contains(commands, "restatectl metadata-server add-node N4") != (name == "candidate") || !slices.Contains(commands, "restatectl metadata-server remove-node N1") {
+		commands := stepCommands(removalOf(t, m.snapshot(t), 1))
+		if slices.Contains(commands, "restatectl metadata-server add-node N4") != (name == "candidate") ||
+			!slices.Contains(commands, "restatectl metadata-server remove-node N1") {
 			t.Errorf("%s: %q", name, commands)
 		}
 	}
 }
 
-// An entry that cannot be read may be a node or a tombstone, and what a log has that cannot be read may name any node.
-func TestWhatCannotBeReadIsUndecided(t *testing.T) {
-	m := drained()
+// An unreadable node entry may be a node or a tombstone, and an unreadable log may reference any
+// node.
+func TestRemoval_UnreadableMetadataIsUndecided(t *testing.T) {
+	m := drainedCluster()
 	m.nodes[3].unreadable = true
 	removal := removalOf(t, m.snapshot(t), 4)
-	if want := []string{"# See what it is.", "restatectl nodes list"}; removal.Verdict != whatif.NotKnown || removal.Restatectl.Accepts != nil || !slices.Equal(lines(removal), want) {
+	if want := []string{"# See what it is.", "restatectl nodes list"}; removal.Verdict != whatif.NotKnown ||
+		removal.Restatectl.Accepts != nil || !slices.Equal(stepLines(removal), want) {
 		t.Errorf("an entry: %+v", removal)
 	}
-	files := drained().files()
+	files := drainedCluster().files()
 	logs := string(files["bifrost_config.json"].Data)
 	for damage, reason := range map[string]string{
 		`"logs":[[1,7],`:            "some logs could not be read",
@@ -590,24 +633,26 @@ func TestWhatCannotBeReadIsUndecided(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if removal := answer.Nodes[0]; removal.Verdict != whatif.NotKnown || removal.Restatectl.Accepts != nil || len(answer.Undecided) != 1 || answer.Undecided[0].Reason != reason {
+		if removal := answer.Nodes[0]; removal.Verdict != whatif.NotKnown || removal.Restatectl.Accepts != nil ||
+			len(answer.Undecided) != 1 || answer.Undecided[0].Reason != reason {
 			t.Errorf("%s: want %q, got %+v", damage, reason, answer)
 		}
 	}
 }
 
 // Without N4, N3 is the only node in its zone.
-func TestOneNodeCanHoldAZone(t *testing.T) {
-	m := drained()
-	m.provider = "{zone: 2}"
-	if got := removalOf(t, m.snapshot(t), 4).Afterwards; !slices.Equal(got.Writes, []cluster.NodeID{3}) || got.Warning != "after this, no log can get a new segment if N3 stops: consider adding a node first" {
+func TestRemoval_WarnsOfLastNodeInZone(t *testing.T) {
+	m := drainedCluster()
+	m.logReplication = "{zone: 2}"
+	if got := removalOf(t, m.snapshot(t), 4).Afterwards; !slices.Equal(got.Writes, []cluster.NodeID{3}) ||
+		got.Warning != "after this, no log can get a new segment if N3 stops: consider adding a node first" {
 		t.Errorf("got %+v", got)
 	}
 }
 
-// A partition table without a replication wants one copy.
-func TestOneWorkerIsEnoughForOneCopy(t *testing.T) {
-	m := drained()
+// A partition table without a replication property requires one replica.
+func TestRemoval_PartitionReplicationDefaultsToOne(t *testing.T) {
+	m := drainedCluster()
 	m.nodes[1].worker, m.nodes[2].worker = "draining", "disabled"
 	files := m.files()
 	table := string(files["partition_table.json"].Data)
@@ -617,14 +662,15 @@ func TestOneWorkerIsEnoughForOneCopy(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := strings.Join(blockers(removalOf(t, s, 4)), ", "); got != want {
+		if got := strings.Join(blockerSummaries(removalOf(t, s, 4)), ", "); got != want {
 			t.Errorf("with %q: %q, want %q", replication, got, want)
 		}
 	}
 }
 
-// Where all nodes are listed, each has a few examples, and a very large cluster no answer that takes minutes.
-func TestAListOfAllNodesIsBounded(t *testing.T) {
+// A report on all nodes lists only a few loglets for each blocker, and skips the simulation in very
+// large clusters.
+func TestRemoval_ReportOnAllNodesIsBounded(t *testing.T) {
 	answer, err := whatif.NewRemovable("", testcapture.ReadAll(t, "../..")["many-partitions-128-1.7.12"], nil)
 	if err != nil {
 		t.Fatal(err)
@@ -644,26 +690,29 @@ func TestAListOfAllNodesIsBounded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if said := slices.ContainsFunc(answer.Undecided, func(u analyze.UndecidedPart) bool {
+		if isUndecided := slices.ContainsFunc(answer.Undecided, func(u analyze.UndecidedPart) bool {
 			return strings.HasPrefix(u.Reason, "there are more than 1000 nodes")
-		}); said == known || len(answer.Nodes) != nodes {
+		}); isUndecided == known || len(answer.Nodes) != nodes {
 			t.Errorf("%d nodes: undecided %+v", nodes, answer.Undecided)
 		}
 	}
 }
 
-// While a node is dead, others may be indispensable. They restart once it has left, and more so if another one is dead as well.
-func TestNodesRestartWhenTheyAreSpare(t *testing.T) {
+// While a node is dead, the others may be critical. Their restart must come after the logs have
+// moved off it, and needs a warning if a second node is dead.
+func TestRemoval_DefersRestartsOfCriticalNodes(t *testing.T) {
 	const path = "../health/testdata/network/replaced-node-1-asked-removable.txtar"
 	archive, err := txtar.ParseFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	archive.Files = slices.DeleteFunc(archive.Files, func(f txtar.File) bool { // in the others, N5 answers
+	// the other tables show that N5 responds
+	archive.Files = slices.DeleteFunc(archive.Files, func(f txtar.File) bool {
 		return !strings.HasPrefix(f.Name, "metadata/") && f.Name != "restatectl/sql-nodes.json" && f.Name != "restatectl/sql-config.json"
 	})
 	two := filepath.Join(t.TempDir(), "two.txtar")
-	died := strings.NewReplacer(`"N5:1","state":"alive"`, `"N5:1","state":"dead"`, `"N5","gen_node_id":"N5:1","key"`, `"N1","gen_node_id":"N1:2","key"`).Replace(string(txtar.Format(archive)))
+	died := strings.NewReplacer(`"N5:1","state":"alive"`, `"N5:1","state":"dead"`, `"N5","gen_node_id":"N5:1","key"`,
+		`"N1","gen_node_id":"N1:2","key"`).Replace(string(txtar.Format(archive)))
 	if err := os.WriteFile(two, []byte(died), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -673,18 +722,22 @@ func TestNodesRestartWhenTheyAreSpare(t *testing.T) {
 			t.Fatal(err)
 		}
 		place := func(part string) int {
-			return slices.IndexFunc(answer.Nodes[0].Steps, func(s remediation.Step) bool { return strings.Contains(s.Do.String()+s.Command.String(), part) })
+			return slices.IndexFunc(answer.Nodes[0].Steps, func(s remediation.Step) bool {
+				return strings.Contains(s.Do.String()+s.Command.String(), part)
+			})
 		}
 		restart := place("restart them one by one")
-		if len(answer.Condition.Unresponsive) != dead || restart < place("logs reconfigure") || restart > place("--trim-log") || (answer.Nodes[0].Steps[restart].Warning.String() == "") != (dead == 1) {
+		if len(answer.Condition.Unresponsive) != dead || restart < place("logs reconfigure") ||
+			restart > place("--trim-log") || (answer.Nodes[0].Steps[restart].Warning.String() == "") != (dead == 1) {
 			t.Errorf("without %v: the steps are %+v", answer.Condition.Unresponsive, answer.Nodes[0].Steps)
 		}
 	}
 }
 
-// What is in the way of each node of each captured cluster, what restatectl would do, and how the node can leave. Steps that differ from earlier ones
-// in numbers alone are not repeated. -update writes it anew.
-func TestLeavingRealClusters(t *testing.T) {
+// The golden file records the blockers, restatectl prediction and removal steps for every node of
+// every real capture. Steps that differ from earlier ones only in numbers are not repeated. Run
+// with -update to regenerate it.
+func TestRemoval_RealCaptures(t *testing.T) {
 	all := testcapture.ReadAll(t, "../..")
 	var text strings.Builder
 	places, numbers := make(map[string]string), regexp.MustCompile(`( --log-id|[\d, -])+`)
@@ -699,7 +752,8 @@ func TestLeavingRealClusters(t *testing.T) {
 			removal, kinds := answer.Nodes[0], []string(nil)
 			for _, b := range removal.Blockers {
 				kinds = append(kinds, strings.TrimSuffix(fmt.Sprintf("%s %d", b.Kind, b.Count), " 0"))
-				if b.Kind != whatif.BlockedByOutage { // which has the words of the condition
+				// an outage message only repeats the status headline
+				if b.Kind != whatif.BlockedByOutage {
 					messages[fmt.Sprintf("%s: %s\n", b.Kind, regexp.MustCompile(`\d+`).ReplaceAllString(b.Message, "#"))] = true
 				}
 			}
@@ -714,7 +768,8 @@ func TestLeavingRealClusters(t *testing.T) {
 				fmt.Fprintf(&text, "  %s\n", removal.Afterwards.Warning)
 			}
 			steps := removal.Steps
-			if now := answer.Condition.Steps; len(now) > 0 && len(steps) >= len(now) && slices.EqualFunc(steps[:len(now)], now, remediation.Step.Equal) {
+			if now := answer.Condition.Steps; len(now) > 0 && len(steps) >= len(now) &&
+				slices.EqualFunc(steps[:len(now)], now, remediation.Step.Equal) {
 				steps = slices.Concat([]remediation.Step{{Do: message.New("All steps of the condition.")}}, steps[len(now):])
 			}
 			list := strings.Join(remediation.FormatSteps(steps, "- "), "\n  ")
@@ -729,30 +784,35 @@ func TestLeavingRealClusters(t *testing.T) {
 		}
 	}
 	text.WriteString("== what is in the way\n" + strings.Join(slices.Sorted(maps.Keys(messages)), ""))
-	goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"), goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, "removable", []byte(text.String()))
+	goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"),
+		goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, "removable", []byte(text.String()))
 }
 
-// The only usable copies of a partition must not move or stop before a snapshot has its records.
-func TestMissingSnapshotsComeFirst(t *testing.T) {
+// The only usable replicas of a partition must not move or stop until a snapshot covers their
+// records.
+func TestRemoval_CreatesMissingSnapshotsFirst(t *testing.T) {
 	removal := removalOf(t, testcapture.ReadFile(t, "../health/testdata/gray/gap-and-restart-1-before.txtar"), 1)
-	if got := typed(removal); got[0] != "restatectl snapshots create 1 3" || !slices.Contains(blockers(removal), "snapshot-missing 1 3") {
-		t.Errorf("blocked by %q, got:\n%s", blockers(removal), strings.Join(got, "\n"))
+	if got := stepCommands(removal); got[0] != "restatectl snapshots create 1 3" ||
+		!slices.Contains(blockerSummaries(removal), "snapshot-missing 1 3") {
+		t.Errorf("blocked by %q, got:\n%s", blockerSummaries(removal), strings.Join(got, "\n"))
 	}
 }
 
-// Two of three log servers are gone. Without one of them no trim can be confirmed, and restatectl does not say so.
-func TestATrimThatCannotEndIsNoAdvice(t *testing.T) {
+// Two of three log servers are lost. No trim can be confirmed until one of them is provisioned
+// again, and restatectl does not report that.
+func TestRemoval_RestoresQuorumBeforeTrimming(t *testing.T) {
 	s := testcapture.ReadFile(t, "../health/testdata/gray/two-nodes-replaced-2-trim-never-ends.txtar")
 	for _, node := range []cluster.NodeID{3, 4} {
-		if got := typed(removalOf(t, s, node)); got[0] != "restatectl nodes set-storage-state --nodes N3 --storage-state provisioning --force" || got[1] != "restatectl snapshots create 2 --trim-log" {
+		if got := stepCommands(removalOf(t, s, node)); got[0] != "restatectl nodes set-storage-state --nodes N3 --storage-state provisioning --force" || got[1] != "restatectl snapshots create 2 --trim-log" {
 			t.Errorf("%v: got:\n%s", node, strings.Join(got, "\n"))
 		}
 	}
 }
 
-// N4 does not answer. Whoever takes two others out of the metadata store leaves it without a majority.
-func TestSeveralRemovalsKeepTheMajority(t *testing.T) {
-	answer, err := whatif.NewRemovable("", testcapture.ReadFile(t, "../health/testdata/network/restarted-behind-cut.txtar"), []string{"N1", "N2"})
+// N4 is unresponsive, so removing two other members would break the metadata quorum.
+func TestRemoval_SeveralNodesKeepMetadataQuorum(t *testing.T) {
+	answer, err := whatif.NewRemovable("",
+		testcapture.ReadFile(t, "../health/testdata/network/restarted-behind-cut.txtar"), []string{"N1", "N2"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -767,16 +827,19 @@ func TestSeveralRemovalsKeepTheMajority(t *testing.T) {
 	}
 }
 
-// Packets get lost everywhere: nobody knows whether two of the three metadata servers would go on.
-func TestNoMemberLeavesAStoreThatMayStop(t *testing.T) {
+// With packet loss on every link, it is unknown whether two of the three metadata servers would
+// keep a quorum.
+func TestRemoval_KeepsMetadataMemberIfQuorumIsUncertain(t *testing.T) {
 	steps := removalOf(t, testcapture.ReadFile(t, "../health/testdata/network/loss-everywhere.txtar"), 3).Steps
-	if steps[0].Action != remediation.DiagnoseFlakyNode || slices.ContainsFunc(steps, func(step remediation.Step) bool { return step.Action == remediation.RemoveMetadataMember }) {
+	if steps[0].Action != remediation.DiagnoseFlakyNode ||
+		slices.ContainsFunc(steps, func(step remediation.Step) bool { return step.Action == remediation.RemoveMetadataMember }) {
 		t.Errorf("the steps are %+v", steps)
 	}
 }
 
-// The steps that take N3 out restart N1 and N2. Without its vote, that stops partitions.
-func TestALostVoteIsMendedBeforeItsNodeLeaves(t *testing.T) {
+// Removing N3 restarts N1 and N2. Unless N3 votes in the metadata cluster again first, those
+// restarts make partitions unavailable.
+func TestRemoval_RejoinsStandbyMetadataServerFirst(t *testing.T) {
 	steps := removalOf(t, testcapture.ReadFile(t, "../health/testdata/gray/standby-metadata-server.txtar"), 3).Steps
 	if steps[0].Action != remediation.RejoinMetadataStore {
 		t.Errorf("the first step is %s", steps[0].Do)

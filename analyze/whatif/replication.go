@@ -9,62 +9,77 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// A ReplicationAnswer says whether the registered nodes could fulfil a default replication of new segments and of partitions.
+// A ReplicationReport states whether the registered nodes can satisfy a replication property, as
+// the default for new log segments and for partitions.
 type ReplicationAnswer struct {
 	analyze.Heading
-	// Without are the nodes that are taken as silent, and are no candidates.
+	// AssumedDown are the nodes that are assumed to have failed and are excluded from the
+	// candidates.
 	Without     []cluster.NodeID `json:"without"`
 	Replication string           `json:"replication"`
 	Logs        SelectionAnswer  `json:"logs"`
-	// Partitions is nil when no worker is registered.
+	// Partitions is nil if no worker is registered.
 	Partitions *SelectionAnswer        `json:"partitions"`
 	Undecided  []analyze.UndecidedPart `json:"undecided"`
 	Gaps       []analyze.Gap           `json:"gaps"`
 }
 
-// A SelectionAnswer says what Restate could choose out of the nodes that are there.
+// A NodeSelection is the result of simulating Restate's selection of a nodeset or a replica set.
 type SelectionAnswer struct {
 	Possible bool `json:"possible"`
-	// Now is the default in the capture; empty when it is not known, or is not a replication property.
+	// CurrentReplication is the cluster's current default. It is empty if that is unknown or not a
+	// replication property.
 	Now string `json:"now,omitempty"`
-	// Weaker says that the property promises less than the present default does at some scope.
+	// WeakerThanCurrent is set if the evaluated property requires fewer copies than the current
+	// default at some scope.
 	Weaker bool `json:"weaker,omitempty"`
-	// Candidates are the log servers in read-write, or the active workers, by id.
+	// Candidates are the read-write log servers, or the active workers, sorted by id.
 	Candidates []cluster.NodeID `json:"candidates"`
-	// Missing are the scopes at which there are too few domains, such as "1 of 2 zones".
+	// Shortfalls describe the scopes that have too few failure domains, such as "1 of 2 zones".
 	Missing []string `json:"missing"`
-	// Unlocated are candidates without a location that is asked for. One stops every choice of a nodeset; replica sets pass them over.
+	// WithoutLocation are the candidates that lack a location that the property requires. One such
+	// log server makes every nodeset selection fail; replica set selection skips such workers.
 	Unlocated []cluster.NodeID `json:"without_location"`
-	// Size is how many nodes are chosen, 0 if impossible; Target the configured size of nodesets, 0 for automatic.
+	// Size is the number of selected nodes, or 0 if selection is impossible. TargetSize is the
+	// configured nodeset size, or 0 for automatic.
 	Size   int `json:"size"`
 	Target int `json:"target_size,omitempty"`
-	// Example are nodes that Restate might choose for one segment. It prefers others for others.
+	// ExampleNodeset is a nodeset that Restate might select for one segment. Other segments may get
+	// other nodes.
 	Example []cluster.NodeID `json:"example,omitempty"`
-	// Survives is what such a nodeset survives at worst; nil if impossible, and for replica sets: any one member can lead.
+	// Tolerance is the worst-case fault tolerance of ExampleNodeset. It is nil if selection is
+	// impossible, and for replica sets, where any one member can lead.
 	Survives *Survival `json:"survives,omitempty"`
 }
 
-// A Survival counts the domains that a nodeset can lose at once, whichever they are.
+// ToleranceByScope is the number of simultaneous node, zone and region failures that a nodeset
+// survives in the worst case.
 type Survival struct {
 	Nodes   FaultTolerance  `json:"nodes"`
-	Zones   *FaultTolerance `json:"zones,omitempty"`   // nil where no member is in a zone
-	Regions *FaultTolerance `json:"regions,omitempty"` // nil where no member is in a region
+	Zones   *FaultTolerance `json:"zones,omitempty"`   // nil if no member has a zone
+	Regions *FaultTolerance `json:"regions,omitempty"` // nil if no member has a region
 }
 
-// FaultTolerance counts the domains that can be lost before something stops. Of very many zones or regions, at most three are tried.
+// FaultTolerance is the number of failure domains that can fail while writes, and sealing, remain
+// possible. With more than 12 zones or regions, at most three failures are tried.
 type FaultTolerance struct {
 	Writes  int `json:"writes"`
 	Sealing int `json:"sealing"`
 }
 
-// Possible reports whether the property could be fulfilled, for logs and, where a worker is registered, for partitions.
+// IsPossible reports whether the property can be satisfied for logs and, if a worker is registered,
+// for partitions.
 func (r *ReplicationAnswer) Possible() bool {
 	return r.Logs.Possible && (r.Partitions == nil || r.Partitions.Possible)
 }
 
-// NewReplicationAnswer judges a default replication. The words name nodes that are taken as silent, as for NewWhatIf.
-func NewReplicationAnswer(version string, s *snapshots.Snapshot, replication cluster.Replication, words []string) (*ReplicationAnswer, error) {
-	silent, err := analyze.NodesOf(s, words)
+// NewReplicationReport evaluates replication as the cluster's default, assuming that the selected
+// nodes are down. The other parameters are those of NewWhatIf. It also returns analyze.ErrNoNodes
+// if an entry of the nodes configuration is unreadable.
+func NewReplicationAnswer(
+	version string, s *snapshots.Snapshot, replication cluster.Replication, selectors []string,
+) (*ReplicationAnswer, error) {
+	down, err := analyze.NodesOf(s, selectors)
 	if err != nil {
 		return nil, err
 	}
@@ -72,48 +87,49 @@ func NewReplicationAnswer(version string, s *snapshots.Snapshot, replication clu
 		return nil, err
 	}
 	undecided := analyze.UndecidedParts{}
-	partitions := replicaSetsWith(s, replication, silent)
+	partitions := selectReplicaSet(s, replication, down)
 	if s.Logs == nil {
-		undecided.Add("logs", "the capture does not show the configured nodeset size. It is assumed to be automatic", documents.BifrostConfig)
+		undecided.Add("logs", "the capture does not show the configured nodeset size. It is assumed to be automatic",
+			documents.BifrostConfig)
 	}
 	if partitions == nil {
 		undecided.Add("partitions", "no node has the role worker")
 	}
 	return &ReplicationAnswer{
-		Heading: analyze.NewHeading(version, s), Without: analyze.OrEmpty(silent), Replication: replication.String(),
-		Logs: nodesetsWith(s, replication, silent), Partitions: partitions, Undecided: undecided, Gaps: analyze.GapsOf(s),
+		Heading: analyze.NewHeading(version, s), Without: analyze.OrEmpty(down), Replication: replication.String(),
+		Logs: selectNodeset(s, replication, down), Partitions: partitions, Undecided: undecided, Gaps: analyze.GapsOf(s),
 	}, nil
 }
 
-func nodesetsWith(s *snapshots.Snapshot, replication cluster.Replication, silent analyze.NodeList) SelectionAnswer {
+func selectNodeset(s *snapshots.Snapshot, replication cluster.Replication, down analyze.NodeList) SelectionAnswer {
 	provider := s.Logs.Replicates()
-	candidates := s.Nodes.Candidates(func(node *snapshots.Node) bool { return node.IsNodesetCandidate() && !silent.Has(node.ID) })
+	candidates := s.Nodes.Candidates(func(node *snapshots.Node) bool { return node.IsNodesetCandidate() && !down.Has(node.ID) })
 	target := int(provider.TargetNodesetSize)
 	selection := cluster.SelectNodeset(candidates, replication, target)
-	answer := selectionAnswer(replication, provider.Replication, candidates, selection)
+	answer := newNodeSelection(replication, provider.Replication, candidates, selection)
 	answer.Target = target
 	if answer.Possible {
 		nodeset := selection.Nodeset()
-		answer.Example, answer.Survives = cluster.IDs(nodeset), survival(nodeset, replication)
+		answer.Example, answer.Survives = cluster.IDs(nodeset), toleranceByScope(nodeset, replication)
 	}
 	return answer
 }
 
-func replicaSetsWith(s *snapshots.Snapshot, replication cluster.Replication, silent analyze.NodeList) *SelectionAnswer {
+func selectReplicaSet(s *snapshots.Snapshot, replication cluster.Replication, down analyze.NodeList) *SelectionAnswer {
 	if len(s.Nodes.Registered(func(node *snapshots.Node) bool { return node.Has(cluster.RoleWorker) })) == 0 {
 		return nil
 	}
 	takes := s.Nodes.TakesPartitions()
-	candidates := s.Nodes.Candidates(func(node *snapshots.Node) bool { return takes(node) && !silent.Has(node.ID) })
+	candidates := s.Nodes.Candidates(func(node *snapshots.Node) bool { return takes(node) && !down.Has(node.ID) })
 	now := cluster.Replication{}
 	if s.Partitions != nil {
 		now = s.Partitions.Replication
 	}
-	answer := selectionAnswer(replication, now, candidates, cluster.SelectReplicas(candidates, replication))
+	answer := newNodeSelection(replication, now, candidates, cluster.SelectReplicas(candidates, replication))
 	return &answer
 }
 
-func selectionAnswer(replication, now cluster.Replication, candidates []cluster.Member, chosen cluster.Selection) SelectionAnswer {
+func newNodeSelection(replication, now cluster.Replication, candidates []cluster.Member, chosen cluster.Selection) SelectionAnswer {
 	answer := SelectionAnswer{
 		Possible: chosen.Possible(), Size: chosen.Size,
 		Candidates: cluster.IDs(candidates), Missing: analyze.ShortfallWords(chosen.Missing), Unlocated: analyze.OrEmpty(chosen.Unlocated),
@@ -124,8 +140,8 @@ func selectionAnswer(replication, now cluster.Replication, candidates []cluster.
 	return answer
 }
 
-func survival(nodeset []cluster.Member, replication cluster.Replication) *Survival {
-	result := &Survival{Nodes: losableNodes(nodeset, replication)}
+func toleranceByScope(nodeset []cluster.Member, replication cluster.Replication) *Survival {
+	result := &Survival{Nodes: nodeFaultTolerance(nodeset, replication)}
 	checker := cluster.NewChecker(nodeset, replication)
 	losable := func(scope cluster.Scope) *FaultTolerance {
 		domains := cluster.DomainsAt(scope, nodeset)
@@ -138,18 +154,18 @@ func survival(nodeset []cluster.Member, replication cluster.Replication) *Surviv
 			}
 		}
 		return &FaultTolerance{
-			Writes:  mostLosable(domains, func(lost [][]cluster.Member) bool { return checker.WriteQuorum(left(lost)) }),
-			Sealing: mostLosable(domains, func(lost [][]cluster.Member) bool { return checker.FMajority(left(lost)).Passed() }),
+			Writes:  maxTolerableFailures(domains, func(lost [][]cluster.Member) bool { return checker.WriteQuorum(left(lost)) }),
+			Sealing: maxTolerableFailures(domains, func(lost [][]cluster.Member) bool { return checker.FMajority(left(lost)).Passed() }),
 		}
 	}
 	result.Zones, result.Regions = losable(cluster.ZoneScope), losable(cluster.RegionScope)
 	return result
 }
 
-// losableNodes counts the nodes that a nodeset can lose when all of its members work. Writes stop when too few domains are
-// left at some scope, at worst after the loss of the smallest ones. Sealing stops when too few domains are complete at every
-// scope, and one node is enough to break one.
-func losableNodes(members []cluster.Member, replication cluster.Replication) FaultTolerance {
+// nodeFaultTolerance computes how many node failures a healthy nodeset survives. Writes stop when
+// any scope has too few domains left, at worst after the smallest domains fail. Sealing stops when
+// every scope has too few complete domains, and one failed node makes its domain incomplete.
+func nodeFaultTolerance(members []cluster.Member, replication cluster.Replication) FaultTolerance {
 	losable := FaultTolerance{Writes: len(members)}
 	for _, scope := range []cluster.Scope{cluster.NodeScope, cluster.ZoneScope, cluster.RegionScope} {
 		factor, constrained := replication.Factor(scope)
@@ -165,13 +181,14 @@ func losableNodes(members []cluster.Member, replication cluster.Replication) Fau
 	return losable
 }
 
-// manyDomains bounds the number of domains of which every subset is tried.
-const manyDomains = 12
+// maxExhaustiveDomains is the number of failure domains up to which every subset is tried.
+const maxExhaustiveDomains = 12
 
-// mostLosable is the greatest number such that whichever so many domains are lost, something still works.
-func mostLosable[T any](domains []T, works func(lost []T) bool) int {
+// maxTolerableFailures returns the largest n such that works is true for every set of n lost
+// domains. Above maxExhaustiveDomains, the result is at most maxFailureSetSize.
+func maxTolerableFailures[T any](domains []T, works func(lost []T) bool) int {
 	for size := 1; size <= len(domains); size++ {
-		if size > mostSilent && len(domains) > manyDomains {
+		if size > maxFailureSetSize && len(domains) > maxExhaustiveDomains {
 			return size - 1
 		}
 		for lost := range subsets(domains, size) {

@@ -21,7 +21,8 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// subsets are all sets of registered nodes, as bits by their places.
+// subsets returns all subsets of ids. Bit i of a subset's index is set if the subset contains
+// ids[i].
 func subsets(ids []cluster.NodeID) [][]cluster.NodeID {
 	sets := make([][]cluster.NodeID, 1<<len(ids))
 	for set := range sets {
@@ -34,15 +35,16 @@ func subsets(ids []cluster.NodeID) [][]cluster.NodeID {
 	return sets
 }
 
-// Every answer about a cluster starts from the same condition, whichever nodes are dead in the capture.
-func TestAnswersNeverContradictTheCondition(t *testing.T) {
+// The survey, whatif, removal and upgrade reports must agree with the cluster status of check,
+// whichever nodes are dead.
+func TestReports_AgreeWithClusterStatus(t *testing.T) {
 	outages, fine := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawCluster(t)
 		if rapid.Bool().Draw(t, "healthy") {
-			m.heal()
+			m.makeHealthy()
 		}
-		s := m.observed(t)
+		s := m.snapshotWithLiveness(t)
 		now := analyze.Check(s, nil, analyze.Options{}).Condition
 		if now.Service == health.Outage {
 			outages++
@@ -53,7 +55,7 @@ func TestAnswersNeverContradictTheCondition(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !sameReport(t, survey.Before, now) {
+		if !equalAsJSON(t, survey.Before, now) {
 			t.Errorf("the survey starts from %+v, want %+v", survey.Before, now)
 		}
 		plan, err := upgrade.Evaluate("", s, rules.All(), upgrade.Request{To: cluster.Release{Major: 1, Minor: 8}})
@@ -65,18 +67,19 @@ func TestAnswersNeverContradictTheCondition(t *testing.T) {
 		}
 		survives := true
 		for _, loss := range survey.Losses {
-			w, err := whatif.NewWhatIf("", s, rules.All(), words(loss.Nodes))
+			w, err := whatif.NewWhatIf("", s, rules.All(), nodeSelectors(loss.Nodes))
 			if err != nil {
 				t.Fatal(err)
 			}
 			if known := len(now.Steps); !slices.EqualFunc(w.Before.Steps[:known], now.Steps, remediation.Step.Equal) {
 				t.Errorf("the steps without %v are %+v", loss.Nodes, w.Before.Steps)
 			}
-			w.Before.Steps = now.Steps // the rest is of findings
-			if !sameReport(t, w.Before, now) || !sameReport(t, w.After, loss.Condition) {
+			w.Before.Steps = now.Steps // ignore the additional steps that come from findings
+			if !equalAsJSON(t, w.Before, now) || !equalAsJSON(t, w.After, loss.Condition) {
 				t.Errorf("without %v: %+v, by the survey %+v", loss.Nodes, w.After, loss.Condition)
 			}
-			// A partition that stops because its log cannot be sealed goes on if nobody tries to: see condition.Of.
+			// Partition outages are exempt: a partition that is unavailable because its log cannot
+			// be sealed keeps working if no node attempts the seal.
 			stopped := now.Metadata.State == health.Stopped || len(now.Logs.Stopped) > 0
 			if stopped && loss.Condition.Service != health.Outage {
 				t.Errorf("the loss of %v ends an outage", loss.Nodes)
@@ -85,7 +88,7 @@ func TestAnswersNeverContradictTheCondition(t *testing.T) {
 				continue
 			}
 			survives = survives && loss.Condition.Service != health.Outage
-			r, err := whatif.NewRemovable("", s, words(loss.Nodes))
+			r, err := whatif.NewRemovable("", s, nodeSelectors(loss.Nodes))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -102,14 +105,15 @@ func TestAnswersNeverContradictTheCondition(t *testing.T) {
 	}
 }
 
-// No cluster is so large, but a capture may say so: what would take too long is left out, and the answer says that.
-func TestAnswersAboutAHugeClusterSayWhatTheyLeaveOut(t *testing.T) {
+// A capture may claim an unrealistically large cluster. The reports must skip the expensive
+// simulations and state that they did.
+func TestReports_StateTheirLimitsOnHugeCluster(t *testing.T) {
 	made := testcluster.Cluster{Nodes: 1200, Zones: 5, Logs: 6, Segments: 1, Members: 1200}
 	s, err := load.Read("made up", made.FS(), made.MetadataFiles()...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	said := func(undecided []analyze.UndecidedPart, part string) bool {
+	isUndecided := func(undecided []analyze.UndecidedPart, part string) bool {
 		return slices.ContainsFunc(undecided, func(u analyze.UndecidedPart) bool { return u.Part == part })
 	}
 	survey, err := whatif.NewSurvey("", s, rules.All(), nil)
@@ -117,13 +121,14 @@ func TestAnswersAboutAHugeClusterSayWhatTheyLeaveOut(t *testing.T) {
 		t.Errorf("survey: %v, sets of %d tried", err, survey.Tried)
 	}
 	removable, err := whatif.NewRemovable("", s, nil)
-	if err != nil || len(removable.Nodes) != 1200 || !said(removable.Undecided, "capacity") {
+	if err != nil || len(removable.Nodes) != 1200 || !isUndecided(removable.Undecided, "capacity") {
 		t.Errorf("removable: %v, undecided %+v", err, removable.Undecided)
 	}
 }
 
-// The nodesets count as well: each member of one is a question for every loss.
-func TestASurveyOfManyLargeNodesetsIsBounded(t *testing.T) {
+// The work budget includes nodeset sizes, because every simulated failure examines every nodeset
+// member.
+func TestSurvey_BoundsWorkForLargeNodesets(t *testing.T) {
 	made := testcluster.Cluster{Nodes: 30, Logs: 4000, Segments: 1, Members: 30}
 	s, err := load.Read("made up", made.FS(), made.MetadataFiles()[:2]...)
 	if err != nil {
@@ -134,8 +139,8 @@ func TestASurveyOfManyLargeNodesetsIsBounded(t *testing.T) {
 	}
 }
 
-// sameReport tells whether two values make the same JSON.
-func sameReport(t *rapid.T, a, b any) bool {
+// equalAsJSON reports whether a and b have the same JSON encoding.
+func equalAsJSON(t *rapid.T, a, b any) bool {
 	t.Helper()
 	x, err := json.Marshal(a)
 	if err != nil {
@@ -148,8 +153,8 @@ func sameReport(t *rapid.T, a, b any) bool {
 	return bytes.Equal(x, y)
 }
 
-// words are nodes as people name them.
-func words(ids []cluster.NodeID) (list []string) {
+// nodeSelectors returns a selector such as "N3" for each id.
+func nodeSelectors(ids []cluster.NodeID) (list []string) {
 	for _, id := range ids {
 		list = append(list, id.String())
 	}

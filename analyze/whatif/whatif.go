@@ -1,3 +1,7 @@
+// Package whatif evaluates hypothetical changes to a captured Restate cluster: the failure of
+// selected nodes (NewWhatIf), all small sets of failures (NewFailureSurvey), the removal of nodes
+// (NewRemovalReport) and another replication property (NewReplicationReport). It builds on the
+// cluster model of packages sim and health, and package format prints its reports.
 package whatif
 
 import (
@@ -14,61 +18,72 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A WhatIf compares a cluster as it was captured with the same cluster while some more nodes are silent.
+// A WhatIf compares the status of a captured cluster with its status after additional nodes fail.
 type WhatIf struct {
 	analyze.Heading
-	// Without are the nodes that the question names, ascending.
+	// AssumedDown are the selected nodes, in ascending order.
 	Without []cluster.NodeID `json:"without"`
-	// Before has the steps without which these nodes may not start again, besides those that the condition asks for.
+	// Before is the status as captured. Its steps also include the fixes that the selected nodes
+	// need before they can be restarted.
 	Before *remediation.Diagnosis `json:"before"`
 	After  *remediation.Diagnosis `json:"after"`
-	// Pauses are the partitions that have all their copies on several of these nodes: they wait until one is back, or a new copy is ready.
+	// PausedPartitions have several replicas, all on selected nodes. They are unavailable until one
+	// of those nodes returns or a new replica is ready.
 	Pauses []cluster.PartitionID `json:"pauses,omitempty"`
-	// FreshStarts say whether every partition could be rebuilt if only the partition stores of the workers were lost.
+	// Bootstraps state how each partition could be rebuilt if all partition stores, and nothing
+	// else, were lost.
 	FreshStarts []health.Bootstrap `json:"fresh_starts"`
 	Gaps        []analyze.Gap      `json:"gaps"`
 }
 
-// NewWhatIf says what a cluster can do without some nodes. The words name them: "N3", "zone:eu.a" or "region:eu".
-// The error says that the nodes configuration is missing (ErrNoNodes), or which words name nothing.
-func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, words []string) (*WhatIf, error) {
-	silent, err := analyze.NodesOf(s, words)
+// NewWhatIf simulates the failure of the selected nodes. Each selector is a node id ("N3"), a node
+// name, "zone:eu.a" or "region:eu". checks are the rules that are run to find obstacles to a
+// restart. version is the version of restate-lint, for the report header.
+//
+// It returns analyze.ErrNoNodes if the nodes configuration is missing or incomplete, and an error
+// that lists the selectors that match no node.
+func NewWhatIf(version string, s *snapshots.Snapshot, checks []*lint.Rule, selectors []string) (*WhatIf, error) {
+	down, err := analyze.NodesOf(s, selectors)
 	if err != nil {
 		return nil, err
 	}
 	evidence := sim.NewEvidence(s)
 	w := &WhatIf{
-		Heading: analyze.NewHeading(version, s), Without: analyze.OrEmpty(silent),
-		Before: remediation.DiagnoseEvidence(evidence), After: remediation.DiagnoseEvidence(evidence, silent...), FreshStarts: health.Bootstraps(evidence), Gaps: analyze.GapsOf(s),
+		Heading: analyze.NewHeading(version, s), Without: analyze.OrEmpty(down),
+		Before: remediation.DiagnoseEvidence(evidence), After: remediation.DiagnoseEvidence(evidence, down...),
+		FreshStarts: health.Bootstraps(evidence), Gaps: analyze.GapsOf(s),
 	}
 	for _, epoch := range s.EffectiveMetadata().Epochs {
-		if len(silent) > 1 && epoch.Current != nil && len(epoch.Current.ReplicaSet) > 1 && contains(silent, epoch.Current.ReplicaSet) {
+		if len(down) > 1 && epoch.Current != nil && len(epoch.Current.ReplicaSet) > 1 && isSuperset(down, epoch.Current.ReplicaSet) {
 			w.Pauses = append(w.Pauses, epoch.Partition)
 		}
 	}
-	if len(silent) > 0 {
-		w.Before.Steps = append(w.Before.Steps, beforeRestarts(s, checks, w)...)
+	if len(down) > 0 {
+		w.Before.Steps = append(w.Before.Steps, restartPrerequisites(s, checks, w)...)
 	}
 	return w, nil
 }
 
-// Stops reports whether some part of the cluster stops without the nodes, or may stop where it is known to need them.
+// CausesOutage reports whether the cluster has an outage without the selected nodes. An undecided
+// status counts too if one of the nodes is known to be critical or the cluster already had an
+// outage.
 func (w *WhatIf) Stops() bool {
 	needed := w.Before.Service == health.Outage || slices.ContainsFunc(w.Without, w.Before.IsCritical)
 	return w.After.Service == health.Outage || w.After.Service == health.UndecidedService && needed
 }
 
-// beforeRestarts are steps of findings that forbid to restart the nodes of the question.
-func beforeRestarts(s *snapshots.Snapshot, checks []*lint.Rule, w *WhatIf) (steps []remediation.Step) {
-	var told []message.Message
+// restartPrerequisites returns the steps of the findings that forbid restarting the selected nodes,
+// except those already in w.Before.Steps.
+func restartPrerequisites(s *snapshots.Snapshot, checks []*lint.Rule, w *WhatIf) (steps []remediation.Step) {
+	var seenWarnings []message.Message
 	for _, f := range analyze.Check(s, checks, analyze.Options{}).Findings {
-		danger := f.NoRestart()
-		another := f.Subject.Node != nil && !slices.Contains(w.Without, *f.Subject.Node)
-		if danger == nil || slices.ContainsFunc(told, danger.Equal) || another ||
+		warning := f.NoRestart()
+		aboutOtherNode := f.Subject.Node != nil && !slices.Contains(w.Without, *f.Subject.Node)
+		if warning == nil || slices.ContainsFunc(seenWarnings, warning.Equal) || aboutOtherNode ||
 			slices.ContainsFunc(w.Before.Steps, func(step remediation.Step) bool { return step.Command.Equal(f.Steps[0].Command) }) {
 			continue
 		}
-		told = append(told, danger)
+		seenWarnings = append(seenWarnings, warning)
 		first := f.Steps[0]
 		first.Do = slices.Concat(message.New("{}.", f.Title), first.Do)
 		steps = append(append(steps, first), f.Steps[1:]...)
@@ -76,48 +91,61 @@ func beforeRestarts(s *snapshots.Snapshot, checks []*lint.Rule, w *WhatIf) (step
 	return steps
 }
 
-// LeavesOpen reports whether a capture does not show what some part of the cluster can do.
+// HasUndecidedParts reports whether the capture leaves the availability of the metadata store, or
+// of any log or partition, undecided.
 func LeavesOpen(c *remediation.Diagnosis) bool {
 	return c.Service == health.UndecidedService || c.Metadata.State == health.Undecided ||
 		c.Logs.Total == 0 || len(c.Logs.Undecided) > 0 || c.Partitions.Total == 0 || len(c.Partitions.Undecided) > 0
 }
 
-// A Survey says which losses a cluster survives, from the state in which it was captured.
+// A FailureSurvey lists which further node, zone and region failures a captured cluster survives.
 type Survey struct {
 	analyze.Heading
-	// Without are the nodes that the question takes as silent already.
+	// AssumedDown are the nodes that are assumed to have failed before each simulated failure.
 	Without []cluster.NodeID       `json:"without"`
 	Before  *remediation.Diagnosis `json:"before"`
-	// Losses are the living nodes, sets of two and three, zones and regions. A set is left out if a part of it is an outage already.
+	// Failures has a case for each live node, each set of two and three, each zone and each region.
+	// A set is skipped if one of its subsets already causes an outage.
 	Losses []Loss `json:"losses"`
-	// Tried is the size of the largest sets that were all tried: 3, but less in small and in very large clusters.
+	// MaxSetSizeTried is the largest size for which all sets of nodes were tried: 3, or less in
+	// small and in very large clusters.
 	Tried int `json:"largest_sets_tried"`
-	// FreshStarts are those of WhatIf.
+	// Bootstraps has the same meaning as WhatIf.Bootstraps.
 	FreshStarts []health.Bootstrap `json:"fresh_starts"`
 	Gaps        []analyze.Gap      `json:"gaps"`
 }
 
-// A Loss is the condition of a cluster without some of its living nodes.
+// A FailureCase is the simulated status of a cluster after some of its live nodes fail.
 type Loss struct {
-	// Domain is "zone:eu.a" or "region:eu" where all of it is lost.
+	// Domain is "zone:eu.a" or "region:eu" if a whole failure domain fails, and empty otherwise.
 	Domain    string                 `json:"domain,omitempty"`
 	Nodes     []cluster.NodeID       `json:"nodes"`
 	Condition *remediation.Diagnosis `json:"condition"`
 }
 
-// mostWork bounds the number of losses times the size of the cluster: about two seconds.
-const mostWork = 1_500_000
+// surveyWorkBudget limits the number of simulated failures multiplied by the size of the cluster.
+// It corresponds to about two seconds.
+const surveyWorkBudget = 1_500_000
 
-// NewSurvey surveys a cluster. The words name nodes that are taken as silent already, as for NewWhatIf.
-func NewSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule, words []string) (*Survey, error) {
-	base, err := NewWhatIf(version, s, checks, words)
+// NewFailureSurvey simulates node, zone and region failures on top of the failure of the selected
+// nodes. The parameters are those of NewWhatIf. It also returns analyze.ErrNoNodes if an entry of
+// the nodes configuration is unreadable.
+func NewSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule, selectors []string) (*Survey, error) {
+	base, err := NewWhatIf(version, s, checks, selectors)
 	if err != nil {
 		return nil, err
 	}
 	if err := analyze.ReadNodes(s); err != nil {
 		return nil, err
 	}
-	v := &Survey{Heading: base.Heading, Without: base.Without, Before: base.After, Losses: []Loss{}, FreshStarts: base.FreshStarts, Gaps: base.Gaps}
+	v := &Survey{
+		Heading:     base.Heading,
+		Without:     base.Without,
+		Before:      base.After,
+		Losses:      []Loss{},
+		FreshStarts: base.FreshStarts,
+		Gaps:        base.Gaps,
+	}
 	living := analyze.LivingNodes(s, v.Before)
 	work := 1 + len(living) + v.Before.Logs.Total + v.Before.Partitions.Total
 	for log := range s.EffectiveMetadata().Logs.All() {
@@ -125,7 +153,7 @@ func NewSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule, words
 			work += len(tail.Placement.Nodeset)
 		}
 	}
-	left := mostWork / work
+	budget := surveyWorkBudget / work
 	var fatal []analyze.NodeList
 	try := func(domain string, nodes analyze.NodeList) {
 		after := remediation.DiagnoseEvidence(v.Before.Evidence(), slices.Concat(v.Without, nodes)...)
@@ -134,35 +162,35 @@ func NewSurvey(version string, s *snapshots.Snapshot, checks []*lint.Rule, words
 			fatal = append(fatal, nodes)
 		}
 	}
-	for sets := 1; v.Tried < min(mostSilent, len(living)); v.Tried++ {
+	for sets := 1; v.Tried < min(maxFailureSetSize, len(living)); v.Tried++ {
 		sets = sets * (len(living) - v.Tried) / (v.Tried + 1)
-		left -= sets
-		if left < 0 {
+		budget -= sets
+		if budget < 0 {
 			break
 		}
 		for set := range subsets(living, v.Tried+1) {
-			if !slices.ContainsFunc(fatal, func(smaller analyze.NodeList) bool { return contains(set, smaller) }) {
+			if !slices.ContainsFunc(fatal, func(smaller analyze.NodeList) bool { return isSuperset(set, smaller) }) {
 				try("", set)
 			}
 		}
 	}
 	for domain, nodes := range living.Domains(s.Nodes) {
-		left--
-		if left >= 0 {
+		budget--
+		if budget >= 0 {
 			try(domain, nodes)
 		}
 	}
 	return v, nil
 }
 
-func contains(set, smaller analyze.NodeList) bool {
+func isSuperset(set, smaller analyze.NodeList) bool {
 	return !slices.ContainsFunc(smaller, func(id cluster.NodeID) bool { return !set.Has(id) })
 }
 
-// mostSilent is the size of the largest sets of nodes whose loss is tried.
-const mostSilent = 3
+// maxFailureSetSize is the largest number of simultaneous failures that is simulated.
+const maxFailureSetSize = 3
 
-// subsets yields every subset of a size, in the order of the list.
+// subsets yields every subset of list with the given size, preserving the order of the elements.
 func subsets[T any](list []T, size int) iter.Seq[[]T] {
 	return func(yield func([]T) bool) {
 		if size == 0 {

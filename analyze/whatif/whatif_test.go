@@ -15,18 +15,25 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// small is a cluster of three nodes in two zones, with a log and a partition.
-func small() *madeUp {
-	m := &madeUp{provider: "{node: 2}", partitions: "{node: 2}"}
+// smallCluster returns a cluster of three nodes in two zones, with one log and one partition.
+func smallCluster() *syntheticCluster {
+	m := &syntheticCluster{logReplication: "{node: 2}", partitionReplication: "{node: 2}"}
 	for id, location := range []string{"eu.a", "eu.a", "eu.b"} {
-		m.nodes = append(m.nodes, madeUpNode{id: uint32(id + 1), storage: "read-write", worker: "active", metadata: "member", location: location, roles: []string{"worker", "log-server", "metadata-server"}})
+		m.nodes = append(m.nodes, syntheticNode{
+			id:       uint32(id + 1),
+			storage:  "read-write",
+			worker:   "active",
+			metadata: "member",
+			location: location,
+			roles:    []string{"worker", "log-server", "metadata-server"},
+		})
 	}
-	m.logs = [][]madeUpSegment{{{cluster.Replication{Node: 2}, []uint32{1, 2, 3, 7}}}}
+	m.logs = [][]syntheticSegment{{{cluster.Replication{Node: 2}, []uint32{1, 2, 3, 7}}}}
 	m.replicas = [][]uint32{{1, 2}}
 	return m
 }
 
-func TestWordsNameNodes(t *testing.T) {
+func TestWhatIf_ResolvesSelectors(t *testing.T) {
 	for _, example := range []struct {
 		words, want string
 	}{
@@ -35,19 +42,19 @@ func TestWordsNameNodes(t *testing.T) {
 		{"zone:eu.a", "N1 N2"},
 		{"region:eu", "N1 N2 N3"},
 		{"zone:eu.b N1", "N1 N3"},
-		{"N7", "N7"}, // unknown, but a nodeset names it
+		{"N7", "N7"}, // not registered, but referenced by a nodeset
 		{"N8 N9", `error: N8 and N9: neither the nodes configuration nor a nodeset names it; there are N1, N2 and N3`},
 		{"zone:a", "error: zone:a: no node is in that zone; there are eu.a and eu.b"},
 		{"region:us", "error: region:us: no node is in that region; there are eu"},
 		{"n3 n1", "N1 N3"},
 		{"n9 Nx", `error: "n9" is not a node such as N3, zone:eu.a, region:eu or @FILE, nor the name of one; "Nx" is not a node such as N3, zone:eu.a, region:eu or @FILE, nor the name of one; there are N1, N2 and N3`},
 	} {
-		w, err := whatif.NewWhatIf("", small().snapshot(t), rules.All(), strings.Fields(example.words))
+		w, err := whatif.NewWhatIf("", smallCluster().snapshot(t), rules.All(), strings.Fields(example.words))
 		got := ""
 		if err != nil {
 			got = "error: " + err.Error()
 		} else {
-			got = strings.Join(words(w.Without), " ")
+			got = strings.Join(nodeSelectors(w.Without), " ")
 		}
 		if got != example.want {
 			t.Errorf("%q: got %s\nwant %s", example.words, got, example.want)
@@ -55,10 +62,10 @@ func TestWordsNameNodes(t *testing.T) {
 	}
 }
 
-func TestWhatIfSaysWhatItCannotTell(t *testing.T) {
+func TestWhatIf_ReportsMissingEvidence(t *testing.T) {
 	without := func(t *testing.T, documents ...string) (*whatif.WhatIf, error) {
 		t.Helper()
-		files := small().files()
+		files := smallCluster().files()
 		for _, name := range documents {
 			delete(files, name)
 		}
@@ -85,10 +92,10 @@ func TestWhatIfSaysWhatItCannotTell(t *testing.T) {
 	}
 }
 
-// Read-only log servers take writes since Restate 1.4.3.
-func TestReadOnlyNodesTakeWritesByRelease(t *testing.T) {
+// Read-only log servers accept writes since Restate 1.4.3.
+func TestWhatIf_ReadOnlyWritabilityDependsOnRelease(t *testing.T) {
 	for release, want := range map[string]bool{"1.7.12": true, "1.4.3": true, "1.4.2": false} {
-		m := small()
+		m := smallCluster()
 		m.logs[0][0].nodeset = []uint32{1, 2}
 		m.nodes[1].storage = "read-only"
 		files := m.files()
@@ -108,11 +115,11 @@ func TestReadOnlyNodesTakeWritesByRelease(t *testing.T) {
 	}
 }
 
-// Where elections are frozen, only the last leader can lead.
-func TestFrozenElectionsLeaveTheLastLeaderOnly(t *testing.T) {
-	m := small()
+// If leadership is frozen, only the last leader can lead the partition.
+func TestWhatIf_FrozenPartitionNeedsLastLeader(t *testing.T) {
+	m := smallCluster()
 	m.logs[0][0].nodeset = []uint32{1, 2, 3}
-	m.frozen = []int{0} // led by the first replica, N1
+	m.frozenPartitions = []int{0} // the last leader is the first replica, N1
 	for word, want := range map[string]bool{"N1": false, "N2": true} {
 		w, err := whatif.NewWhatIf("", m.snapshot(t), rules.All(), []string{word})
 		if err != nil {
@@ -124,7 +131,7 @@ func TestFrozenElectionsLeaveTheLastLeaderOnly(t *testing.T) {
 	}
 }
 
-func TestReplicationAnswers(t *testing.T) {
+func TestReplication_SmallCluster(t *testing.T) {
 	for _, example := range []struct {
 		replication, without string
 		logs, partitions     bool
@@ -133,11 +140,23 @@ func TestReplicationAnswers(t *testing.T) {
 		survives             whatif.Survival
 	}{
 		{replication: "1", logs: true, partitions: true, size: 2, survives: whatif.Survival{Nodes: whatif.FaultTolerance{Writes: 1}}},
-		{replication: "2", logs: true, partitions: true, size: 3, survives: whatif.Survival{Nodes: whatif.FaultTolerance{Writes: 1, Sealing: 1}}},
+		{
+			replication: "2",
+			logs:        true,
+			partitions:  true,
+			size:        3,
+			survives:    whatif.Survival{Nodes: whatif.FaultTolerance{Writes: 1, Sealing: 1}},
+		},
 		{replication: "3", logs: true, partitions: true, size: 3, survives: whatif.Survival{Nodes: whatif.FaultTolerance{Sealing: 2}}},
 		{replication: "4", missing: "3 of 4 nodes"},
 		{replication: "3", without: "N2", missing: "2 of 3 nodes"},
-		{replication: "{zone: 2}", logs: true, partitions: true, size: 3, survives: whatif.Survival{Nodes: whatif.FaultTolerance{Writes: 0, Sealing: 1}}},
+		{
+			replication: "{zone: 2}",
+			logs:        true,
+			partitions:  true,
+			size:        3,
+			survives:    whatif.Survival{Nodes: whatif.FaultTolerance{Writes: 0, Sealing: 1}},
+		},
 		{replication: "{zone: 2}", without: "N3", missing: "1 of 2 zones"},
 		{replication: "{zone: 3}", missing: "2 of 3 zones"},
 		{replication: "{region: 2}", missing: "1 of 2 regions"},
@@ -146,25 +165,27 @@ func TestReplicationAnswers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer, err := whatif.NewReplicationAnswer("", small().snapshot(t), replication, strings.Fields(example.without))
+		answer, err := whatif.NewReplicationAnswer("", smallCluster().snapshot(t), replication, strings.Fields(example.without))
 		if err != nil {
 			t.Fatal(err)
 		}
 		logs := answer.Logs
 		if logs.Possible != example.logs || answer.Partitions.Possible != example.partitions || logs.Size != example.size ||
-			strings.Join(logs.Missing, ", ") != example.missing || logs.Possible && logs.Survives.Nodes != example.survives.Nodes || len(logs.Example) != logs.Size {
+			strings.Join(logs.Missing, ", ") != example.missing ||
+			logs.Possible && logs.Survives.Nodes != example.survives.Nodes || len(logs.Example) != logs.Size {
 			t.Errorf("%+v:\n got %+v\n and %+v", example, logs, answer.Partitions)
 		}
 	}
 }
 
-// What an example of a nodeset survives is what its checker says.
-func TestReplicationToleranceAgreesWithBruteForce(t *testing.T) {
+// The computed fault tolerance of the example nodeset must match an exhaustive search with the
+// nodeset checker.
+func TestReplication_ToleranceAgreesWithBruteForce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		m := small()
+		m := smallCluster()
 		m.nodes = nil
 		for id := range uint32(rapid.IntRange(1, 8).Draw(t, "nodes")) {
-			m.nodes = append(m.nodes, madeUpNode{
+			m.nodes = append(m.nodes, syntheticNode{
 				id: id + 1, storage: "read-write", worker: "active", roles: []string{"worker", "log-server"},
 				location: rapid.SampledFrom([]string{"r.a", "r.b", "s.a", "s.c"}).Draw(t, "location"),
 			})
@@ -200,7 +221,8 @@ func TestReplicationToleranceAgreesWithBruteForce(t *testing.T) {
 				seals = min(seals, len(set)-1)
 			}
 		}
-		// A choice of Restate may have no write quorum where zones and regions are both constrained; it is refused then.
+		// If both zones and regions are constrained, Restate may select a nodeset without a write
+		// quorum, which it then rejects.
 		if writes < 0 {
 			return
 		}

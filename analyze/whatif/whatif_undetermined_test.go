@@ -14,10 +14,10 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-func TestAnUnreadableEntryLeavesUndecidedWhatDependsOnIt(t *testing.T) {
-	m := small()
+func TestReports_UnreadableNodeEntryLeavesDependentsUndecided(t *testing.T) {
+	m := smallCluster()
 	m.nodes[2].unreadable = true
-	m.logs = append(m.logs, []madeUpSegment{{cluster.Replication{Node: 1}, []uint32{1}}})
+	m.logs = append(m.logs, []syntheticSegment{{cluster.Replication{Node: 1}, []uint32{1}}})
 	s := m.snapshot(t)
 	w, err := whatif.NewWhatIf("", s, rules.All(), []string{"N1"})
 	if err != nil {
@@ -43,7 +43,8 @@ func TestAnUnreadableEntryLeavesUndecidedWhatDependsOnIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, node := range r.Nodes {
-		if node.Verdict == whatif.Safe || node.Node == 3 && (node.Verdict != whatif.NotKnown || node.Restatectl.Accepts != nil || len(node.Blockers) == 0) {
+		if node.Verdict == whatif.Safe ||
+			node.Node == 3 && (node.Verdict != whatif.NotKnown || node.Restatectl.Accepts != nil || len(node.Blockers) == 0) {
 			t.Errorf("%+v", node)
 		}
 		for _, b := range node.Blockers {
@@ -54,10 +55,11 @@ func TestAnUnreadableEntryLeavesUndecidedWhatDependsOnIt(t *testing.T) {
 	}
 }
 
-// Where entries are missing that nobody knows of, no node is unknown for sure. What stands behind the list is not asked for.
-func TestANodesConfigurationIsCutOff(t *testing.T) {
+// Truncation within the list of nodes may hide entries, so it is an error. Truncation after the
+// list is harmless.
+func TestReports_TruncatedNodesConfiguration(t *testing.T) {
 	cutOff := func(bytes int) *snapshots.Snapshot {
-		files := small().files()
+		files := smallCluster().files()
 		files["nodes_config.json"].Data = files["nodes_config.json"].Data[:len(files["nodes_config.json"].Data)-bytes]
 		s, _ := load.Read("cut off", files, "nodes_config.json", "bifrost_config.json")
 		return s

@@ -1,0 +1,48 @@
+package format_test
+
+import (
+	"fmt"
+	"log"
+	"os"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/format"
+	"restate-lint/snapshots/load"
+)
+
+// This example checks a capture without any rules and prints the report as text.
+func Example() {
+	snapshot, err := load.Open("../../snapshots/testdata/captures/zone-aware-1.7.12/0-healthy/metadata")
+	if err != nil {
+		log.Fatal(err)
+	}
+	result := analyze.Check(snapshot, nil, analyze.Options{})
+
+	textFormat := format.Formats()[0]
+	if err := format.Prepare(result, textFormat); err != nil {
+		log.Fatal(err)
+	}
+	printer := textFormat.New(os.Stdout, format.Options{})
+	if err := printer.Result(result); err != nil {
+		log.Fatal(err)
+	}
+	var total format.Tally
+	total.Add(result)
+	if err := printer.End(&total); err != nil {
+		log.Fatal(err)
+	}
+	// Output:
+	// cap-zone-aware-1-7-12 · Restate 1.7.12 · 6 nodes, 3 logs, 3 partitions
+	// CONFIGURATION IS FINE. This capture cannot tell which nodes are up. Any one node can be lost while all others
+	// live, but not the whole zone eu.a.
+	// nothing found
+}
+
+func ExampleWrap() {
+	for _, line := range format.Wrap("N3 is the only metadata server.", 16) {
+		fmt.Println(line)
+	}
+	// Output:
+	// N3 is the only
+	// metadata server.
+}
