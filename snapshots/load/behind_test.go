@@ -11,13 +11,13 @@ import (
 
 const logsHead, logsList = `{"version":%d,"config":null,`, `"logs":[[0,{"chain":[]}],[1,{"chain":[]}],[2,{"chain":[]}],[3,{"chain":[]}]]`
 
-func logsOf(version int, behind string) string {
-	return fmt.Sprintf(logsHead, version) + logsList + behind
+func logsDocument(version int, suffix string) string {
+	return fmt.Sprintf(logsHead, version) + logsList + suffix
 }
 
-// What stands behind the list of logs is checked.
-func TestWhatFollowsTheLogsIsChecked(t *testing.T) {
-	for behind, want := range map[string]string{
+// The fields that follow the list of logs in bifrost_config are validated too.
+func TestRead_ValidatesFieldsAfterLogs(t *testing.T) {
+	for suffix, want := range map[string]string{
 		`}`:                                   "",
 		`,"modified_at":7,"new":[{"a":"b"}]}`: "",
 		`,"modified_at":nul}`:                 "modified_at (byte ",
@@ -31,57 +31,64 @@ func TestWhatFollowsTheLogsIsChecked(t *testing.T) {
 		`,"new":1`:                            "the text ends",
 		``:                                    "the text ends",
 	} {
-		s, err := read(map[string]string{"b.json": logsOf(1, behind)})
+		s, err := readFileMap(map[string]string{"b.json": logsDocument(1, suffix)})
 		if err != nil {
 			t.Fatal(err)
 		}
-		gaps := sourced(s)
+		gaps := sourceGaps(s)
 		for _, oddity := range s.Oddities {
 			if oddity.Kind == text.DuplicateKey {
 				gaps = append(gaps, "twice")
 			}
 		}
 		if want == "" && len(gaps) > 0 || want != "" && (len(gaps) != 1 || !strings.Contains(gaps[0], want)) {
-			t.Errorf("%s: got %q, want %q", behind, gaps, want)
+			t.Errorf("%s: got %q, want %q", suffix, gaps, want)
 		}
 	}
 }
 
-// A document that ends early does not win over a whole one, whichever comes first.
-func TestATruncatedRivalDoesNotWin(t *testing.T) {
+// A truncated document loses to a complete copy, even one with a lower version, in either file
+// order.
+func TestRead_PrefersCompleteOverTruncatedDocument(t *testing.T) {
 	for _, cut := range []string{``, `,"x":`, `,"modified_at":nul}`} {
 		for _, names := range [][2]string{{"a.json", "b.json"}, {"b.json", "a.json"}} {
-			s, err := read(map[string]string{names[0]: logsOf(9, cut), names[1]: logsOf(3, `}`), "c.json": logsOf(2, `}`)})
+			s, err := readFileMap(map[string]string{
+				names[0]: logsDocument(9, cut),
+				names[1]: logsDocument(3, `}`),
+				"c.json": logsDocument(2, `}`),
+			})
 			if err != nil || len(s.Rivals) != 2 {
 				t.Fatal(err, s.Rivals)
 			}
-			if s.Logs.Document.Version != 3 || !s.Captured(documents.BifrostConfig) || s.Document(documents.BifrostConfig) != s.Logs.Document {
+			if s.Logs.Document.Version != 3 || !s.Captured(documents.BifrostConfig) ||
+				s.Document(documents.BifrostConfig) != s.Logs.Document {
 				t.Errorf("%q in %s: kept %v, complete %t", cut, names[0], s.Logs.Document.Version, s.Logs.Document.Complete)
 			}
-			if gaps := sourced(s); len(gaps) != 1 {
+			if gaps := sourceGaps(s); len(gaps) != 1 {
 				t.Errorf("%q in %s: gaps %q", cut, names[0], gaps)
 			}
 		}
 	}
-	s, _ := read(map[string]string{"a.json": logsOf(3, `,"x":`)})
-	if gaps := sourced(s); len(gaps) != 1 {
+	s, _ := readFileMap(map[string]string{"a.json": logsDocument(3, `,"x":`)})
+	if gaps := sourceGaps(s); len(gaps) != 1 {
 		t.Errorf("gaps %q", gaps)
 	}
-	s, _ = read(map[string]string{"a.json": logsOf(3, `,"x":`), "b.json": logsOf(2, `,"x":`)})
-	if gaps := sourced(s); len(gaps) != 2 || s.Logs.Document.Version != 3 || s.Captured(documents.BifrostConfig) {
+	s, _ = readFileMap(map[string]string{"a.json": logsDocument(3, `,"x":`), "b.json": logsDocument(2, `,"x":`)})
+	if gaps := sourceGaps(s); len(gaps) != 2 || s.Logs.Document.Version != 3 || s.Captured(documents.BifrostConfig) {
 		t.Errorf("both cut: kept %v, gaps %q", s.Logs.Document.Version, gaps)
 	}
 }
 
-// A field that nobody reads is looked at as well.
-func TestFieldsThatAreNotReadAreJSON(t *testing.T) {
+// A field that the model ignores must still be valid JSON.
+func TestRead_ValidatesUnknownFields(t *testing.T) {
 	const head = `{"version":1,"cluster_name":"c","nodes":[],"x":`
 	for value, sound := range map[string]bool{
-		`1`: true, `"a"`: true, `{"a":[null]}`: true, "\"a\x01b\"": true, `nul`: false, `{"a":nul}`: false, `[1,,2]`: false, `{"a":1,}`: false,
+		`1`: true, `"a"`: true, `{"a":[null]}`: true, "\"a\x01b\"": true, `nul`: false, `{"a":nul}`: false,
+		`[1,,2]`: false, `{"a":1,}`: false,
 		`"` + strings.Repeat("a", 1<<20) + `"`: true,
 	} {
-		s, err := read(map[string]string{"n.json": head + value + `}`})
-		if gaps := sourced(s); err != nil || s.Captured(documents.NodesConfig) != sound || (len(gaps) == 0) != sound {
+		s, err := readFileMap(map[string]string{"n.json": head + value + `}`})
+		if gaps := sourceGaps(s); err != nil || s.Captured(documents.NodesConfig) != sound || (len(gaps) == 0) != sound {
 			t.Errorf("%.40s: %v, gaps %q", value, err, gaps)
 		}
 	}

@@ -7,9 +7,10 @@ import (
 	"testing"
 )
 
-// repeated is a Zstandard file of 20 KB that unpacks to 128 MiB of one byte: a frame of blocks that say how often it comes, and
-// one to be passed over. The window is a power of two, from 1 KiB on.
-func repeated(text byte, window int) string {
+// makeZstdBomb returns a 20 KB Zstandard file that expands to 128 MiB of one repeated byte: a frame
+// of run-length blocks, padded with a skippable frame. window is the base-2 logarithm of the window
+// size, at least 10.
+func makeZstdBomb(text byte, window int) string {
 	const blocks, each, size = 1024, 128 << 10, 20_000
 	packed := []byte{0x28, 0xb5, 0x2f, 0xfd, 0, byte(window-10) << 3}
 	for i := range blocks {
@@ -24,47 +25,50 @@ func repeated(text byte, window int) string {
 	return string(packed) + strings.Repeat("\x00", size-len(packed))
 }
 
-// bombs are 12 files of 128 MiB each, in a zip of 2 KB.
-func bombs(t testing.TB) []byte {
+// makeZipOfBombs returns a 2 KB zip of 12 files that expand to 128 MiB each.
+func makeZipOfBombs(t testing.TB) []byte {
 	files := make(map[string]string)
 	for i := range 12 {
-		files[fmt.Sprintf("%d/nodes_config.json.zst", i)] = repeated('{', 23)
+		files[fmt.Sprintf("%d/nodes_config.json.zst", i)] = makeZstdBomb('{', 23)
 	}
-	return []byte(pack(t, "x.zip", files))
+	return []byte(makeArchive(t, "x.zip", files))
 }
 
-// What a member of an archive takes is counted for the archive, however large what it is packed in became.
-func TestBombsInArchivesTakeLittleMemory(t *testing.T) {
+// Nested compressed files are charged to the budget of the outermost archive, however large the
+// intermediate layer is.
+func TestFind_BoundsMemoryForBombsInArchive(t *testing.T) {
 	if testing.Short() {
-		t.Skip("the race detector has pools forget on purpose")
+		t.Skip("allocation counts are unreliable under the race detector, which drops sync.Pool items")
 	}
-	text := bombs(t)
-	took := allocated(func() { findAll(text) }) / 2 // it is read twice
+	text := makeZipOfBombs(t)
+	// readFromStdin reads the input twice
+	took := measureAllocated(func() { readFromStdin(text) }) / 2
 	t.Logf("%d bytes took %d", len(text), took)
 	if took > len(text)<<13 {
 		t.Errorf("%d bytes took %d", len(text), took)
 	}
 }
 
-// Of files beside one another every one may take what its size allows: 8 KiB for each byte.
-func TestBombsInDirectoriesTakeLittleMemory(t *testing.T) {
+// Each file in a directory has a budget of its own. Together they may allocate 8 KiB per input
+// byte.
+func TestFind_BoundsMemoryForBombsInDirectory(t *testing.T) {
 	if testing.Short() {
-		t.Skip("the race detector has pools forget on purpose")
+		t.Skip("allocation counts are unreliable under the race detector, which drops sync.Pool items")
 	}
 	files, size := make(map[string]string), 0
 	for i := range 4 {
 		name := fmt.Sprintf("d/%d/nodes_config.json.zst", i)
-		files[name] = repeated('{', 23)
+		files[name] = makeZstdBomb('{', 23)
 		size += len(files[name])
 	}
-	tree(t, files)
-	took := allocated(func() {
+	chdirToTempTree(t, files)
+	took := measureAllocated(func() {
 		captures, err := Find("d/...")
 		if len(captures) != 4 {
 			t.Fatal(captures, err)
 		}
 		for _, c := range captures {
-			_, _ = c.Read() // there is no document in it
+			_, _ = c.Read() // fails, because the file has no document
 		}
 	})
 	t.Logf("%d bytes took %d", size, took)

@@ -17,122 +17,137 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// metadataFolder is the sub-folder whose documents make a directory a snapshot; exportFolders are all those that
-// belong to one. logsFolder has server logs. Without a metadata majority there are no documents: the tables of tableFolders make a snapshot, too.
+// Subdirectories of a capture. Documents in metadataDir make its parent directory a capture.
+// logsDir holds server logs, and repositoryDir a copy of the partition snapshot repository.
 const (
-	metadataFolder   = "metadata"
-	logsFolder       = "logs"
-	repositoryFolder = "snapshots"
+	metadataDir   = "metadata"
+	logsDir       = "logs"
+	repositoryDir = "snapshots"
 )
 
 var (
-	exportFolders = []string{metadataFolder, "config", logsFolder, "restatectl", repositoryFolder, "sql"}
-	tableFolders  = []string{"restatectl", "sql"}
+	// exportDirs are all subdirectories that belong to a capture.
+	exportDirs = []string{metadataDir, "config", logsDir, "restatectl", repositoryDir, "sql"}
+	// tableDirs hold the output of restatectl and of SQL queries. It suffices to make a capture,
+	// because a cluster without metadata quorum returns no documents.
+	tableDirs = []string{"restatectl", "sql"}
 )
 
-// nodeFolders are the databases in the data directory of a node that are read.
-var nodeFolders = []string{"replicated-metadata-server", "log-store"}
+// nodeDatabaseDirs are the databases in a node's data directory that the loader reads.
+var nodeDatabaseDirs = []string{"replicated-metadata-server", "log-store"}
 
-// storeFolders are the folders of a snapshot that copies of stores are put into, beside the folders of exports.
-var storeFolders = []string{"etcd", "bucket", "object-store"}
+// storeCopyDirs are the subdirectories of a capture that hold copies of metadata stores.
+var storeCopyDirs = []string{"etcd", "bucket", "object-store"}
 
-// idleFolders are the databases in the data directory of a node that are not read.
-var idleFolders = []string{"db", "db-snapshots", "local-loglet", "local-metadata-store"}
+// ignoredDatabaseDirs are the databases in a node's data directory that the loader does not read.
+var ignoredDatabaseDirs = []string{"db", "db-snapshots", "local-loglet", "local-metadata-store"}
 
-// etcdFile is where a member of etcd keeps its database, below its data directory.
-const etcdFile = "member/snap/db"
+// etcdDatabasePath is the path of an etcd member's database, relative to its data directory.
+const etcdDatabasePath = "member/snap/db"
 
-// A Capture is a place that holds one snapshot, which has not been read yet.
+// A Capture is the location of one capture that has not been read yet. Read parses it into a
+// snapshots.Snapshot.
 type Capture struct {
-	// Name tells the capture from the others that were found with it. It never is an absolute path.
+	// Name distinguishes the capture from the others that the same call of Find returned. It is
+	// never an absolute path.
 	Name string
-	// Files make up the snapshot, in the order in which they are read. Their names, relative to FS and with forward
-	// slashes, become those of the sources.
+	// Files are the slash-separated paths in FS that make up the capture, in reading order. They
+	// become the names of the snapshot's sources.
 	Files []string
 	FS    fs.FS
-	// Path is the absolute path of the file or directory that was found, or of the archive that it lies in. It is empty for
-	// what has no place of its own, as standard input. It is no part of any report.
+	// Path is the absolute path of the capture's file or directory, or of the archive that contains
+	// it. It is empty for standard input. It never appears in a report.
 	Path string
 
-	alone bool   // it is a file that was named by itself
-	at    folder // in which it was found, if it was
+	singleFile bool     // the capture is one file, not a directory
+	loc        location // where Find found the capture; zero otherwise
 }
 
-// IsFile reports whether the snapshot is a file that was named by itself.
-func (c Capture) IsFile() bool { return c.alone }
+// IsFile reports whether the capture is a single file, such as one that was passed to Find
+// directly.
+func (c Capture) IsFile() bool { return c.singleFile }
 
-// Read reads the snapshot. Names that cannot be read, or hold nothing that is known, become gaps. The error is non-nil only when no document
-// was found at all; it then carries every reason. It does not repeat the name of the snapshot, nor that of its only file if both are the same.
+// Read parses the capture's files into a snapshot. Unreadable and unrecognized files are recorded
+// as gaps.
+//
+// Read returns an error only if it finds no document, no server configuration and no record of an
+// unresponsive cluster. The error then lists every reason. It does not repeat the name of the
+// capture, nor that of its only file if the two are equal.
 func (c Capture) Read() (*snapshots.Snapshot, error) {
 	r := snapshots.NewReader(c.Name)
-	alone := len(c.Files) == 1
-	var inStores []string
-	var left []*stores.Store // those of which only documents are left
-	room := int64(16 << 20)  // for small files; a capture has some 500 KB
+	onlyFile := len(c.Files) == 1
+	var storeFiles []string
+	var summarized []*stores.Store // stores that are known only from a store summary
+	// bytes of small files to keep in memory; a typical capture has about 500 KB
+	bufferBudget := int64(16 << 20)
 	for _, name := range c.Files {
 		source := text.NewSource(c.FS, name)
-		held, _ := source.Hold(min(room, 1<<20)) // whoever reads it says what is wrong
-		room -= int64(len(held))
-		source = unpacked(source, c.FS)
+		// the parser reports any error when it reads the file
+		buffered, _ := source.Hold(min(bufferBudget, 1<<20))
+		bufferBudget -= int64(len(buffered))
+		source = decompressedSource(source, c.FS)
 		if head := source.Head(storescan.HeadSize); storescan.IsStore(name, head, source.Size) {
-			inStores = append(inStores, name)
-		} else if databases := described(source); databases != nil {
-			left = append(left, databases...)
+			storeFiles = append(storeFiles, name)
+		} else if databases := parseStoreSummary(source); databases != nil {
+			summarized = append(summarized, databases...)
 		} else {
-			r.File(source, "", alone)
+			r.File(source, "", onlyFile)
 		}
 	}
-	beside := c.FS
-	if file, ok := c.FS.(oneFile); ok {
-		beside = inside(filepath.Dir(string(file)))
+	siblingFS := c.FS
+	if file, ok := c.FS.(singleFileFS); ok {
+		siblingFS = rootedFS(filepath.Dir(string(file)))
 	}
 	for _, name := range r.Mounted() {
-		if info, err := fs.Stat(beside, name); err == nil && info.Mode().IsRegular() {
-			r.File(text.NewSource(beside, name), "", false)
+		if info, err := fs.Stat(siblingFS, name); err == nil && info.Mode().IsRegular() {
+			r.File(text.NewSource(siblingFS, name), "", false)
 		}
 	}
-	found := storescan.Read(c.FS, inStores...)
-	for _, name := range found.Others {
-		r.File(text.NewSource(c.FS, name), "", alone)
+	scanned := storescan.Read(c.FS, storeFiles...)
+	for _, name := range scanned.Others {
+		r.File(text.NewSource(c.FS, name), "", onlyFile)
 	}
-	for _, problem := range found.Unread {
+	for _, problem := range scanned.Unread {
 		r.Gap(documents.Gap{Source: text.Untrusted(problem.Source), Reason: problem.Reason})
 	}
-	r.Stores(found.Stores, left)
-	for _, gap := range archiveGaps(c.at, c.Files) {
+	r.Stores(scanned.Stores, summarized)
+	for _, gap := range archiveGaps(c.loc, c.Files) {
 		r.Gap(gap)
 	}
 	s := r.Snapshot()
-	// A restate.toml can be checked before there is a cluster, and of one that does not answer there is only why.
+	// Two inputs are useful without documents: a restate.toml before the cluster exists, and the
+	// error output of a cluster that did not respond.
 	if len(s.Documents) == 0 && !s.OnlySettings() && s.Unanswered() == "" {
-		return s, s.NoDocumentsError(alone, "")
+		return s, s.NoDocumentsError(onlyFile, "")
 	}
 	return s, nil
 }
 
-// unpacked returns a file as a source: what is in it, if it is a compressed file that is not called so.
-func unpacked(source *text.Source, fsys fs.FS) *text.Source {
+// decompressedSource returns the decompressed content of source, under the same name, if the file
+// is compressed although its name does not say so. Otherwise it returns source.
+func decompressedSource(source *text.Source, fsys fs.FS) *text.Source {
 	if !archives.IsPacked(source.Head(4)) {
 		return source
 	}
-	inside, _, err := archives.NewTree(fsys, new(archives.Cache)).Enter(string(source.Name))
+	contents, _, err := archives.NewTree(fsys, new(archives.Cache)).Enter(string(source.Name))
 	if err != nil {
 		return source
 	}
-	if entries, err := inside.ReadDir("."); err == nil && len(entries) == 1 {
+	if entries, err := contents.ReadDir("."); err == nil && len(entries) == 1 {
 		name := source.Name
-		source = text.NewSource(inside, entries[0].Name())
+		source = text.NewSource(contents, entries[0].Name())
 		source.Name = name
 	}
 	return source
 }
 
-// Read reads the named files of a file system as one snapshot; see Capture.Read.
+// Read parses the given files of fsys as one capture called name. See Capture.Read for the error.
 func Read(name string, fsys fs.FS, files ...string) (*snapshots.Snapshot, error) {
 	return Capture{Name: name, FS: fsys, Files: files}.Read()
 }
 
-// Print writes a document as `restatectl metadata get` prints it, byte for byte, however it was laid out.
+// PrintDocument writes d to w byte for byte as `restatectl metadata get` prints it, regardless of
+// the layout of its source. It returns an error if the document is damaged.
 func Print(w io.Writer, d *documents.Document) error {
 	raw, err := d.Text()
 	if err != nil {
@@ -145,40 +160,44 @@ func Print(w io.Writer, d *documents.Document) error {
 	return err
 }
 
-// archiveGaps are what is wrong with the archives that the files of a folder come from, as far as they were read.
-func archiveGaps(at folder, files []string) (gaps []documents.Gap) {
-	tree, ok := at.fsys.(*archives.FS)
+// archiveGaps returns a gap for each problem found so far in the archives that contain the capture
+// at loc or one of its files.
+func archiveGaps(loc location, files []string) (gaps []documents.Gap) {
+	tree, ok := loc.fsys.(*archives.FS)
 	if !ok {
 		return nil
 	}
 	for _, problem := range tree.Problems() {
-		source, within := problem.Path, true
+		source, affected := problem.Path, true
 		switch {
 		case source == ".":
-			source = path.Base(at.file)
-		case source == at.dir || strings.HasPrefix(at.dir, source+"/"): // all of it is in there
+			source = path.Base(loc.archivePath)
+		// the archive contains the whole capture
+		case source == loc.dir || strings.HasPrefix(loc.dir, source+"/"):
 			source = path.Base(source)
 		default:
-			if at.dir != "." {
-				source, within = strings.CutPrefix(source, at.dir+"/")
+			if loc.dir != "." {
+				source, affected = strings.CutPrefix(source, loc.dir+"/")
 			}
-			within = within && belongs(files, source)
+			affected = affected && belongsToCapture(files, source)
 		}
-		if within {
+		if affected {
 			gaps = append(gaps, snapshots.GapIn(source, problem.Reason))
 		}
 	}
 	return gaps
 }
 
-// belongs reports whether a file is one of a snapshot's, or lies where all are.
-func belongs(files []string, name string) bool {
+// belongsToCapture reports whether the path name is one of a capture's files, or lies in one of its
+// subdirectories.
+func belongsToCapture(files []string, name string) bool {
 	first, _, _ := strings.Cut(name, "/")
-	return slices.Contains(files, name) || searched(files, first) || first != name && searched(files, archives.Stem(first))
+	return slices.Contains(files, name) || isClaimedDir(files, first) || first != name && isClaimedDir(files, archives.Stem(first))
 }
 
-// searched reports whether a folder of a snapshot is not searched for others: it belongs to the snapshot, or to a server.
-func searched(files []string, name string) bool {
-	return slices.Contains(exportFolders, name) || slices.Contains(idleFolders, name) ||
+// isClaimedDir reports whether the subdirectory name belongs to the capture that consists of files,
+// or is an unread database of a node. Such a directory is not searched for further captures.
+func isClaimedDir(files []string, name string) bool {
+	return slices.Contains(exportDirs, name) || slices.Contains(ignoredDatabaseDirs, name) ||
 		slices.ContainsFunc(files, func(file string) bool { return strings.HasPrefix(file, name+"/") })
 }

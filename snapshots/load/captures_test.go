@@ -10,8 +10,9 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// What is read of every real capture is what its note counts, which was derived by other means when it was made.
-func TestCapturesMatchTheirNotes(t *testing.T) {
+// The model of each real capture matches the counts in its capture.json, which were derived
+// independently when the capture was taken.
+func TestRead_RealCapturesMatchRecordedCounts(t *testing.T) {
 	captures, err := Find("../testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
@@ -36,7 +37,7 @@ func TestCapturesMatchTheirNotes(t *testing.T) {
 				t.Fatal(err)
 			}
 			if note.Derived == nil {
-				t.Skip("the metadata store did not answer")
+				t.Skip("the metadata store did not respond")
 			}
 			s, err := c.Read()
 			if err != nil {
@@ -50,7 +51,8 @@ func TestCapturesMatchTheirNotes(t *testing.T) {
 					if metadata == "provisioning" {
 						metadata = "-"
 					}
-					nodes[node.ID.String()] = fmt.Sprintf("gen %d, storage %s, worker %s, metadata %s", node.Generation.Generation, node.Storage, node.Worker, metadata)
+					nodes[node.ID.String()] = fmt.Sprintf("gen %d, storage %s, worker %s, metadata %s",
+						node.Generation.Generation, node.Storage, node.Worker, metadata)
 				}
 			}
 			for id, want := range note.Derived.Nodes {
@@ -86,13 +88,16 @@ func TestCapturesMatchTheirNotes(t *testing.T) {
 			}
 			for _, gap := range s.Gaps {
 				switch {
-				case gap.Kind == documents.SchemaRegistry && strings.HasPrefix(gap.Reason, "null"): // until the first deployment
-				case gap.Key == "rule_book" && gap.Reason == "empty": // restatectl cannot print it
+				// the key does not exist until the first deployment
+				case gap.Kind == documents.SchemaRegistry && strings.HasPrefix(gap.Reason, "null"):
+				// restatectl cannot print the rule book
+				case gap.Key == "rule_book" && gap.Reason == "empty":
 				default:
 					t.Errorf("gap %v", gap)
 				}
 			}
-			for _, kind := range []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.EpochMetadata} {
+			for _, kind := range []documents.Kind{documents.NodesConfig, documents.BifrostConfig,
+				documents.PartitionTable, documents.EpochMetadata} {
 				if !s.Captured(kind) {
 					t.Errorf("%s is not captured", kind)
 				}

@@ -12,27 +12,27 @@ import (
 	"restate-lint/snapshots/schema"
 )
 
-// said is everything that rules ask of a registry, one thing in a line and sorted. The registry in JSON was printed one change earlier: the last
-// subscription came after it.
-func said(r *schema.Registry) string {
+// formatRegistry returns every fact about r that rules use, as sorted lines. It omits the last
+// subscription, which was created after the JSON fixture was exported.
+func formatRegistry(r *schema.Registry) string {
 	var lines []string
-	say := func(args ...any) { lines = append(lines, fmt.Sprintln(args...)) }
-	secrets := func(of any, secrets []schema.Secret) {
+	addLine := func(args ...any) { lines = append(lines, fmt.Sprintln(args...)) }
+	secrets := func(owner any, secrets []schema.Secret) {
 		for _, secret := range secrets {
-			say(of, "secret", secret.Of, secret.What)
+			addLine(owner, "secret", secret.Of, secret.What)
 		}
 	}
 	for _, d := range r.Deployments {
-		say(d.ID, d.Endpoint, d.ProtocolStart, d.ProtocolEnd, d.SDK)
+		addLine(d.ID, d.Endpoint, d.ProtocolStart, d.ProtocolEnd, d.SDK)
 		for _, service := range d.Services {
 			slices.Sort(service.Handlers)
-			say(d.ID, fmt.Sprint(service))
+			addLine(d.ID, fmt.Sprint(service))
 		}
 		secrets(d.ID, d.Secrets)
 	}
 	for _, s := range r.Subscriptions {
 		if s.ID != "sub_15JdJOegTM3smtnoZt3ZHqx" {
-			say(s.ID, s.Service, s.Handler)
+			addLine(s.ID, s.Service, s.Handler)
 		}
 	}
 	secrets("registry", r.Secrets)
@@ -40,7 +40,7 @@ func said(r *schema.Registry) string {
 	return strings.Join(lines, "")
 }
 
-func TestACompactRegistrySaysTheSameAsItsJSONForm(t *testing.T) {
+func TestRead_CompactRegistryEqualsJSONForm(t *testing.T) {
 	const dir = "../stores/valuejson/testdata/compact"
 	want, err := Read("json", os.DirFS(dir), "schema_registry.json")
 	if err != nil || want.CompactSchema {
@@ -50,23 +50,29 @@ func TestACompactRegistrySaysTheSameAsItsJSONForm(t *testing.T) {
 	if err != nil || !got.CompactSchema || !got.Captured(documents.SchemaRegistry) {
 		t.Fatal(err, got.Gaps)
 	}
-	if got, want := said(got.Registry), said(want.Registry); got != want || strings.Count(got, "\n") < 10 {
+	if got, want := formatRegistry(got.Registry), formatRegistry(want.Registry); got != want || strings.Count(got, "\n") < 10 {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
 
-func TestACompactRegistryIsReadFromABucket(t *testing.T) {
+func TestRead_CompactRegistryFromObjectStore(t *testing.T) {
 	s, err := Read("bucket", os.DirFS("../stores/valuejson/testdata/compact"), "object")
-	if err != nil || !s.CompactSchema || s.Registry == nil || len(s.Registry.Deployments) != 1 || len(s.Registry.Deployments[0].Services) == 0 {
+	if err != nil || !s.CompactSchema || s.Registry == nil || len(s.Registry.Deployments) != 1 ||
+		len(s.Registry.Deployments[0].Services) == 0 {
 		t.Fatal(err, s.Gaps, s.Registry)
 	}
 }
 
-// restatectl up to 1.7 prints nothing of it but an error, which a capture has in its manifest or in a file.
-func TestWhatRestatectlCannotPrintIsOneGap(t *testing.T) {
+// restatectl up to 1.7 prints only an error for a compact schema registry. A capture records that
+// error in its manifest or in a file.
+func TestRead_UnprintableRegistryIsOneGap(t *testing.T) {
 	nodes := &fstest.MapFile{Data: []byte(`{"version":1,"cluster_name":"c","nodes":[],"name_lookup":{}}`)}
 	for name, files := range map[string]fstest.MapFS{
-		"file": {"nodes_config.json": nodes, "schema_registry.json": {}, "schema_registry.json.stderr": {Data: []byte("\x1b[0mError: failed reading codec: unknown discriminant '8'\n")}},
+		"file": {
+			"nodes_config.json":           nodes,
+			"schema_registry.json":        {},
+			"schema_registry.json.stderr": {Data: []byte("\x1b[0mError: failed reading codec: unknown discriminant '8'\n")},
+		},
 		"manifest": {"nodes_config.json": nodes, "capture.json": {Data: []byte(`{"captured_at": "2026-12-17T12:00:00Z", "asked": [
 			{"command": "restatectl metadata get --key nodes_config", "exit": 0, "error": ""},
 			{"command": "restatectl metadata get --key schema_registry", "exit": 1, "error": "failed reading codec: unknown discriminant '8'"}]}`)}},

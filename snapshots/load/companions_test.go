@@ -9,32 +9,21 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/text"
 )
 
 const markerText = `{"cluster_name":"c","cluster_fingerprint":12591687028427125161,"max_version":"1.7.12","current_version":"1.7.11","min_forward_compatible_version":"1.6.0","is_provisioned":true,"use_multi_db_layout":true}`
 
-func readFiles(files map[string]string) *snapshots.Snapshot {
-	fsys := fstest.MapFS{}
-	var names []string
-	for name, text := range files {
-		fsys[name] = &fstest.MapFile{Data: []byte(text)}
-		names = append(names, name)
-	}
-	s, _ := Read("case", fsys, names...)
-	return s
-}
-
-func TestMarkersAreReadExactlyAndNoneIsARival(t *testing.T) {
-	s := readFiles(map[string]string{"config/n2/.cluster-marker": markerText, "config/n1/marker": markerText})
+func TestRead_KeepsEveryClusterMarker(t *testing.T) {
+	s, _ := readFileMap(map[string]string{"config/n2/.cluster-marker": markerText, "config/n1/marker": markerText})
 	if len(s.Markers) != 2 || len(s.Rivals) != 0 || len(s.Documents) != 2 {
 		t.Fatalf("%d markers, %d rivals, %d documents", len(s.Markers), len(s.Rivals), len(s.Documents))
 	}
 	m := s.Markers[0]
 	if m.Document.Source.Name != "config/n1/marker" || m.ClusterName != "c" || m.Fingerprint != 12591687028427125161 || !m.MultiDB ||
-		m.Max != (cluster.Release{Major: 1, Minor: 7, Patch: 12}) || m.Current != (cluster.Release{Major: 1, Minor: 7, Patch: 11}) || m.MinForward != (cluster.Release{Major: 1, Minor: 6}) {
+		m.Max != (cluster.Release{Major: 1, Minor: 7, Patch: 12}) ||
+		m.Current != (cluster.Release{Major: 1, Minor: 7, Patch: 11}) || m.MinForward != (cluster.Release{Major: 1, Minor: 6}) {
 		t.Errorf("%+v", m)
 	}
 	if m.ClusterNameAt.Pointer != "/cluster_name" {
@@ -42,18 +31,23 @@ func TestMarkersAreReadExactlyAndNoneIsARival(t *testing.T) {
 	}
 }
 
-func TestADamagedMarkerIsAGap(t *testing.T) {
+func TestRead_DamagedMarkerIsGap(t *testing.T) {
 	for _, text := range []string{markerText[:20], markerText[:150], "", "x"} {
-		s := readFiles(map[string]string{".cluster-marker": text})
+		s, _ := readFileMap(map[string]string{".cluster-marker": text})
 		if len(s.Gaps) == 0 || s.Gaps[0].Source != ".cluster-marker" {
 			t.Errorf("%q: gaps %v", text, s.Gaps)
 		}
 	}
 }
 
-func TestConfigurationsAreToldFromTheirContent(t *testing.T) {
+func TestRead_DetectsServerConfigByContent(t *testing.T) {
 	const config = "# a comment\n\nnode-name = \"n1\"\ndisable-telemetry = false\n[worker.invoker]\nretry-policy = { type = \"none\" }\n[worker.snapshots]\ndestination = 'file:///x'\n[[kafka-clusters]]\nname = \"k\"\nbrokers = [\"a\", 1, \"b\"]\n[metadata-client]\naddresses = [\"a\", 1, \"b\"]\n[common]\nquiet = false\n"
-	s := readFiles(map[string]string{"config/anything": config, "config/pyproject.toml": "[project]\nname = \"x\"\n", "config/broken.toml": "node-name = \n", "config/list": "[1, 2]"})
+	s, _ := readFileMap(map[string]string{
+		"config/anything":       config,
+		"config/pyproject.toml": "[project]\nname = \"x\"\n",
+		"config/broken.toml":    "node-name = \n",
+		"config/list":           "[1, 2]",
+	})
 	if len(s.Configs) != 1 {
 		t.Fatalf("%d configurations", len(s.Configs))
 	}
@@ -62,9 +56,12 @@ func TestConfigurationsAreToldFromTheirContent(t *testing.T) {
 	for name := range c.All() {
 		names = append(names, name)
 	}
-	if c.NodeName != "n1" || !c.Has("worker.invoker.retry-policy") || c.Has("worker.invoker.retry") || !c.Has("kafka-clusters") || c.Texts("kafka-clusters") != nil ||
-		!slices.Equal(names, []string{"common", "disable-telemetry", "kafka-clusters", "metadata-client.addresses", "node-name", "worker.invoker.retry-policy.type", "worker.snapshots.destination"}) ||
-		!slices.Equal(c.Texts("worker.snapshots.destination"), []string{"file:///x"}) || !slices.Equal(c.Texts("metadata-client.addresses"), []string{"a", "b"}) ||
+	if c.NodeName != "n1" || !c.Has("worker.invoker.retry-policy") || c.Has("worker.invoker.retry") ||
+		!c.Has("kafka-clusters") || c.Texts("kafka-clusters") != nil ||
+		!slices.Equal(names, []string{"common", "disable-telemetry", "kafka-clusters", "metadata-client.addresses",
+			"node-name", "worker.invoker.retry-policy.type", "worker.snapshots.destination"}) ||
+		!slices.Equal(c.Texts("worker.snapshots.destination"), []string{"file:///x"}) ||
+		!slices.Equal(c.Texts("metadata-client.addresses"), []string{"a", "b"}) ||
 		!c.Off("disable-telemetry") || c.Off("metadata-client.addresses") {
 		t.Errorf("%+v", c)
 	}
@@ -74,8 +71,9 @@ func TestConfigurationsAreToldFromTheirContent(t *testing.T) {
 	}
 }
 
-// What the decoder would take long for, or follow by as many calls of itself, is nobody's configuration.
-func TestConfigurationsOfTooManyNamesAreNone(t *testing.T) {
+// A TOML file that would make the decoder slow or recurse deeply is not accepted as a server
+// configuration.
+func TestRead_RejectsConfigWithTooManyKeys(t *testing.T) {
 	const config = "node-name = \"n1\"\n"
 	many := func(n int, format string) string {
 		var text strings.Builder
@@ -88,18 +86,20 @@ func TestConfigurationsOfTooManyNamesAreNone(t *testing.T) {
 		text string
 		is   bool
 	}{
-		"many settings":       {config + many(8000, "a%d = 1\n"), true},
-		"too many settings":   {config + many(9000, "a%d = 1\n"), false},
-		"a megabyte of them":  {config + many(100_000, "a%d = 1\n"), false},
-		"many tables":         {config + many(8000, "[a%d]\n"), true},
-		"too many tables":     {config + many(9000, "[a%d]\n"), false},
-		"too many of a list":  {config + many(9000, "[[a]]\n#%d\n"), false},
-		"in a table":          {config + "a = {" + many(9000, "a%d = 1, ") + "b = 1}\n", false},
-		"deep list":           {config + "a = " + strings.Repeat("[", 8000) + strings.Repeat("]", 8000) + "\n", true},
-		"deeper list":         {config + "a = " + strings.Repeat("[", 1<<20) + strings.Repeat("]", 1<<20) + "\n", false},
-		"deep table":          {config + "a = " + strings.Repeat("{a = ", 4000) + "1" + strings.Repeat("}", 4000) + "\n", true},
-		"deeper table":        {config + "a = " + strings.Repeat("{a = ", 1<<19) + "1" + strings.Repeat("}", 1<<19) + "\n", false},
-		"many in deep tables": {config + "[" + strings.Repeat("q", 40) + strings.Repeat("."+strings.Repeat("q", 40), 1500) + "]\n" + many(4000, "x%d = 1\n"), true}, // takes long if every table is met for every setting
+		"many settings":      {config + many(8000, "a%d = 1\n"), true},
+		"too many settings":  {config + many(9000, "a%d = 1\n"), false},
+		"a megabyte of them": {config + many(100_000, "a%d = 1\n"), false},
+		"many tables":        {config + many(8000, "[a%d]\n"), true},
+		"too many tables":    {config + many(9000, "[a%d]\n"), false},
+		"too many of a list": {config + many(9000, "[[a]]\n#%d\n"), false},
+		"in a table":         {config + "a = {" + many(9000, "a%d = 1, ") + "b = 1}\n", false},
+		"deep list":          {config + "a = " + strings.Repeat("[", 8000) + strings.Repeat("]", 8000) + "\n", true},
+		"deeper list":        {config + "a = " + strings.Repeat("[", 1<<20) + strings.Repeat("]", 1<<20) + "\n", false},
+		"deep table":         {config + "a = " + strings.Repeat("{a = ", 4000) + "1" + strings.Repeat("}", 4000) + "\n", true},
+		"deeper table":       {config + "a = " + strings.Repeat("{a = ", 1<<19) + "1" + strings.Repeat("}", 1<<19) + "\n", false},
+		// slow if every table is visited for every setting
+		"many in deep tables": {config + "[" + strings.Repeat("q", 40) +
+			strings.Repeat("."+strings.Repeat("q", 40), 1500) + "]\n" + many(4000, "x%d = 1\n"), true},
 		"deep name":           {config + "a" + strings.Repeat(".a", 8000) + " = 1\n", true},
 		"deeper name":         {config + "a" + strings.Repeat(".a", 1<<20) + " = 1\n", false},
 		"a setting twice":     {config + config, false},
@@ -108,7 +108,7 @@ func TestConfigurationsOfTooManyNamesAreNone(t *testing.T) {
 		"no end of a text":    {config + "a = \"\"\"" + strings.Repeat("x", 1<<20), false},
 		"nothing but a table": {"[worker]\n", true},
 	} {
-		s := readFiles(map[string]string{"restate.toml": test.text})
+		s, _ := readFileMap(map[string]string{"restate.toml": test.text})
 		for _, c := range s.Configs {
 			c.At("worker.nothing")
 		}
@@ -118,7 +118,7 @@ func TestConfigurationsOfTooManyNamesAreNone(t *testing.T) {
 	}
 }
 
-func TestListingsAreToldFromTheirContent(t *testing.T) {
+func TestRead_DetectsDirectoryListingByContent(t *testing.T) {
 	for name, c := range map[string]struct {
 		text  string
 		nodes int
@@ -133,7 +133,7 @@ func TestListingsAreToldFromTheirContent(t *testing.T) {
 		"json":       {"{\"log-store\": 1}\n", 0, false},
 		"restatectl": {"Logs v5\nlog-store\n", 0, false},
 	} {
-		s := readFiles(map[string]string{"listing.txt": c.text})
+		s, _ := readFileMap(map[string]string{"listing.txt": c.text})
 		if c.nodes == 0 {
 			if len(s.Listings) != 0 {
 				t.Errorf("%s: taken for a listing", name)
@@ -146,7 +146,7 @@ func TestListingsAreToldFromTheirContent(t *testing.T) {
 	}
 }
 
-func TestTheHiddenMarkerBelongsToACaptureButMakesNone(t *testing.T) {
+func TestOpen_ClusterMarkerAloneIsNotCapture(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) {
 		path := filepath.Join(dir, filepath.FromSlash(name))
@@ -171,8 +171,10 @@ func TestTheHiddenMarkerBelongsToACaptureButMakesNone(t *testing.T) {
 	}
 }
 
-func FuzzCompanion(f *testing.F) {
-	for _, seed := range []string{markerText, "node-name = \"n1\"\n[worker]\nx = 1\n", "db\nlog-store\n", "total 1\ndrwxr-xr-x 1 root root 10 Nov 23 02:00 log-store\n", "[[a]]\n", "a = [[1]]\n", "[worker]\n'a b'.\"c\" = \"\"\"\n\\u00e9\"\"\"\nd = { e = 1979-05-27T07:32:00Z, f = [07:32:00, -0x1f, 1e5] }\n"} {
+func FuzzReadAuxiliaryFile(f *testing.F) {
+	for _, seed := range []string{markerText, "node-name = \"n1\"\n[worker]\nx = 1\n", "db\nlog-store\n",
+		"total 1\ndrwxr-xr-x 1 root root 10 Nov 23 02:00 log-store\n", "[[a]]\n", "a = [[1]]\n",
+		"[worker]\n'a b'.\"c\" = \"\"\"\n\\u00e9\"\"\"\nd = { e = 1979-05-27T07:32:00Z, f = [07:32:00, -0x1f, 1e5] }\n"} {
 		f.Add([]byte(seed))
 		f.Add([]byte(seed[:len(seed)/2]))
 	}

@@ -11,8 +11,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// sourced returns the gaps that name a source.
-func sourced(s *snapshots.Snapshot) []string {
+// sourceGaps returns the text of each gap that refers to a source, as opposed to a document that is
+// simply absent.
+func sourceGaps(s *snapshots.Snapshot) []string {
 	var list []string
 	for _, gap := range s.Gaps {
 		if gap.Source != "" {
@@ -22,22 +23,24 @@ func sourced(s *snapshots.Snapshot) []string {
 	return list
 }
 
-func TestOneTruncationIsOneGap(t *testing.T) {
+func TestRead_TruncationIsOneGap(t *testing.T) {
 	const text = `{"version":1,"config":null,"logs":[[0,{"chain":[]}],[1,{"chain":[]}]],"modified_at":7}`
 	for end := strings.Index(text, "[["); end < len(text); end++ {
-		s, err := read(map[string]string{"b.json": text[:end]})
-		if got := sourced(s); err != nil || len(got) != 1 || s.Captured(documents.BifrostConfig) {
+		s, err := readFileMap(map[string]string{"b.json": text[:end]})
+		if got := sourceGaps(s); err != nil || len(got) != 1 || s.Captured(documents.BifrostConfig) {
 			t.Errorf("cut at %d: %v, gaps %q", end, err, got)
 		}
 	}
 }
 
-// What is no segment must not make the segment before it the tail.
-func TestAnElementOfAChainThatIsNoSegmentKeepsItsPlace(t *testing.T) {
+// A malformed chain element keeps its index, so that the segment before it is not mistaken for the
+// tail.
+func TestRead_InvalidChainElementKeepsItsIndex(t *testing.T) {
 	const good = `[1,{"kind":"local","index":0,"params":"0_0"}]`
 	for _, element := range []string{`"x"`, `7`, `null`, `{}`, `[]`, `[5]`, `[5,{},6]`, `[5,"x"]`} {
 		for _, chain := range []string{good + "," + element, element + "," + good} {
-			s, _ := read(map[string]string{"b.json": `{"version":1,"config":null,"logs":[[0,{"chain":[` + good + `]}],[1,{"chain":[` + chain + `]}]]}`})
+			s, _ := readFileMap(map[string]string{"b.json": `{"version":1,"config":null,"logs":[[0,{"chain":[` + good +
+				`]}],[1,{"chain":[` + chain + `]}]]}`})
 			for log := range s.Logs.All() {
 				if log.ID == 0 {
 					continue
@@ -47,7 +50,8 @@ func TestAnElementOfAChainThatIsNoSegmentKeepsItsPlace(t *testing.T) {
 				}
 				broken := log.Defects[0].Segment
 				sound := 1 - broken
-				if log.Segments[broken].Kind != snapshots.UnknownKind || log.Segments[sound].Kind != snapshots.Local || log.Open(sound) != strings.HasSuffix(chain, good) {
+				if log.Segments[broken].Kind != snapshots.UnknownKind || log.Segments[sound].Kind != snapshots.Local ||
+					log.Open(sound) != strings.HasSuffix(chain, good) {
 					t.Errorf("%s: got %v", chain, log.Segments)
 				}
 			}
@@ -55,35 +59,41 @@ func TestAnElementOfAChainThatIsNoSegmentKeepsItsPlace(t *testing.T) {
 	}
 }
 
-// guarded fails the test when a file that is none is opened.
-type guarded struct {
+// A noSpecialOpenFS fails the test if a file other than a regular file is opened.
+type noSpecialOpenFS struct {
 	fstest.MapFS
 	t *testing.T
 }
 
-func (g guarded) Stat(name string) (fs.FileInfo, error) { return fs.Stat(g.MapFS, name) }
+func (g noSpecialOpenFS) Stat(name string) (fs.FileInfo, error) { return fs.Stat(g.MapFS, name) }
 
-func (g guarded) Open(name string) (fs.File, error) {
+func (g noSpecialOpenFS) Open(name string) (fs.File, error) {
 	if file := g.MapFS[name]; file != nil && !file.Mode.IsRegular() {
 		g.t.Errorf("%s was opened", name)
 	}
 	return g.MapFS.Open(name)
 }
 
-func TestADocumentThatIsNoRegularFileIsNeverOpened(t *testing.T) {
-	fsys := guarded{fstest.MapFS{"pp_epoch_0.json": {Mode: fs.ModeNamedPipe}, "nodes_config.json": {Data: []byte(smallNodes)}, "x": {Mode: fs.ModeDevice}}, t}
+func TestRead_NeverOpensSpecialFiles(t *testing.T) {
+	fsys := noSpecialOpenFS{fstest.MapFS{
+		"pp_epoch_0.json":   {Mode: fs.ModeNamedPipe},
+		"nodes_config.json": {Data: []byte(smallNodes)},
+		"x":                 {Mode: fs.ModeDevice},
+	}, t}
 	r := snapshots.NewReader("")
-	if r.HoldsDocument(text.NewSource(fsys, "pp_epoch_0.json")) || r.HoldsDocument(text.NewSource(fsys, "x")) || !r.HoldsDocument(text.NewSource(fsys, "nodes_config.json")) {
+	if r.HoldsDocument(text.NewSource(fsys, "pp_epoch_0.json")) || r.HoldsDocument(text.NewSource(fsys, "x")) ||
+		!r.HoldsDocument(text.NewSource(fsys, "nodes_config.json")) {
 		t.Error("a pipe looks like a document")
 	}
 	s, err := Read("", fsys, "nodes_config.json", "pp_epoch_0.json")
-	if got := sourced(s); err != nil || len(got) != 1 || got[0] != "pp_epoch_0 (pp_epoch_0.json): not a regular file" {
+	if got := sourceGaps(s); err != nil || len(got) != 1 || got[0] != "pp_epoch_0 (pp_epoch_0.json): not a regular file" {
 		t.Errorf("%v, gaps %q", err, got)
 	}
 }
 
-// What is wrong with the only file is said without its name: whoever asked for it knows it, and may print it anyway.
-func TestErrorsOfASingleFileDoNotRepeatItsName(t *testing.T) {
+// The error for a single-file capture omits the file name, because the caller knows it and may
+// print it as a prefix.
+func TestRead_SingleFileErrorOmitsFileName(t *testing.T) {
 	for name, test := range map[string]struct{ text, want string }{
 		"package.json":      {`{"name":"x"}`, "not a document of Restate's metadata"},
 		"nodes_config.json": {`null`, "null: the key does not exist in the metadata store"},
@@ -91,11 +101,12 @@ func TestErrorsOfASingleFileDoNotRepeatItsName(t *testing.T) {
 		"brace.json":        {"{7:8}", "not JSON"},
 		"cut":               {`{"version":`, "the text ends in the middle of a value"},
 	} {
-		fsys := memory(map[string]string{name: test.text})
+		fsys := newMapFS(map[string]string{name: test.text})
 		if _, err := (Capture{Name: name, Files: []string{name}, FS: fsys}).Read(); err == nil || err.Error() != test.want {
 			t.Errorf("%s: got %v, want %s", name, err, test.want)
 		}
-		if _, err := (Capture{Name: "c", Files: []string{name}, FS: fsys}).Read(); err == nil || !strings.HasSuffix(err.Error(), ": "+test.want) || !strings.Contains(err.Error(), name) {
+		if _, err := (Capture{Name: "c", Files: []string{name}, FS: fsys}).Read(); err == nil ||
+			!strings.HasSuffix(err.Error(), ": "+test.want) || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s in a directory: got %v", name, err)
 		}
 	}

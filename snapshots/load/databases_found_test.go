@@ -12,28 +12,31 @@ import (
 	"restate-lint/snapshots/stores"
 )
 
-// The directory of a metadata server holds what restatectl printed of the same cluster, null for the key that is not there.
-func TestMetadataServerHoldsWhatWasCaptured(t *testing.T) {
-	s := readLaid(t, layDown(t, fstest.MapFS{}, "../testdata/stores/healthy-3node-1.7.12/replicated-metadata-server", "."))
-	want := filesOf(t, "../testdata/captures/healthy-3node-1.7.12/metadata")
+// A metadata server's database yields the documents that restatectl printed for the same cluster,
+// and null for the absent key.
+func TestRead_MetadataServerMatchesRestatectlOutput(t *testing.T) {
+	s := readMapFS(t, addDirFiles(t, fstest.MapFS{}, "../testdata/stores/healthy-3node-1.7.12/replicated-metadata-server", "."))
+	want := readFixtureDir(t, "../testdata/captures/healthy-3node-1.7.12/metadata")
 	for _, d := range s.Documents {
-		if got := printed(t, d); got != string(want[d.Key()+".json"].Data) || string(d.Source.Name) != "cap#"+d.Key() {
+		if got := printToString(t, d); got != string(want[d.Key()+".json"].Data) || string(d.Source.Name) != "cap#"+d.Key() {
 			t.Errorf("%s of %s is printed as\n%s", d.Key(), d.Source.Name, got)
 		}
 		delete(want, d.Key()+".json")
 	}
-	if len(want) != 1 || string(want["schema_registry.json"].Data) != "null\n" || !slices.Equal(gapsOf(s), []string{"schema_registry (cap): " + "null: the key does not exist in the metadata store"}) {
-		t.Errorf("not read: %v, gaps %q", want, gapsOf(s))
+	if len(want) != 1 || string(want["schema_registry.json"].Data) != "null\n" ||
+		!slices.Equal(sourceGaps(s), []string{"schema_registry (cap): " + "null: the key does not exist in the metadata store"}) {
+		t.Errorf("not read: %v, gaps %q", want, sourceGaps(s))
 	}
 	if len(s.Stores) != 1 || s.Stores[0].Kind != stores.MetadataServer || len(s.Oddities) > 0 {
 		t.Errorf("%+v, oddities %v", s.Stores, s.Oddities)
 	}
 }
 
-// What the disk of a log server says is never said to be what the server said, and not used where that was asked.
-func TestDisksAreWitnessesOfTheirOwn(t *testing.T) {
-	files := layDown(t, fstest.MapFS{}, killedLogServer, "n1/log-store")
-	s := readLaid(t, files)
+// Loglet state from a log server's disk is attributed to the disk, not to the server, and is
+// ignored if the capture has the server's own response.
+func TestRead_AttributesLogStoreDataToDisk(t *testing.T) {
+	files := addDirFiles(t, fstest.MapFS{}, killedLogServer, "n1/log-store")
+	s := readMapFS(t, files)
 	for _, w := range s.Live.Loglets {
 		if !strings.HasPrefix(w.Witness(), "the disk of ") || w.Witness() != "the disk of N1" {
 			t.Errorf("%v: says %s", w.Loglet, w.Witness())
@@ -43,14 +46,16 @@ func TestDisksAreWitnessesOfTheirOwn(t *testing.T) {
 		t.Errorf("%+v", s.Documents)
 	}
 	files["sql.json"] = &fstest.MapFile{Data: []byte(`[{"plain_node_id":"N1","gen_node_id":"N1:2","loglet_id":"7_0","local_tail":4,"is_sealed":false,"trim_point":2,"known_global_tail":4}]`)}
-	s = readLaid(t, files)
-	if len(s.Live.Loglets) != 1 || strings.HasPrefix(s.Live.Loglets[0].Witness(), "the disk of ") || s.Live.Loglets[0].Witness() != "N1" || len(s.Stores) != 1 || s.Document(documents.LogStore) != nil {
+	s = readMapFS(t, files)
+	if len(s.Live.Loglets) != 1 || strings.HasPrefix(s.Live.Loglets[0].Witness(), "the disk of ") ||
+		s.Live.Loglets[0].Witness() != "N1" || len(s.Stores) != 1 || s.Document(documents.LogStore) != nil {
 		t.Errorf("%+v", s.Live.Loglets)
 	}
 }
 
-// The databases of one cluster's metadata servers are found together, whatever their directories are called.
-func TestFindMembers(t *testing.T) {
+// The databases of one cluster's metadata servers form one capture, whatever their directories are
+// called.
+func TestFind_GroupsMetadataServerDatabases(t *testing.T) {
 	here, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +80,7 @@ func TestFindMembers(t *testing.T) {
 		t.Errorf("tables alone: %v", err)
 	}
 	if captures, err := Find("partition/..."); err == nil {
-		t.Errorf("a partition snapshot is taken for %s", listed(captures))
+		t.Errorf("a partition snapshot is taken for %s", formatCaptures(captures))
 	}
 	for path, want := range map[string]string{
 		"members": "3", "members/n1": "1", "members/...": "1 1 1",

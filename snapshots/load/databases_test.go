@@ -20,26 +20,27 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// The databases of real servers of Restate 1.7.12, and what restatectl printed when they still ran.
+// Paths of databases from real Restate 1.7.12 servers, and of the documents that restatectl printed
+// while the servers were running.
 const (
-	killedServer     = "../internal/rocksdb/testdata/raft-crash"
-	killedText       = "../stores/datadir/testdata/raft-crash"
-	killedCluster    = "../stores/datadir/testdata/killed-cluster"
-	killedLogServer  = "../internal/rocksdb/testdata/log-server-killed"
-	partialLogServer = "../internal/rocksdb/testdata/log-store-clean"
+	killedMetadataServer  = "../internal/rocksdb/testdata/raft-crash"
+	killedServerDocuments = "../stores/datadir/testdata/raft-crash"
+	killedCluster         = "../stores/datadir/testdata/killed-cluster"
+	killedLogServer       = "../internal/rocksdb/testdata/log-server-killed"
+	partialLogServer      = "../internal/rocksdb/testdata/log-store-clean"
 )
 
-// layDown adds the files of a folder to others, below another one.
-func layDown(t testing.TB, files fstest.MapFS, dir, below string) fstest.MapFS {
+// addDirFiles copies the files of the directory dir into files, under targetDir, and returns files.
+func addDirFiles(t testing.TB, files fstest.MapFS, dir, targetDir string) fstest.MapFS {
 	t.Helper()
-	for name, file := range filesOf(t, dir) {
-		files[path.Join(below, path.Base(name))] = file
+	for name, file := range readFixtureDir(t, dir) {
+		files[path.Join(targetDir, path.Base(name))] = file
 	}
 	return files
 }
 
-// readLaid reads all files as one snapshot.
-func readLaid(t testing.TB, files fstest.MapFS) *snapshots.Snapshot {
+// readMapFS reads all files as one capture, in name order. It only logs an error.
+func readMapFS(t testing.TB, files fstest.MapFS) *snapshots.Snapshot {
 	t.Helper()
 	var names []string
 	for name := range files {
@@ -53,7 +54,7 @@ func readLaid(t testing.TB, files fstest.MapFS) *snapshots.Snapshot {
 	return s
 }
 
-func wholeText(t testing.TB, d *documents.Document) string {
+func documentText(t testing.TB, d *documents.Document) string {
 	t.Helper()
 	f, err := d.Source.Open(0)
 	if err != nil {
@@ -67,17 +68,18 @@ func wholeText(t testing.TB, d *documents.Document) string {
 	return string(content)
 }
 
-// The directory of a server that was killed gives the documents that restatectl had printed.
-func TestMetadataServerOnDisk(t *testing.T) {
-	files := layDown(t, fstest.MapFS{}, killedServer, "n1/replicated-metadata-server")
-	s := readLaid(t, files)
+// The database of a killed metadata server yields the documents that restatectl printed before the
+// kill.
+func TestRead_KilledMetadataServerDatabase(t *testing.T) {
+	files := addDirFiles(t, fstest.MapFS{}, killedMetadataServer, "n1/replicated-metadata-server")
+	s := readMapFS(t, files)
 	if len(s.Documents) != 9 || len(s.Stores) != 1 || s.Stores[0].Raft == nil {
 		t.Fatalf("%d documents, stores %v", len(s.Documents), s.Stores)
 	}
 	for _, key := range []string{"bifrost_config", "nodes_config", "pp_epoch_2"} {
-		want := string(whole(t, killedText+"/"+key+".json"))
+		want := string(readFixture(t, killedServerDocuments+"/"+key+".json"))
 		i := slices.IndexFunc(s.Documents, func(d *documents.Document) bool { return d.Key() == key })
-		if got := wholeText(t, s.Documents[i]); got != want {
+		if got := documentText(t, s.Documents[i]); got != want {
 			t.Errorf("%s differs: %s", key, got)
 		}
 	}
@@ -86,12 +88,12 @@ func TestMetadataServerOnDisk(t *testing.T) {
 	}
 }
 
-// Files beside those of a database are read as ever.
-func TestDatabaseAmongOtherFiles(t *testing.T) {
-	files := layDown(t, fstest.MapFS{}, killedServer, "d")
-	layDown(t, files, killedText, "d")
+// Ordinary files in a database directory are still read.
+func TestRead_DatabaseAmongOtherFiles(t *testing.T) {
+	files := addDirFiles(t, fstest.MapFS{}, killedMetadataServer, "d")
+	addDirFiles(t, files, killedServerDocuments, "d")
 	files["d/notes.log"] = &fstest.MapFile{Data: []byte("text")}
-	s := readLaid(t, files)
+	s := readMapFS(t, files)
 	if d := s.Document(documents.NodesConfig); d == nil || d.Source.Name != "d/nodes_config.json" {
 		t.Errorf("%+v", d)
 	}
@@ -100,11 +102,12 @@ func TestDatabaseAmongOtherFiles(t *testing.T) {
 	}
 }
 
-// What a log server has on its disk counts as what it would have said.
-func TestLogServerOnDisk(t *testing.T) {
-	files := layDown(t, fstest.MapFS{}, killedLogServer, "n1/log-store")
-	layDown(t, files, killedText, "metadata")
-	s := readLaid(t, files)
+// A log server's database yields the rows that the server would have returned for the
+// loglet_workers table.
+func TestRead_LogServerDatabase(t *testing.T) {
+	files := addDirFiles(t, fstest.MapFS{}, killedLogServer, "n1/log-store")
+	addDirFiles(t, files, killedServerDocuments, "metadata")
+	s := readMapFS(t, files)
 	if s.Live == nil || len(s.Live.Loglets) != 11 {
 		t.Fatalf("%+v", s.Live)
 	}
@@ -116,7 +119,7 @@ func TestLogServerOnDisk(t *testing.T) {
 	if d == nil || d.Source.Name != "n1/log-store#loglet_workers" || !d.Complete || s.StoreOf(d.Source) != s.Stores[0] {
 		t.Fatalf("%+v", d)
 	}
-	content := wholeText(t, d)
+	content := documentText(t, d)
 	if int64(len(content)) != d.Source.Size || !strings.HasPrefix(content[w.At().Offset:], `{"plain_node_id":"N1","loglet_id":"0_3",`) {
 		t.Errorf("%d bytes of %d, and at %d: %.60s", len(content), d.Source.Size, w.At().Offset, content[w.At().Offset:])
 	}
@@ -131,13 +134,13 @@ func TestLogServerOnDisk(t *testing.T) {
 	}
 }
 
-// Where a copy lacks something, that is a gap, and what a database is not read for as well.
-func TestPartialDatabases(t *testing.T) {
-	files := layDown(t, fstest.MapFS{}, partialLogServer, "log-store")
+// Files missing from a copied database are gaps, and so is a database of an unknown kind.
+func TestRead_IncompleteDatabasesAreGaps(t *testing.T) {
+	files := addDirFiles(t, fstest.MapFS{}, partialLogServer, "log-store")
 	files["db/CURRENT"] = &fstest.MapFile{Data: []byte("MANIFEST-000005\n")}
 	files["m/CURRENT"] = &fstest.MapFile{Data: []byte("MANIFEST-000033\n")}
-	files["m/MANIFEST-000033"] = &fstest.MapFile{Data: whole(t, killedServer+"/MANIFEST-000033")}
-	s := readLaid(t, files)
+	files["m/MANIFEST-000033"] = &fstest.MapFile{Data: readFixture(t, killedMetadataServer+"/MANIFEST-000033")}
+	s := readMapFS(t, files)
 	var gaps []string
 	for _, gap := range s.Gaps {
 		if gap.Source != "" {
@@ -152,7 +155,7 @@ func TestPartialDatabases(t *testing.T) {
 		"m/000010.sst: is missing, though the manifest names it",
 	} {
 		if !slices.ContainsFunc(gaps, func(gap string) bool { return strings.Contains(gap, want) }) {
-			t.Errorf("no gap says %q: %s", want, strings.Join(gaps, "\n"))
+			t.Errorf("no gap contains %q: %s", want, strings.Join(gaps, "\n"))
 		}
 	}
 	if s.Live == nil || len(s.Live.Loglets) != 6 {
@@ -160,17 +163,18 @@ func TestPartialDatabases(t *testing.T) {
 	}
 }
 
-// Databases are found in the data directories of nodes, and by themselves.
-func TestFindDatabases(t *testing.T) {
+// Databases are found both in the data directories of nodes and on their own, and reading does not
+// modify them.
+func TestFind_NodeDatabases(t *testing.T) {
 	root := t.TempDir()
-	for below, dir := range map[string]string{
-		"cluster": killedCluster, "cluster/n1/log-store": killedLogServer, "alone": killedServer,
+	for targetDir, dir := range map[string]string{
+		"cluster": killedCluster, "cluster/n1/log-store": killedLogServer, "alone": killedMetadataServer,
 	} {
-		if err := os.CopyFS(path.Join(root, below), os.DirFS(dir)); err != nil {
+		if err := os.CopyFS(path.Join(root, targetDir), os.DirFS(dir)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	before := hashes(t, root)
+	before := fingerprintFiles(t, root)
 	captures, err := Find(root + "/...")
 	if err != nil || len(captures) != 2 {
 		t.Fatalf("%v: %v", captures, err)
@@ -192,13 +196,13 @@ func TestFindDatabases(t *testing.T) {
 			t.Errorf("%s: %d documents, %v", captures[i].Name, len(s.Documents), kinds)
 		}
 	}
-	if after := hashes(t, root); !bytes.Equal(before, after) {
+	if after := fingerprintFiles(t, root); !bytes.Equal(before, after) {
 		t.Errorf("the files have changed:\n%s\n%s", before, after)
 	}
 }
 
-// hashes names all files below a directory, with what is in them.
-func hashes(t testing.TB, root string) []byte {
+// fingerprintFiles lists every file under root with its hash, modification time and mode.
+func fingerprintFiles(t testing.TB, root string) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {

@@ -8,40 +8,47 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A description says which databases a capture was made from whose documents are all that is left of them. Texts writes one.
-type description struct {
+// A storeSummary describes the stores that a capture was extracted from, so that the extracted
+// documents can be analyzed without the stores. Capture.Extract writes it as JSON.
+type storeSummary struct {
 	Databases []*stores.Store
 }
 
-// descriptionHead begins it.
-const descriptionHead = `{"Databases":[`
+// storeSummaryPrefix is the text with which every encoded storeSummary begins.
+const storeSummaryPrefix = `{"Databases":[`
 
-// describe leaves out of databases what they have of values, but for the codec.
-func describe(databases []*stores.Store) []byte {
-	var d description
+// encodeStoreSummary returns the JSON summary of databases. It omits the history and truncates each
+// value to its codec byte.
+func encodeStoreSummary(databases []*stores.Store) []byte {
+	var d storeSummary
 	for _, store := range databases {
-		without := *store
-		without.Values = headsOf(store.Values)
-		without.Deleted = headsOf(store.Deleted)
-		without.History = nil
-		d.Databases = append(d.Databases, &without)
+		stripped := *store
+		stripped.Values = truncatePayloads(store.Values)
+		stripped.Deleted = truncatePayloads(store.Deleted)
+		stripped.History = nil
+		d.Databases = append(d.Databases, &stripped)
 	}
-	printed, _ := json.Marshal(d) // made of texts and numbers
+	printed, _ := json.Marshal(d) // cannot fail: only strings and numbers
 	return printed
 }
 
-func headsOf(values []stores.Value) (heads []stores.Value) {
+// truncatePayloads returns a copy of values in which each payload is cut to its first byte, which
+// identifies the codec.
+func truncatePayloads(values []stores.Value) (truncated []stores.Value) {
 	for _, v := range values {
 		v.Payload = v.Payload[:min(len(v.Payload), 1)]
-		heads = append(heads, v)
+		truncated = append(truncated, v)
 	}
-	return heads
+	return truncated
 }
 
-// described returns the databases that a file describes; nil for any other file.
-func described(source *text.Source) []*stores.Store {
-	var d description
-	if source.Size > mostDescribed || !bytes.HasPrefix(source.Head(int64(len(descriptionHead))), []byte(descriptionHead)) || json.Unmarshal(source.Head(mostDescribed), &d) != nil {
+// parseStoreSummary returns the stores that source describes, or nil if source is not a valid store
+// summary.
+func parseStoreSummary(source *text.Source) []*stores.Store {
+	var d storeSummary
+	if source.Size > maxStoreSummarySize ||
+		!bytes.HasPrefix(source.Head(int64(len(storeSummaryPrefix))), []byte(storeSummaryPrefix)) ||
+		json.Unmarshal(source.Head(maxStoreSummarySize), &d) != nil {
 		return nil
 	}
 	for _, store := range d.Databases {
@@ -52,5 +59,5 @@ func described(source *text.Source) []*stores.Store {
 	return d.Databases
 }
 
-// mostDescribed bounds a description, in bytes.
-const mostDescribed = 4 << 20
+// maxStoreSummarySize is the largest store summary that is parsed, in bytes.
+const maxStoreSummarySize = 4 << 20

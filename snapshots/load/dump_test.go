@@ -11,8 +11,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// memory is a file system of a few files.
-func memory(files map[string]string) fstest.MapFS {
+// newMapFS returns an in-memory file system with the given contents, keyed by path.
+func newMapFS(files map[string]string) fstest.MapFS {
 	fsys := make(fstest.MapFS)
 	for name, text := range files {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
@@ -20,9 +20,9 @@ func memory(files map[string]string) fstest.MapFS {
 	return fsys
 }
 
-// read reads files as one snapshot, in the order of their names.
-func read(files map[string]string) (*snapshots.Snapshot, error) {
-	fsys := memory(files)
+// readFileMap reads files as one capture, in name order.
+func readFileMap(files map[string]string) (*snapshots.Snapshot, error) {
+	fsys := newMapFS(files)
 	names := make([]string, 0, len(files))
 	for name := range files {
 		names = append(names, name)
@@ -31,41 +31,43 @@ func read(files map[string]string) (*snapshots.Snapshot, error) {
 	return Read("test", fsys, names...)
 }
 
-// dump renders all that was understood of a snapshot, a line for each thing.
-func dump(t testing.TB, s *snapshots.Snapshot, err error) string {
+// dumpSnapshot renders err and the metadata model of s, one fact per line.
+func dumpSnapshot(t testing.TB, s *snapshots.Snapshot, err error) string {
 	d := dumper{t: t}
 	if err != nil {
-		d.line("error: %v", err)
+		d.writeLine("error: %v", err)
 	}
 	for _, document := range s.Documents {
 		state := ""
 		if !document.Complete {
 			state = ", incomplete"
 		}
-		d.line("%s %v%s, %s", document.Key(), document.Version, state, d.place(document.At(document.Offset, "")))
+		d.writeLine("%s %v%s, %s", document.Key(), document.Version, state, d.formatPos(document.At(document.Offset, "")))
 	}
 	for _, rival := range s.Rivals {
-		d.line("kept %s %v of %s, not %v of %s%s", rival.Kept.Key(), rival.Kept.Version, d.place(rival.Kept.At(rival.Kept.Offset, "")),
-			rival.Other.Version, d.place(rival.Other.At(rival.Other.Offset, "")), strings.TrimSuffix(fmt.Sprintf(" %q", rival.ClusterNames), ` ["" ""]`))
+		d.writeLine("kept %s %v of %s, not %v of %s%s", rival.Kept.Key(), rival.Kept.Version,
+			d.formatPos(rival.Kept.At(rival.Kept.Offset, "")),
+			rival.Other.Version, d.formatPos(rival.Other.At(rival.Other.Offset, "")),
+			strings.TrimSuffix(fmt.Sprintf(" %q", rival.ClusterNames), ` ["" ""]`))
 	}
-	d.nodes(s.Nodes)
-	d.partitions(s.Partitions)
+	d.writeNodes(s.Nodes)
+	d.writePartitions(s.Partitions)
 	for _, epoch := range s.Epochs {
-		d.epoch(epoch)
+		d.writeEpoch(epoch)
 	}
 	oddities := slices.Clone(s.Oddities)
 	if s.Logs != nil {
-		d.provider(s.Logs.DefaultProvider)
+		d.writeProvider(s.Logs.DefaultProvider)
 		for log := range s.Logs.All() {
-			d.log(log)
+			d.writeLog(log)
 			oddities = append(oddities, log.Oddities...)
 		}
 	}
 	for _, oddity := range oddities {
-		d.line("odd: %s", d.oddity(oddity))
+		d.writeLine("odd: %s", d.formatAnomaly(oddity))
 	}
 	for _, gap := range s.Gaps {
-		d.line("gap: %s", gap)
+		d.writeLine("gap: %s", gap)
 	}
 	return d.String()
 }
@@ -75,10 +77,10 @@ type dumper struct {
 	t testing.TB
 }
 
-func (d *dumper) line(format string, values ...any) { fmt.Fprintf(d, format+"\n", values...) }
+func (d *dumper) writeLine(format string, values ...any) { fmt.Fprintf(d, format+"\n", values...) }
 
-// place renders a position as source:line:column.
-func (d *dumper) place(at text.Position) string {
+// formatPos renders a position as source:line:column.
+func (d *dumper) formatPos(at text.Position) string {
 	lines, err := at.Source.Lines([]text.Position{at})
 	if err != nil {
 		d.t.Fatal(err)
@@ -86,8 +88,8 @@ func (d *dumper) place(at text.Position) string {
 	return fmt.Sprintf("%s:%d:%d", at.Source.Name, lines[0].At.Line, lines[0].At.Column)
 }
 
-// under is what stands at a position, up to a few bytes.
-func (d *dumper) under(at text.Position) string {
+// textAt returns up to 24 bytes of the source line, starting at a position.
+func (d *dumper) textAt(at text.Position) string {
 	lines, err := at.Source.Lines([]text.Position{at})
 	if err != nil {
 		d.t.Fatal(err)
@@ -96,13 +98,14 @@ func (d *dumper) under(at text.Position) string {
 	return string(text[:min(len(text), 24)])
 }
 
-var oddityNames = map[text.OddityKind]string{
-	text.DuplicateKey: "duplicate key", text.ControlCharacter: "control character", text.InvalidUTF8: "invalid UTF-8", text.ForeignText: "foreign text",
+var anomalyNames = map[text.OddityKind]string{
+	text.DuplicateKey: "duplicate key", text.ControlCharacter: "control character", text.InvalidUTF8: "invalid UTF-8",
+	text.ForeignText:   "foreign text",
 	text.RoundedNumber: "rounded number", text.UnknownValue: "unknown value", text.InvalidValue: "invalid value",
 }
 
-func (d *dumper) oddity(o snapshots.Anomaly) string {
-	text := fmt.Sprintf("%s: %s at %s %s %q", oddityNames[o.Kind], o.What, d.place(o.At), o.At.Pointer, d.under(o.At))
+func (d *dumper) formatAnomaly(o snapshots.Anomaly) string {
+	text := fmt.Sprintf("%s: %s at %s %s %q", anomalyNames[o.Kind], o.What, d.formatPos(o.At), o.At.Pointer, d.textAt(o.At))
 	if o.Value != "" {
 		text += ", is " + o.Value
 	}
@@ -112,62 +115,65 @@ func (d *dumper) oddity(o snapshots.Anomaly) string {
 	return text
 }
 
-func (d *dumper) nodes(nodes *snapshots.NodesConfiguration) {
+func (d *dumper) writeNodes(nodes *snapshots.NodesConfiguration) {
 	if nodes == nil {
 		return
 	}
-	d.line("cluster %q, fingerprint %d, modified %d, features %v", string(nodes.ClusterName), uint64(nodes.Fingerprint), uint64(nodes.ModifiedAt), nodes.Features)
+	d.writeLine("cluster %q, fingerprint %d, modified %d, features %v", string(nodes.ClusterName),
+		uint64(nodes.Fingerprint), uint64(nodes.ModifiedAt), nodes.Features)
 	for node := range nodes.All() {
 		if node.Unreadable {
-			d.line("  %v unreadable at %s", node.ID, d.place(node.At))
+			d.writeLine("  %v unreadable at %s", node.ID, d.formatPos(node.At))
 			continue
 		}
 		if node.Removed {
-			d.line("  %v removed at %s", node.ID, d.place(node.At))
+			d.writeLine("  %v removed at %s", node.ID, d.formatPos(node.At))
 			continue
 		}
-		d.line("  %v %q %v at %s, address %q, roles %v, location %q, storage %s, worker %s, metadata %q, release %v", node.ID, string(node.Name),
-			node.Generation, d.place(node.At), string(node.Address), node.Roles, node.Location, node.Storage, node.Worker, node.Metadata, node.Release)
+		d.writeLine("  %v %q %v at %s, address %q, roles %v, location %q, storage %s, worker %s, metadata %q, release %v", node.ID, string(node.Name),
+			node.Generation, d.formatPos(node.At), string(node.Address), node.Roles, node.Location, node.Storage,
+			node.Worker, node.Metadata, node.Release)
 	}
 	for _, lookup := range nodes.NameLookup {
-		d.line("  name %q is %v", string(lookup.Name), lookup.Node)
+		d.writeLine("  name %q is %v", string(lookup.Name), lookup.Node)
 	}
 }
 
-func (d *dumper) partitions(table *snapshots.Partitions) {
+func (d *dumper) writePartitions(table *snapshots.Partitions) {
 	if table == nil {
 		return
 	}
-	d.line("%d partitions, replication %v", table.Count, table.Replication)
+	d.writeLine("%d partitions, replication %v", table.Count, table.Replication)
 	for partition := range table.All() {
-		d.line("  partition %d: keys %d to %d, log %d, at %s", partition.ID, partition.Start, partition.End, partition.Log, d.place(partition.At))
+		d.writeLine("  partition %d: keys %d to %d, log %d, at %s", partition.ID, partition.Start, partition.End,
+			partition.Log, d.formatPos(partition.At))
 	}
 }
 
-func (d *dumper) epoch(epoch *snapshots.Epoch) {
+func (d *dumper) writeEpoch(epoch *snapshots.Epoch) {
 	leader := "none"
 	if epoch.Leader != nil {
-		leader = fmt.Sprintf("%v at %s", epoch.Leader.Node, d.place(epoch.Leader.At))
+		leader = fmt.Sprintf("%v at %s", epoch.Leader.Node, d.formatPos(epoch.Leader.At))
 	}
-	d.line("epoch of partition %d: %v, leader %s", epoch.Partition, epoch.Epoch, leader)
-	d.configuration("current", epoch.Current)
-	d.configuration("next", epoch.Next)
+	d.writeLine("epoch of partition %d: %v, leader %s", epoch.Partition, epoch.Epoch, leader)
+	d.writeConfiguration("current", epoch.Current)
+	d.writeConfiguration("next", epoch.Next)
 }
 
-func (d *dumper) configuration(name string, c *snapshots.PartitionConfiguration) {
+func (d *dumper) writeConfiguration(name string, c *snapshots.PartitionConfiguration) {
 	if c != nil {
-		d.line("  %s %v: replication %v, replicas %v at %s", name, c.Version, c.Replication, c.ReplicaSet, d.place(c.At))
+		d.writeLine("  %s %v: replication %v, replicas %v at %s", name, c.Version, c.Replication, c.ReplicaSet, d.formatPos(c.At))
 	}
 }
 
-func (d *dumper) provider(provider *snapshots.Provider) {
+func (d *dumper) writeProvider(provider *snapshots.Provider) {
 	if provider != nil {
-		d.line("default provider %v, replication %v, nodeset size %d", provider.Kind, provider.Replication, provider.TargetNodesetSize)
+		d.writeLine("default provider %v, replication %v, nodeset size %d", provider.Kind, provider.Replication, provider.TargetNodesetSize)
 	}
 }
 
-func (d *dumper) log(log *snapshots.Log) {
-	d.line("log %d at %s", log.ID, d.place(log.At()))
+func (d *dumper) writeLog(log *snapshots.Log) {
+	d.writeLine("log %d at %s", log.ID, d.formatPos(log.At()))
 	for i, segment := range log.Segments {
 		text := fmt.Sprintf("  %d: LSN %d, %v, index %d", i, segment.BaseLSN, segment.Kind, segment.Index)
 		switch segment.Kind {
@@ -189,10 +195,10 @@ func (d *dumper) log(log *snapshots.Log) {
 		if log.Open(i) {
 			text += ", open"
 		}
-		d.line("%s, at %s", text, d.place(log.SegmentAt(i)))
+		d.writeLine("%s, at %s", text, d.formatPos(log.SegmentAt(i)))
 	}
 	for _, defect := range log.Defects {
 		at := log.ParamsAt(defect.Segment)
-		d.line("  defect in %d at %s %s: %s", defect.Segment, d.place(at), at.Pointer, defect.Reason)
+		d.writeLine("  defect in %d at %s %s: %s", defect.Segment, d.formatPos(at), at.Pointer, defect.Reason)
 	}
 }

@@ -20,8 +20,9 @@ import (
 	"restate-lint/snapshots"
 )
 
-// allocated is how many bytes something makes the heap take, given back or not.
-func allocated(do func()) int {
+// measureAllocated returns the heap bytes that are allocated while do runs, including those freed
+// again.
+func measureAllocated(do func()) int {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	do()
@@ -29,9 +30,10 @@ func allocated(do func()) int {
 	return int(after.TotalAlloc - before.TotalAlloc)
 }
 
-// findAll finds and reads what somebody gives on standard input, in every way in which that can be asked for.
-func findAll(text []byte) (all []*snapshots.Snapshot, errs []error) {
-	for _, given := range []string{standardInput, standardInput + "/..."} {
+// readFromStdin passes text as standard input, once as "-" and once as "-/...", and reads every
+// capture that is found.
+func readFromStdin(text []byte) (all []*snapshots.Snapshot, errs []error) {
+	for _, given := range []string{stdinPath, stdinPath + "/..."} {
 		captures, err := FindWith(bytes.NewReader(text), given)
 		errs = append(errs, err)
 		for _, c := range captures {
@@ -42,7 +44,7 @@ func findAll(text []byte) (all []*snapshots.Snapshot, errs []error) {
 	return all, errs
 }
 
-func gzipped(text []byte) []byte {
+func makeGzip(text []byte) []byte {
 	var packed bytes.Buffer
 	w, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression)
 	_, _ = w.Write(text)
@@ -50,8 +52,9 @@ func gzipped(text []byte) []byte {
 	return packed.Bytes()
 }
 
-// zstandard packs a text of which it does not know the size, as a pipe does, so that the window is not fitted to it.
-func zstandard(t testing.TB, text []byte, options ...zstd.EOption) []byte {
+// makeZstd compresses text as a stream of unknown length, as from a pipe, so that the encoder
+// cannot shrink the window to fit.
+func makeZstd(t testing.TB, text []byte, options ...zstd.EOption) []byte {
 	t.Helper()
 	var packed bytes.Buffer
 	w, err := zstd.NewWriter(&packed, options...)
@@ -64,35 +67,39 @@ func zstandard(t testing.TB, text []byte, options ...zstd.EOption) []byte {
 	return packed.Bytes()
 }
 
-// hostileArchives are archives of about 1 KB that ask for far more.
+// hostileArchives returns archives of about 1 KB that declare or expand to far larger sizes.
 func hostileArchives(t testing.TB) map[string][]byte {
 	zeros := strings.Repeat("\x00", 4<<20)
-	of := func(name string, names ...string) []byte {
+	zeroArchive := func(name string, names ...string) []byte {
 		files := make(map[string]string)
 		for _, name := range names {
 			files[name] = zeros[:400_000/len(names)]
 		}
-		return []byte(pack(t, name, files))
+		return []byte(makeArchive(t, name, files))
 	}
-	document := []byte(pack(t, "x.json", map[string]string{"x": `{"version":1,"num_partitions":1,"replication":{"limit":1},"partitions":[]}`}))
+	document := []byte(makeArchive(t, "x.json",
+		map[string]string{"x": `{"version":1,"num_partitions":1,"replication":{"limit":1},"partitions":[]}`}))
 	all := map[string][]byte{
-		"zeros.gz":           gzipped([]byte(zeros[:1<<20])),
-		"zeros.gz.gz":        gzipped(gzipped([]byte(zeros))),
-		"zeros.zst":          zstandard(t, []byte(zeros[:1<<20])),
-		"window.zst":         zstandard(t, document, zstd.WithWindowSize(128<<20)),
-		"two windows.zst":    append(zstandard(t, document, zstd.WithSingleSegment(true)), zstandard(t, document, zstd.WithWindowSize(64<<20))...),
-		"window.tar.zst":     zstandard(t, of("x.tar", "nodes_config.json"), zstd.WithWindowSize(8<<20)),
-		"members.tar.gz":     of("x.tar.gz", "a", "MANIFEST-000001", "nodes_config.json"),
-		"member.tar.zst":     of("x.tar.zst", "nodes_config.json"),
-		"members.zip":        of("x.zip", "a", "b", "nodes_config.json"),
-		"zip in zip":         []byte(pack(t, "x.zip", map[string]string{"a": string(of("y.zip", "a", "b", "c", "d", "e", "nodes_config.json"))})),
-		"zip in tar.gz":      []byte(pack(t, "x.tar.gz", map[string]string{"a": string(of("y.zip", "a", "b", "c", "d", "e", "nodes_config.json"))})),
-		"tables.tar.gz":      of("x.tar.gz", "m/000001.sst", "m/000002.log", "m/CURRENT"),
-		"documents in stars": gzipped([]byte(strings.Repeat("{", 400_000))),
-		"brackets.gz":        gzipped([]byte(strings.Repeat("[", 400_000))),
-		"strings.gz":         gzipped([]byte(`{"version":1,"cluster_name":"` + strings.Repeat("a", 400_000))),
+		"zeros.gz":    makeGzip([]byte(zeros[:1<<20])),
+		"zeros.gz.gz": makeGzip(makeGzip([]byte(zeros))),
+		"zeros.zst":   makeZstd(t, []byte(zeros[:1<<20])),
+		"window.zst":  makeZstd(t, document, zstd.WithWindowSize(128<<20)),
+		"two windows.zst": append(makeZstd(t, document, zstd.WithSingleSegment(true)),
+			makeZstd(t, document, zstd.WithWindowSize(64<<20))...),
+		"window.tar.zst": makeZstd(t, zeroArchive("x.tar", "nodes_config.json"), zstd.WithWindowSize(8<<20)),
+		"members.tar.gz": zeroArchive("x.tar.gz", "a", "MANIFEST-000001", "nodes_config.json"),
+		"member.tar.zst": zeroArchive("x.tar.zst", "nodes_config.json"),
+		"members.zip":    zeroArchive("x.zip", "a", "b", "nodes_config.json"),
+		"zip in zip": []byte(makeArchive(t, "x.zip",
+			map[string]string{"a": string(zeroArchive("y.zip", "a", "b", "c", "d", "e", "nodes_config.json"))})),
+		"zip in tar.gz": []byte(makeArchive(t, "x.tar.gz",
+			map[string]string{"a": string(zeroArchive("y.zip", "a", "b", "c", "d", "e", "nodes_config.json"))})),
+		"tables.tar.gz": zeroArchive("x.tar.gz", "m/000001.sst", "m/000002.log", "m/CURRENT"),
+		"braces.gz":     makeGzip([]byte(strings.Repeat("{", 400_000))),
+		"brackets.gz":   makeGzip([]byte(strings.Repeat("[", 400_000))),
+		"strings.gz":    makeGzip([]byte(`{"version":1,"cluster_name":"` + strings.Repeat("a", 400_000))),
 	}
-	// Members, headers and names without end.
+	// Archives with very many members and with huge PAX headers.
 	var many, large bytes.Buffer
 	for _, w := range []struct {
 		to     *bytes.Buffer
@@ -112,15 +119,15 @@ func hostileArchives(t testing.TB) map[string][]byte {
 			}
 		}
 	}
-	all["many.tar.gz"], all["large headers.tar.gz"] = gzipped(many.Bytes()), gzipped(large.Bytes())
+	all["many.tar.gz"], all["large headers.tar.gz"] = makeGzip(many.Bytes()), makeGzip(large.Bytes())
 	return all
 }
 
-// hostileStores are directories of about 1 KB.
+// hostileStores returns store directories of about 1 KB that declare or expand to far larger sizes.
 func hostileStores(t testing.TB) map[string]fstest.MapFS {
 	zeros := make([]byte, 200_000)
 	file := func(name string, text []byte) fstest.MapFS { return fstest.MapFS{name: {Data: text}} }
-	page := func(kind byte, fields ...uint64) []byte { // of an etcd database
+	page := func(kind byte, fields ...uint64) []byte { // builds a bbolt page
 		b := make([]byte, 1<<10)
 		b[8] = kind
 		for i, field := range fields {
@@ -131,45 +138,60 @@ func hostileStores(t testing.TB) map[string]fstest.MapFS {
 	bolt := page(4, 0xED0CDAED|2<<32, 1<<20|0<<32, 1<<40, 0, 1<<40, 9)
 	log := func(frames func([]byte) []byte, record []byte) fstest.MapFS {
 		families := []testrocksdb.Family{{}, {ID: 1, Name: "data"}, {ID: 2, Name: "metadata"}}
-		text := testrocksdb.Log{Compressed: true, Frames: frames}.Encode(testrocksdb.Batch(1, testrocksdb.Write{Family: 1, Op: testrocksdb.Put, Key: "l12345678"}), record)
+		text := testrocksdb.Log{Compressed: true, Frames: frames}.Encode(testrocksdb.Batch(1,
+			testrocksdb.Write{Family: 1, Op: testrocksdb.Put, Key: "l12345678"}), record)
 		return testrocksdb.Database("m", map[uint64][]byte{9: text}, nil, families...)
 	}
-	large := func(b []byte) []byte { return zstandard(t, b, zstd.WithWindowSize(64<<20)) }
+	large := func(b []byte) []byte { return makeZstd(t, b, zstd.WithWindowSize(64<<20)) }
 	var writes []testrocksdb.Write
 	for i := range 6000 {
-		writes = append(writes, testrocksdb.Write{Family: 1, Op: testrocksdb.Put, Key: "l" + string(binary.BigEndian.AppendUint64(nil, uint64(i)))})
+		writes = append(writes, testrocksdb.Write{
+			Family: 1,
+			Op:     testrocksdb.Put,
+			Key:    "l" + string(binary.BigEndian.AppendUint64(nil, uint64(i))),
+		})
 	}
 	deep := append([]byte{2, 0, 4, 0, 0}, bytes.Repeat([]byte{1, 0x28, 1}, 340)...)
 	kvs := `{"header":{"revision":3},"count":9000000000000000000,"kvs":[`
 	return map[string]fstest.MapFS{
-		"etcd":            file("db", bolt),
-		"etcdctl":         file("x.json", []byte(kvs+strings.Repeat(`{"mod_revision":1},`, 45)+`{}]}`)),
-		"etcdctl, zeros":  file("x.json", []byte(kvs+`{"key":"`+strings.Repeat("AAAA", 220)+`","mod_revision":1}]}`)),
-		"object":          file("nodes_config", append([]byte("e\xa2gversioneV1evalue\x82\xa2gversion\x01evalue\x5b"), 0x7f, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)),
+		"etcd":           file("db", bolt),
+		"etcdctl":        file("x.json", []byte(kvs+strings.Repeat(`{"mod_revision":1},`, 45)+`{}]}`)),
+		"etcdctl, zeros": file("x.json", []byte(kvs+`{"key":"`+strings.Repeat("AAAA", 220)+`","mod_revision":1}]}`)),
+		"object": file("nodes_config",
+			append([]byte("e\xa2gversioneV1evalue\x82\xa2gversion\x01evalue\x5b"), 0x7f, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)),
 		"object, bilrost": file("nodes_config", append([]byte{'e', 4, 1, 5, 0xff, 0xff, 0xff, 0xff, 0x7f, 4, 1, 5}, zeros[:900]...)),
 		"bare value":      file("nodes_config", deep),
 		"log of zeros":    log(nil, zeros),
 		"log of writes":   log(nil, testrocksdb.Batch(2, writes...)),
-		"manifest":        {"m/CURRENT": {Data: []byte("MANIFEST-7\n")}, "m/MANIFEST-7": {Data: testrocksdb.Log{Compressed: true}.Encode(zeros)}},
+		"manifest": {
+			"m/CURRENT":    {Data: []byte("MANIFEST-7\n")},
+			"m/MANIFEST-7": {Data: testrocksdb.Log{Compressed: true}.Encode(zeros)},
+		},
 		"window in a log": log(large, testrocksdb.Batch(2, writes[:9]...)),
-		"block of zeros":  file("m/000020.sst", testrocksdb.Table{Format: 6, Compression: 7, Family: 1, FamilyName: "data"}.Encode([]testrocksdb.Version{{Key: "l12345678", Op: testrocksdb.Put, Value: string(zeros)}}, nil)),
-		"listing":         file("x.json", bytes.Repeat([]byte("[{\"plain_node_id\":1}]\n"), 48)),
-		"documents":       file("x.json", bytes.Repeat([]byte("{}\n"), 340)),
-		"nesting":         file("x.json", []byte(`{"version":1,"logs":`+strings.Repeat("[", 1000))),
+		"block of zeros": file("m/000020.sst",
+			testrocksdb.Table{Format: 6, Compression: 7, Family: 1, FamilyName: "data"}.Encode([]testrocksdb.Version{{
+				Key:   "l12345678",
+				Op:    testrocksdb.Put,
+				Value: string(zeros),
+			}}, nil)),
+		"listing":   file("x.json", bytes.Repeat([]byte("[{\"plain_node_id\":1}]\n"), 48)),
+		"documents": file("x.json", bytes.Repeat([]byte("{}\n"), 340)),
+		"nesting":   file("x.json", []byte(`{"version":1,"logs":`+strings.Repeat("[", 1000))),
 	}
 }
 
-// About 1 KB never takes more than 4 MB, whatever it asks for.
-func TestFewBytesTakeLittleMemory(t *testing.T) {
+// An input of about 1 KB never causes more than 4 MB of allocations, whatever sizes it declares.
+func TestRead_SmallInputAllocatesLittle(t *testing.T) {
 	if testing.Short() {
-		t.Skip("the race detector has pools forget on purpose")
+		t.Skip("allocation counts are unreliable under the race detector, which drops sync.Pool items")
 	}
 	archives := hostileArchives(t)
-	findAll(archives["window.zst"]) // what is allocated once for everybody
+	readFromStdin(archives["window.zst"]) // warm up the shared decoder
 	for name, text := range archives {
-		took := allocated(func() { findAll(text) }) / 2 // it is read twice
+		// readFromStdin reads the input twice
+		took := measureAllocated(func() { readFromStdin(text) }) / 2
 		t.Logf("%s: %d bytes took %d", name, len(text), took)
-		if most := max(len(text), 1<<10) << 12; took > most {
+		if limit := max(len(text), 1<<10) << 12; took > limit {
 			t.Errorf("%s: %d bytes took %d", name, len(text), took)
 		}
 	}
@@ -178,23 +200,26 @@ func TestFewBytesTakeLittleMemory(t *testing.T) {
 		for _, file := range files {
 			size += len(file.Data)
 		}
-		readLaid(t, files)
-		took := allocated(func() { readLaid(t, files) })
+		readMapFS(t, files)
+		took := measureAllocated(func() { readMapFS(t, files) })
 		t.Logf("%s: %d bytes took %d", name, size, took)
-		if most := max(size, 1<<10) << 10; took > most {
+		if limit := max(size, 1<<10) << 10; took > limit {
 			t.Errorf("%s: %d bytes took %d", name, size, took)
 		}
 	}
 }
 
-// hostileNames are names of members that mean something elsewhere.
+// hostileNames are member names with a special meaning to file systems or terminals.
 var hostileNames = []string{
-	"../up/nodes_config.json", "/etc/nodes_config.json", "a/../../nodes_config.json", "metadata/\x1b[2Jnodes_config.json", "a\x00b/nodes_config.json",
-	"new\nline/nodes_config.json", "metadata\\nodes_config.json", "metadata/NODES_CONFIG.json", "metadata/nodes_config.json", "C:nodes_config.json",
+	"../up/nodes_config.json", "/etc/nodes_config.json", "a/../../nodes_config.json",
+	"metadata/\x1b[2Jnodes_config.json", "a\x00b/nodes_config.json",
+	"new\nline/nodes_config.json", "metadata\\nodes_config.json", "metadata/NODES_CONFIG.json",
+	"metadata/nodes_config.json", "C:nodes_config.json",
 	"metadata/\xff.json", "metadata/nodes_config.json/x", ".", "..",
 }
 
-// seedArchives are archives of real documents and stores, in every form, and others that nobody means well with.
+// seedArchives returns the fuzzing seeds: real documents and stores in every archive format, and
+// archives with malicious names and links.
 func seedArchives(t testing.TB) (all [][]byte) {
 	document := func(name string) string {
 		text, err := os.ReadFile("../testdata/captures/removed-node-1.7.12/4-tombstone/metadata/" + name + ".json")
@@ -203,26 +228,40 @@ func seedArchives(t testing.TB) (all [][]byte) {
 		}
 		return string(text)
 	}
-	files := map[string]string{"cap/metadata/partition_table.json": document("partition_table"), "cap/metadata/pp_epoch_0.json": document("pp_epoch_0")}
+	files := map[string]string{
+		"cap/metadata/partition_table.json": document("partition_table"),
+		"cap/metadata/pp_epoch_0.json":      document("pp_epoch_0"),
+	}
 	stores := map[string]string{"bucket/nodes_config": "", "m/CURRENT": ""}
 	for name := range stores {
-		text, err := os.ReadFile(map[string]string{"bucket/nodes_config": "../internal/objectstore/testdata/bucket/nodes_config", "m/CURRENT": killedServer + "/CURRENT"}[name])
+		text, err := os.ReadFile(map[string]string{
+			"bucket/nodes_config": "../internal/objectstore/testdata/bucket/nodes_config",
+			"m/CURRENT":           killedMetadataServer + "/CURRENT",
+		}[name])
 		if err != nil {
 			t.Fatal(err)
 		}
 		stores[name] = string(text)
 	}
 	for _, name := range []string{"x.tar", "x.tar.gz", "x.tar.zst", "x.zip"} {
-		all = append(all, []byte(pack(t, name, files)), []byte(pack(t, name, stores)))
-		all = append(all, []byte(pack(t, name, map[string]string{"in.tar.gz": pack(t, "x.tar.gz", files), "in.zip": pack(t, "x.zip", files)})))
+		all = append(all, []byte(makeArchive(t, name, files)), []byte(makeArchive(t, name, stores)))
+		all = append(all, []byte(makeArchive(t, name, map[string]string{
+			"in.tar.gz": makeArchive(t, "x.tar.gz", files),
+			"in.zip":    makeArchive(t, "x.zip", files),
+		})))
 	}
 	hostile := make(map[string]string)
 	for _, name := range hostileNames {
 		hostile[name] = files["cap/metadata/pp_epoch_0.json"]
 	}
 	links := []tar.Header{
-		{Name: "nodes_config.json", Typeflag: tar.TypeSymlink, Linkname: "/etc/passwd"}, {Name: "bifrost_config.json", Typeflag: tar.TypeLink, Linkname: "../x"},
-		{Name: "partition_table.json", Typeflag: tar.TypeChar}, {Name: "pp_epoch_0.json", Typeflag: tar.TypeFifo}, {Name: "metadata", Typeflag: tar.TypeSymlink, Linkname: "."},
+		{Name: "nodes_config.json", Typeflag: tar.TypeSymlink, Linkname: "/etc/passwd"}, {
+			Name:     "bifrost_config.json",
+			Typeflag: tar.TypeLink,
+			Linkname: "../x",
+		},
+		{Name: "partition_table.json", Typeflag: tar.TypeChar}, {Name: "pp_epoch_0.json", Typeflag: tar.TypeFifo},
+		{Name: "metadata", Typeflag: tar.TypeSymlink, Linkname: "."},
 	}
 	var linked bytes.Buffer
 	w := tar.NewWriter(&linked)
@@ -231,12 +270,12 @@ func seedArchives(t testing.TB) (all [][]byte) {
 			t.Fatal(err)
 		}
 	}
-	all = append(all, linked.Bytes(), []byte(pack(t, "x.zip", hostile)))
+	all = append(all, linked.Bytes(), []byte(makeArchive(t, "x.zip", hostile)))
 	return all
 }
 
-// told is what a snapshot says of its sources.
-func told(s *snapshots.Snapshot) string {
+// formatSources renders the gaps of s and the origin of each of its documents.
+func formatSources(s *snapshots.Snapshot) string {
 	var b strings.Builder
 	fmt.Fprintln(&b, s.Name, len(s.Oddities), s.Gaps)
 	for _, d := range s.Documents {
@@ -245,8 +284,8 @@ func told(s *snapshots.Snapshot) string {
 	return b.String()
 }
 
-// What is found in an archive lies in it and is called so that a line stays a line, it is the same each time, and few bytes take
-// little memory.
+// FuzzFind checks that, for any input, source names stay inside the archive, the result is
+// deterministic, and allocations are bounded by the input size.
 func FuzzFind(f *testing.F) {
 	random := rand.New(rand.NewPCG(3, 5))
 	for _, text := range seedArchives(f) {
@@ -259,25 +298,25 @@ func FuzzFind(f *testing.F) {
 	for _, text := range hostileArchives(f) {
 		f.Add(text)
 	}
-	f.Add(bombs(f))
+	f.Add(makeZipOfBombs(f))
 	for _, window := range []int{17, 23, 27} {
-		f.Add([]byte(repeated('{', window)))
+		f.Add([]byte(makeZstdBomb('{', window)))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		if len(text) > 1<<20 {
 			t.Skip()
 		}
 		var found []*snapshots.Snapshot
-		if took := allocated(func() { found, _ = findAll(text) }); took/2 > max(len(text), 1<<10)<<13 {
+		if took := measureAllocated(func() { found, _ = readFromStdin(text) }); took/2 > max(len(text), 1<<10)<<13 {
 			t.Errorf("%d bytes took %d", len(text), took)
 		}
-		again, _ := findAll(text)
+		again, _ := readFromStdin(text)
 		if len(again) != len(found) {
 			t.Fatalf("%d snapshots, and %d the next time", len(found), len(again))
 		}
 		for i, s := range found {
-			if got, want := told(again[i]), told(s); got != want {
-				t.Errorf("the next time it is\n%s\nand it was\n%s", got, want)
+			if got, want := formatSources(again[i]), formatSources(s); got != want {
+				t.Errorf("the second read gives\n%s\nand the first gave\n%s", got, want)
 			}
 			for _, d := range s.Documents {
 				if name := d.Source.Name; path.IsAbs(string(name)) || name == ".." || strings.HasPrefix(string(name), "../") {

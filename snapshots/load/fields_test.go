@@ -8,8 +8,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// Whoever reports a value points at the place where it stands.
-func TestPositionsOfFields(t *testing.T) {
+// The position of each field points at its value in the source.
+func TestPosition_Fields(t *testing.T) {
 	nodes := `{"version":1,"cluster_name":"c","cluster_fingerprint":7,"features":["f"],"name_lookup":{"a":1},"nodes":[
  [1,{"Node":{"name":"a","address":"http://a:5122/","current_generation":[1,2],"roles":["admin"],"location":"eu.a",
   "log_server_config":{"storage_state":"read-only"},"worker_config":{"worker_state":"draining"},
@@ -19,7 +19,7 @@ func TestPositionsOfFields(t *testing.T) {
 	table := `{"version":1,"num_partitions":0,"partitions":[],"replication":{"limit":"{zone: 2}"}}`
 	epoch := `{"version":3,"leader_metadata":{"node_id":[1,2],"partition_id":4},"current":{"version":1,"replication":"{node: 2}","replica_set":[1,2]},
  "next":{"version":2},"placement_policy":{"freeze":{"reason":"hardware swap"}}}`
-	s, err := read(map[string]string{"nodes": nodes, "table": table, "epoch": epoch})
+	s, err := readFileMap(map[string]string{"nodes": nodes, "table": table, "epoch": epoch})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func TestPositionsOfFields(t *testing.T) {
 	for _, place := range []struct {
 		at      text.Position
 		pointer string
-		text    string // what stands there
+		text    string // expected text at the position
 	}{
 		{s.Nodes.FingerprintAt, "/cluster_fingerprint", "7"},
 		{s.Nodes.FeaturesAt, "/features", `["f"]`},
@@ -45,7 +45,7 @@ func TestPositionsOfFields(t *testing.T) {
 		{a.MetadataAt, "/nodes/0/1/Node/metadata_server_config/metadata_server_state", `"standby"`},
 		{a.ReleaseAt, "/nodes/0/1/Node/binary_version", `"1.7.12"`},
 
-		// What is left out is the entry.
+		// An omitted field has the position of the node's entry.
 		{b.AddressAt, "/nodes/1/1", `{"Node":`},
 		{b.RolesAt, "/nodes/1/1", `{"Node":`},
 		{b.LocationAt, "/nodes/1/1", `{"Node":`},
@@ -67,13 +67,13 @@ func TestPositionsOfFields(t *testing.T) {
 			t.Errorf("pointer %s, want %s", place.at.Pointer, place.pointer)
 		}
 		if rest := texts[string(place.at.Source.Name)][place.at.Offset:]; !strings.HasPrefix(rest, place.text) {
-			t.Errorf("%s: at byte %d stands %.20q, want %q", place.pointer, place.at.Offset, rest, place.text)
+			t.Errorf("%s: byte %d starts %.20q, want %q", place.pointer, place.at.Offset, rest, place.text)
 		}
 	}
 }
 
-func TestPositionsOfWhatADocumentLeavesOut(t *testing.T) {
-	s, err := read(map[string]string{
+func TestPosition_MissingFieldPointsAtDocument(t *testing.T) {
+	s, err := readFileMap(map[string]string{
 		"nodes": `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[]}`,
 		"table": `{"version":1,"num_partitions":0,"partitions":[]}`,
 	})
@@ -87,7 +87,7 @@ func TestPositionsOfWhatADocumentLeavesOut(t *testing.T) {
 	}
 }
 
-func TestPlacementFreeze(t *testing.T) {
+func TestRead_PlacementFreeze(t *testing.T) {
 	for policy, want := range map[string]*snapshots.Freeze{
 		`{"freeze":{"reason":"hardware swap"}}`: {Reason: "hardware swap"},
 		`{"freeze":{}}`:                         {},
@@ -96,7 +96,7 @@ func TestPlacementFreeze(t *testing.T) {
 		`null`:                                  nil,
 		`"frozen"`:                              nil,
 	} {
-		s, err := read(map[string]string{"epoch": `{"version":1,"leader_metadata":{"node_id":[1,1],"partition_id":0},"next":null,"placement_policy":` + policy + `}`})
+		s, err := readFileMap(map[string]string{"epoch": `{"version":1,"leader_metadata":{"node_id":[1,1],"partition_id":0},"next":null,"placement_policy":` + policy + `}`})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,8 +13,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A disk is a directory of the operating system, as os.DirFS has it.
-type disk struct {
+// A diskFS is an os.DirFS with faster ways to open and read files.
+type diskFS struct {
 	dirFS
 	path string
 }
@@ -24,51 +24,55 @@ type dirFS interface {
 	fs.ReadDirFS
 }
 
-func newDisk(path string) disk { return disk{os.DirFS(path).(dirFS), filepath.Clean(path)} }
+func newDiskFS(path string) diskFS { return diskFS{os.DirFS(path).(dirFS), filepath.Clean(path)} }
 
-// Open opens a file. It says that nobody waits for the content, so that Go does not spend four system calls to find out.
-func (d disk) Open(name string) (fs.File, error) {
+// Open opens the file with O_NONBLOCK, which saves the four system calls that Go otherwise spends
+// on setting and resetting that flag.
+func (d diskFS) Open(name string) (fs.File, error) {
 	return os.OpenFile(d.path+filepath.FromSlash("/"+name), os.O_RDONLY|syscall.O_NONBLOCK, 0)
 }
 
-// standardInput is how standard input is asked for, and stdinName what a snapshot from there is called.
+// stdinPath is the path argument that selects standard input. stdinName is the name of the capture
+// that is read from it.
 const (
-	standardInput = "-"
-	stdinName     = "stdin"
+	stdinPath = "-"
+	stdinName = "stdin"
 )
 
-// maxStdin bounds what is held of standard input, in bytes. Tests make it small.
-var maxStdin int64 = 1 << 30
+// maxStdinSize is the most standard input that is buffered, in bytes. It is a variable so that
+// tests can lower it.
+var maxStdinSize int64 = 1 << 30
 
-// heldInput is a directory with one file: standard input, which can now be read more than once.
-type heldInput []byte
+// A stdinFS is a file system with one file, stdinName, that holds the buffered standard input, so
+// that it can be read repeatedly.
+type stdinFS []byte
 
-func readStdin(in io.Reader) (heldInput, error) {
-	content, err := io.ReadAll(io.LimitReader(in, maxStdin+1))
-	if err == nil && int64(len(content)) > maxStdin {
-		err = fmt.Errorf("more than %d MiB: save it as a file, and give its path", maxStdin>>20)
+func readStdin(in io.Reader) (stdinFS, error) {
+	content, err := io.ReadAll(io.LimitReader(in, maxStdinSize+1))
+	if err == nil && int64(len(content)) > maxStdinSize {
+		err = fmt.Errorf("more than %d MiB: save it as a file, and give its path", maxStdinSize>>20)
 	}
 	return content, err
 }
 
-// Open opens the file.
-func (in heldInput) Open(name string) (fs.File, error) {
+// Open implements fs.FS.
+func (in stdinFS) Open(name string) (fs.File, error) {
 	if name != stdinName {
 		return nil, fs.ErrNotExist
 	}
 	return archives.Held(name, in), nil
 }
 
-// inside is a directory, of which no link leads out.
-type inside string
+// A rootedFS is a directory on disk that symbolic links cannot escape.
+type rootedFS string
 
-// Open opens a file.
-func (dir inside) Open(name string) (fs.File, error) {
+// Open implements fs.FS.
+func (dir rootedFS) Open(name string) (fs.File, error) {
 	return os.OpenInRoot(string(dir), filepath.FromSlash(name))
 }
 
-// Stat tells about a file without opening it, which may be a pipe.
-func (dir inside) Stat(name string) (fs.FileInfo, error) {
+// Stat implements fs.StatFS. It does not open the file, which could block on a named pipe.
+func (dir rootedFS) Stat(name string) (fs.FileInfo, error) {
 	root, err := os.OpenRoot(string(dir))
 	if err != nil {
 		return nil, err
@@ -77,19 +81,20 @@ func (dir inside) Stat(name string) (fs.FileInfo, error) {
 	return root.Stat(filepath.FromSlash(name))
 }
 
-// oneFile is a directory in which there is nothing but the file of this absolute path, whatever lies beside it.
-type oneFile string
+// A singleFileFS is a file system that contains only the file with this absolute path, under its
+// base name.
+type singleFileFS string
 
-// Open opens the file.
-func (o oneFile) Open(name string) (fs.File, error) {
+// Open implements fs.FS.
+func (o singleFileFS) Open(name string) (fs.File, error) {
 	if name != filepath.Base(string(o)) {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
 	return os.Open(string(o))
 }
 
-// ReadDir lists the file.
-func (o oneFile) ReadDir(name string) ([]fs.DirEntry, error) {
+// ReadDir implements fs.ReadDirFS. The root directory has one entry.
+func (o singleFileFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	if name != "." {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
@@ -100,53 +105,56 @@ func (o oneFile) ReadDir(name string) ([]fs.DirEntry, error) {
 	return []fs.DirEntry{fs.FileInfoToDirEntry(info)}, nil
 }
 
-// A folder is a directory of a file system that is searched.
-type folder struct {
-	fsys     fs.FS
-	dir      string // within fsys
-	absolute string // tells it from all others; with forward slashes
-	label    string // what a snapshot in it is named after, which mostly is the same
-	file     string // the absolute path of the archive that it lies in; empty if it lies in none
-	shown    string // how it is called where something is wrong with it
+// A location is a directory or file that is searched for captures, on disk or inside an archive.
+type location struct {
+	fsys        fs.FS
+	dir         string // path within fsys
+	absPath     string // unique key, slash-separated
+	namePath    string // path from which the capture's name is derived; usually absPath
+	archivePath string // absolute path of the enclosing archive, or empty
+	displayPath string // path for error messages, based on the user's argument
 }
 
-// sub is a folder of the folder.
-func (at folder) sub(name string) folder {
-	at.dir = path.Join(at.dir, name)
-	at.absolute = path.Join(at.absolute, name)
-	at.label = path.Join(at.label, name)
-	at.shown = filepath.Join(at.shown, name)
-	return at
+// child returns the location of the directory entry name.
+func (loc location) child(name string) location {
+	loc.dir = path.Join(loc.dir, name)
+	loc.absPath = path.Join(loc.absPath, name)
+	loc.namePath = path.Join(loc.namePath, name)
+	loc.displayPath = filepath.Join(loc.displayPath, name)
+	return loc
 }
 
-// hasFolder reports whether there is a folder of this name in the folder.
-func (at folder) hasFolder(name string) bool {
-	info, err := fs.Stat(at.fsys, path.Join(at.dir, name))
+// hasSubdir reports whether the location has a subdirectory called name.
+func (loc location) hasSubdir(name string) bool {
+	info, err := fs.Stat(loc.fsys, path.Join(loc.dir, name))
 	return err == nil && info.IsDir()
 }
 
-// within is what a file system has below a directory. Unlike fs.Sub it never opens what it is asked to tell about, which may
-// be a pipe.
-func within(fsys fs.FS, dir string) fs.FS {
+// subFS returns the subtree of fsys at dir. Unlike with fs.Sub, its Stat never opens the file,
+// which could block on a named pipe.
+func subFS(fsys fs.FS, dir string) fs.FS {
 	if dir == "." {
 		return fsys
 	}
-	return below{fsys, dir}
+	return prefixFS{fsys, dir}
 }
 
-type below struct {
+// A prefixFS is the subtree of fsys at dir. See subFS.
+type prefixFS struct {
 	fsys fs.FS
 	dir  string
 }
 
-func (b below) Open(name string) (fs.File, error) { return b.fsys.Open(path.Join(b.dir, name)) }
+func (b prefixFS) Open(name string) (fs.File, error) { return b.fsys.Open(path.Join(b.dir, name)) }
 
-func (b below) OpenRegular(name string) (fs.File, int64, error) {
+func (b prefixFS) OpenRegular(name string) (fs.File, int64, error) {
 	return text.OpenRegular(b.fsys, b.dir+"/"+name)
 }
 
-func (b below) Stat(name string) (fs.FileInfo, error) { return fs.Stat(b.fsys, path.Join(b.dir, name)) }
+func (b prefixFS) Stat(name string) (fs.FileInfo, error) {
+	return fs.Stat(b.fsys, path.Join(b.dir, name))
+}
 
-func (b below) ReadDir(name string) ([]fs.DirEntry, error) {
+func (b prefixFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	return fs.ReadDir(b.fsys, path.Join(b.dir, name))
 }

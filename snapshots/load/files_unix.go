@@ -4,9 +4,10 @@ package load
 
 import "syscall"
 
-// ReadSmall returns the content of a small regular file; nil for any other, and if anything is wrong. A capture has some 50 of them, and all that
-// os.File prepares for each shows in the time of a fleet.
-func (d disk) ReadSmall(name string) []byte {
+// ReadSmall returns the content of a regular file of up to 64 KiB. It returns nil for any other
+// file and on any error. It uses system calls directly: a capture has about 50 such files, and the
+// setup cost of os.File is measurable when checking a fleet.
+func (d diskFS) ReadSmall(name string) []byte {
 	fd, err := syscall.Open(d.path+"/"+name, syscall.O_RDONLY|syscall.O_NONBLOCK|syscall.O_CLOEXEC, 0)
 	if err != nil {
 		return nil

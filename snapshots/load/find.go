@@ -1,4 +1,8 @@
-// Package reading finds what was captured of clusters, in directories, archives and stores, and reads it.
+// Package load finds captures of Restate clusters in files, directories, archives and copies of
+// metadata stores, and parses each into a snapshots.Snapshot for package analyze.
+//
+// Open reads a single capture. Find locates many without parsing them, and Capture.Read parses one.
+// ReadAll also reads server logs. No function modifies its input.
 package load
 
 import (
@@ -25,196 +29,215 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// Find finds the snapshots that paths name, and reads no more than the heads of some files to do so. A path is
+// Find locates the captures at the given paths. It reads at most the beginning of some files. Each
+// path is one of the following:
 //
-//   - a file: one snapshot with one source, whatever it holds;
-//   - a directory: one snapshot, if a file in it or below its folder metadata holds a document of Restate's metadata
-//     or, by its name, was meant to. The files below the other folders that exports use (config, restatectl,
-//     snapshots, sql) then belong to the snapshot as well. So do stores: files in the directory itself, below its folders
-//     etcd, bucket and object-store, the databases of nodes and of etcd whose data directories it is or holds. A directory
-//     that has nothing but one store somewhere below is a snapshot, too;
-//   - an archive (tar, zip, gzip, Zstandard: see the package archives): what it holds by the rules for a directory, or
-//     the only snapshot that is anywhere in it. A path may go on in an archive as in a directory;
-//   - a directory with configurations of servers and nothing else: each file of them;
-//   - a directory with the snapshots of partitions and nothing else: what describes them;
-//   - DIR/...: every such directory from DIR down, and every snapshot in an archive. Of links to directories, only those in a
-//     named directory are followed that lead to the data directory of a node, or to partition snapshots; hidden directories and the export folders of a snapshot are not searched.
+//   - A file is one capture with one source, whatever it contains.
+//   - A directory is one capture if a file in it or under its metadata subdirectory contains a
+//     Restate metadata document or is named like one. The files under the other export
+//     subdirectories (config, logs, restatectl, snapshots, sql) then belong to the capture too. So
+//     do stores: files in the directory itself, files under its subdirectories etcd, bucket and
+//     object-store, and the databases of Restate nodes and etcd members whose data directory it is
+//     or contains. A directory with nothing but one store somewhere below it is also a capture.
+//   - An archive (tar, zip, gzip or Zstandard; see package archives) is treated like a directory,
+//     or stands for the only capture anywhere in it. A path may continue inside an archive.
+//   - In a directory with only server configuration files, each file is a capture.
+//   - In a directory with only partition snapshots, their metadata files are one capture.
+//   - DIR/... stands for every capture in DIR and below, including those in archives. Hidden
+//     directories and the export subdirectories of a capture are not searched. A symbolic link to a
+//     directory is followed only if it lies directly in a directory that was given as a path, and
+//     leads to a node's data directory or to partition snapshots.
 //
-// Archives that lie in a directory look like directories of the same name; compressed files look like files, which are
-// called without what their compression adds to a name.
+// Archives inside a directory appear as directories of the same name. Compressed files appear under
+// their name without the compression extension.
 //
-// The captures are sorted by name, every place once. A name is that of the file or directory, or its path below the
-// DIR of DIR/..., and has as many parent directories more as it takes to tell captures apart. The error is a
-// *multierror.Error with a *PathError for every path that could not be used, and lists them one on a line; the captures of
-// the others are returned with it.
+// The captures are deduplicated and sorted by name. A capture's name is that of its file or
+// directory, or its path below the DIR of DIR/..., preceded by as many parent directories as it
+// takes to make it unique.
+//
+// The error is a *multierror.Error with one *PathError per unusable path, printed one per line. The
+// captures of the other paths are returned along with it.
 func Find(paths ...string) ([]Capture, error) { return FindWith(nil, paths...) }
 
-// FindWith is Find with a standard input, which the path "-" means: a file without a place, called "stdin". Up to 1 GiB
-// of it is held in memory. It can be used only once.
+// FindWithStdin is like Find, but the path "-" reads a file called "stdin" from the reader stdin.
+// Up to 1 GiB is buffered in memory. "-" can be used only once, and has no special meaning if stdin
+// is nil.
 func FindWith(stdin io.Reader, paths ...string) ([]Capture, error) {
 	f := newFinder(stdin)
-	for _, given := range paths {
-		if err := f.find(given); err != nil {
-			f.problem(given, err)
+	for _, arg := range paths {
+		if err := f.addPath(arg); err != nil {
+			f.reportError(arg, err)
 		}
 	}
-	return f.captures(), f.problems.ErrorOrNil()
+	return f.sortedCaptures(), f.errs.ErrorOrNil()
 }
 
-// Open reads the one snapshot that a path names: a file, a directory or an archive, as for Find.
-func Open(given string) (*snapshots.Snapshot, error) {
-	captures, err := Find(given)
+// Open finds and reads the capture at a path, which may be a file, a directory or an archive as for
+// Find. It returns an error if the path does not yield exactly one capture, or if Capture.Read
+// fails.
+func Open(arg string) (*snapshots.Snapshot, error) {
+	captures, err := Find(arg)
 	switch {
 	case err != nil:
 		return nil, err
 	case len(captures) != 1:
-		return nil, fmt.Errorf("%s: holds %d captures where one is wanted", given, len(captures))
+		return nil, fmt.Errorf("%s: holds %d captures where one is wanted", arg, len(captures))
 	}
 	s, err := captures[0].Read()
 	if err != nil {
-		return s, fmt.Errorf("%s: %w", given, err)
+		return s, fmt.Errorf("%s: %w", arg, err)
 	}
 	return s, nil
 }
 
 func newFinder(stdin io.Reader) *finder {
 	return &finder{
-		stdin: stdin, memory: new(archives.Cache), problems: &multierror.Error{ErrorFormat: lineErrors},
-		places: make(map[string]*place), said: make(map[string]bool), names: make(map[string]string), reader: snapshots.NewReader(""),
+		stdin: stdin, cache: new(archives.Cache), errs: &multierror.Error{ErrorFormat: formatErrorLines},
+		captures: make(map[string]*namedCapture), reported: make(map[string]bool),
+		internedNames: make(map[string]string), reader: snapshots.NewReader(""),
 	}
 }
 
-func lineErrors(problems []error) string { return errors.Join(problems...).Error() }
+func formatErrorLines(problems []error) string { return errors.Join(problems...).Error() }
 
 var errNoDocument = errors.New("holds no document of Restate's metadata")
 
-// find adds what one path names.
-func (f *finder) find(given string) error {
-	dir, everyBelow := cutEllipsis(given)
-	at, isFolder, err := f.locate(dir)
+// addPath adds the captures that one path argument yields.
+func (f *finder) addPath(arg string) error {
+	dir, recursive := cutEllipsis(arg)
+	loc, isDir, err := f.locate(dir)
 	switch {
 	case err != nil:
 		return err
-	case isFolder:
-		return f.search(at, everyBelow)
-	case everyBelow:
-		return errNoFolder
+	case isDir:
+		return f.searchDir(loc, recursive)
+	case recursive:
+		return errNotDirectory
 	}
-	f.add(at, fileCapture(at), 1)
+	f.addCapture(loc, newFileCapture(loc), 1)
 	return nil
 }
 
-// locate returns the folder or the file that a path leads to. An archive is a folder.
-func (f *finder) locate(given string) (at folder, isFolder bool, err error) {
-	if rest, ok := strings.CutPrefix(filepath.ToSlash(given)+"/", standardInput+"/"); ok && f.stdin != nil {
+// locate resolves a path argument to a directory or a file. An archive counts as a directory.
+func (f *finder) locate(arg string) (loc location, isDir bool, err error) {
+	if rest, ok := strings.CutPrefix(filepath.ToSlash(arg)+"/", stdinPath+"/"); ok && f.stdin != nil {
 		in, err := readStdin(f.stdin)
 		if err != nil {
-			return at, false, err
+			return loc, false, err
 		}
 		f.stdin = nil
-		return f.enter(in, folder{absolute: stdinName, label: stdinName, dir: ".", shown: standardInput}, path.Clean(rest))
+		return f.resolveFile(in, location{absPath: stdinName, namePath: stdinName, dir: ".", displayPath: stdinPath}, path.Clean(rest))
 	}
-	given, rest, info, err := splitArchive(given)
+	arg, rest, info, err := splitArchivePath(arg)
 	if err != nil {
-		return at, false, err
+		return loc, false, err
 	}
-	absolute, err := filepath.Abs(given)
-	at = folder{dir: ".", absolute: filepath.ToSlash(absolute), label: filepath.ToSlash(absolute), shown: given}
+	absolute, err := filepath.Abs(arg)
+	loc = location{dir: ".", absPath: filepath.ToSlash(absolute), namePath: filepath.ToSlash(absolute), displayPath: arg}
 	switch {
 	case err != nil:
-		return at, false, err
+		return loc, false, err
 	case info.Mode().IsRegular():
-		return f.enter(oneFile(absolute), at, rest)
+		return f.resolveFile(singleFileFS(absolute), loc, rest)
 	case !info.IsDir():
-		return at, false, errors.New("not a regular file")
+		return loc, false, errors.New("not a regular file")
 	}
-	at.fsys = archives.NewTree(newDisk(given), f.memory)
-	return at, true, nil
+	loc.fsys = archives.NewTree(newDiskFS(arg), f.cache)
+	return loc, true, nil
 }
 
-// search adds the snapshot that a directory or an archive is, or every one that is in it.
-func (f *finder) search(at folder, everyBelow bool) error {
-	var all []found
-	locked := f.locked
-	if !everyBelow {
-		files, _ := f.list(at)
-		all = f.apart(at, files, 0)
+// searchDir adds the capture that the directory or archive at loc is. If recursive is set, it adds
+// every capture at or below loc.
+func (f *finder) searchDir(loc location, recursive bool) error {
+	var candidates []candidate
+	permissionErrors := f.permissionErrors
+	if !recursive {
+		files, _ := f.listCapture(loc)
+		candidates = f.splitDumps(loc, files, 0)
 	}
 	switch {
-	case len(all) > 0:
-	case at.file != "":
-		all = f.inArchive(at, 0)
+	case len(candidates) > 0:
+	case loc.archivePath != "":
+		candidates = f.walkArchive(loc, 0)
 	default:
-		all = f.walk(at, 0)
-		if files := onlyStores(at, all); !everyBelow && files != nil {
-			all = []found{{at, append(files, f.repository(at, repositoryFolder)...), 0}}
-		} else if !everyBelow && len(all) > 0 {
-			return &PathError{Err: errors.New("is no capture itself, but there are some below it"), Hint: "try " + Typed(ellipsis(at.shown))}
+		candidates = f.walk(loc, 0)
+		if files := mergeStoreFiles(loc, candidates); !recursive && files != nil {
+			candidates = []candidate{{loc, append(files, f.repositoryFiles(loc, repositoryDir)...), 0}}
+		} else if !recursive && len(candidates) > 0 {
+			return &PathError{
+				Err:  errors.New("is no capture itself, but there are some below it"),
+				Hint: "try " + Typed(recursivePattern(loc.displayPath)),
+			}
 		}
 	}
-	switch err := problemOf(at); {
-	case len(all) == 0 && f.locked > locked:
-		return nil // the folders that nobody may read are reported, and may hold some
-	case len(all) == 0 && (f.addConfigurations(at) || f.addRepository(at)):
+	switch err := archiveError(loc); {
+	case len(candidates) == 0 && f.permissionErrors > permissionErrors:
+		return nil // unreadable directories have been reported, and may contain captures
+	case len(candidates) == 0 && (f.addConfigFiles(loc) || f.addRepository(loc)):
 		return nil
-	case len(all) == 0 && f.holdsLogs(at):
-		return &PathError{Err: errors.New("holds server logs and no capture"), Hint: "try restate-lint timeline " + Typed(at.shown)}
-	case len(all) == 0 && err != nil:
+	case len(candidates) == 0 && f.hasServerLogs(loc):
+		return &PathError{Err: errors.New("holds server logs and no capture"), Hint: "try restate-lint timeline " + Typed(loc.displayPath)}
+	case len(candidates) == 0 && err != nil:
 		return fmt.Errorf("%w: %w", errNoDocument, err)
-	case len(all) == 0:
+	case len(candidates) == 0:
 		return errNoDocument
-	case len(all) > 1 && !everyBelow:
+	case len(candidates) > 1 && !recursive:
 		return &PathError{
-			Err:  fmt.Errorf("holds %d captures", len(all)),
-			Hint: fmt.Sprintf("name one of them, such as %s, or all of them: %s", Typed(all[0].at.shown), Typed(ellipsis(at.shown))),
+			Err: fmt.Errorf("holds %d captures", len(candidates)),
+			Hint: fmt.Sprintf("name one of them, such as %s, or all of them: %s", Typed(candidates[0].loc.displayPath),
+				Typed(recursivePattern(loc.displayPath))),
 		}
 	}
-	for _, one := range all {
-		f.add(one.at, captureOf(one.at, one.files), max(one.depth, 1))
+	for _, match := range candidates {
+		f.addCapture(match.loc, newDirCapture(match.loc, match.files), max(match.depth, 1))
 	}
 	return nil
 }
 
-// addConfigurations adds the configurations of servers in a directory without a snapshot, each by itself. It reports whether there is any.
-func (f *finder) addConfigurations(at folder) (found bool) {
-	files, _ := f.entries(at)
+// addConfigFiles adds each server configuration file in the directory loc as a capture of its own,
+// and reports whether there was any.
+func (f *finder) addConfigFiles(loc location) (found bool) {
+	files, _ := f.listDir(loc)
 	for _, name := range files {
-		capture := Capture{FS: within(at.fsys, at.dir), Files: []string{name}, alone: true}
+		capture := Capture{FS: subFS(loc.fsys, loc.dir), Files: []string{name}, singleFile: true}
 		if snapshots.NamesConfiguration(name) && f.reader.HoldsConfiguration(text.NewSource(capture.FS, name)) {
-			f.add(at.sub(name), capture, 1)
+			f.addCapture(loc.child(name), capture, 1)
 			found = true
 		}
 	}
 	return found
 }
 
-// addRepository adds a directory of partition snapshots and nothing else: of a cluster that lost all its disks, they may be all that is left.
-func (f *finder) addRepository(at folder) (found bool) {
-	files := f.repository(at, ".")
+// addRepository adds the directory loc as a capture if it is a repository of partition snapshots,
+// and reports whether it is. The repository may be all that remains of a cluster that lost every
+// disk.
+func (f *finder) addRepository(loc location) (found bool) {
+	files := f.repositoryFiles(loc, ".")
 	if len(files) > 0 {
-		f.add(at, captureOf(at, files), 1)
+		f.addCapture(loc, newDirCapture(loc, files), 1)
 	}
 	return len(files) > 0
 }
 
-// repository returns the files that describe partition snapshots, from a folder of a directory down.
-func (f *finder) repository(at folder, dir string) []string {
-	if !at.hasFolder(dir) {
+// repositoryFiles returns the metadata files of partition snapshots in and below the subdirectory
+// dir of loc.
+func (f *finder) repositoryFiles(loc location, dir string) []string {
+	if !loc.hasSubdir(dir) {
 		return nil
 	}
-	return slices.DeleteFunc(f.below(at, dir), func(name string) bool { return !repository.DescribesSnapshot(name) })
+	return slices.DeleteFunc(f.listRecursive(loc, dir), func(name string) bool { return !repository.DescribesSnapshot(name) })
 }
 
-// holdsLogs reports whether a directory has logs of servers.
-func (f *finder) holdsLogs(at folder) bool {
-	files, _ := f.entries(at)
+// hasServerLogs reports whether the directory loc has a .log file of a Restate server.
+func (f *finder) hasServerLogs(loc location) bool {
+	files, _ := f.listDir(loc)
 	return slices.ContainsFunc(files, func(name string) bool {
-		return path.Ext(name) == ".log" && serverlog.HasLog(text.NewSource(within(at.fsys, at.dir), name))
+		return path.Ext(name) == ".log" && serverlog.HasLog(text.NewSource(subFS(loc.fsys, loc.dir), name))
 	})
 }
 
-// ellipsis is what finds every snapshot below a directory.
-func ellipsis(dir string) string {
+// recursivePattern returns the path argument DIR/... for dir.
+func recursivePattern(dir string) string {
 	dir = filepath.Clean(dir)
 	if dir == "." {
 		return "." + string(filepath.Separator) + "..."
@@ -222,208 +245,221 @@ func ellipsis(dir string) string {
 	return filepath.Join(dir, "...")
 }
 
-// Typed is what was given for a snapshot, as people type it in a shell. Standard input stays "-".
-func Typed(given string) string {
-	if given == standardInput || strings.HasPrefix(filepath.ToSlash(given), standardInput+"/") {
-		return wording.ShellWord(given)
+// QuoteArg quotes a path argument for use in a suggested shell command. Standard input stays "-".
+func Typed(arg string) string {
+	if arg == stdinPath || strings.HasPrefix(filepath.ToSlash(arg), stdinPath+"/") {
+		return wording.ShellWord(arg)
 	}
-	return wording.ShellPath(given)
+	return wording.ShellPath(arg)
 }
 
-// cutEllipsis takes DIR/... apart.
-func cutEllipsis(given string) (dir string, ok bool) {
-	dir, ok = strings.CutSuffix(filepath.ToSlash(given), "/...")
+// cutEllipsis removes the suffix "/..." from a path argument and reports whether it was present.
+func cutEllipsis(arg string) (dir string, ok bool) {
+	dir, ok = strings.CutSuffix(filepath.ToSlash(arg), "/...")
 	switch {
-	case given == "...":
+	case arg == "...":
 		return ".", true
 	case ok:
 		return filepath.FromSlash(cmp.Or(dir, "/")), true
 	}
-	return given, false
+	return arg, false
 }
 
-// add keeps a capture, once, under the longer one of its names.
-func (f *finder) add(at folder, capture Capture, named int) {
-	steps := strings.FieldsFunc(strings.TrimPrefix(at.label, filepath.ToSlash(filepath.VolumeName(at.label))),
+// addCapture records the capture at loc, whose name has at least nameLen path elements. If the same
+// location was found before, the longer of the two names wins.
+func (f *finder) addCapture(loc location, capture Capture, nameLen int) {
+	elements := strings.FieldsFunc(strings.TrimPrefix(loc.namePath, filepath.ToSlash(filepath.VolumeName(loc.namePath))),
 		func(r rune) bool { return r == '/' })
-	capture.Path = filepath.FromSlash(cmp.Or(at.file, at.absolute))
-	if at.absolute == stdinName || at.file == stdinName {
+	capture.Path = filepath.FromSlash(cmp.Or(loc.archivePath, loc.absPath))
+	if loc.absPath == stdinName || loc.archivePath == stdinName {
 		capture.Path = ""
 	}
-	p := f.places[at.absolute]
-	if p == nil || len(p.steps) < len(steps) {
-		p = &place{capture: capture, steps: steps}
-		f.places[at.absolute] = p
-	} else if len(p.steps) > len(steps) {
+	p := f.captures[loc.absPath]
+	if p == nil || len(p.pathElements) < len(elements) {
+		p = &namedCapture{capture: capture, pathElements: elements}
+		f.captures[loc.absPath] = p
+	} else if len(p.pathElements) > len(elements) {
 		return
 	}
-	p.named = min(max(p.named, named), len(p.steps))
+	p.nameLen = min(max(p.nameLen, nameLen), len(p.pathElements))
 }
 
-// captures names and sorts what was found.
-func (f *finder) captures() []Capture {
-	for again := true; again; {
-		again = false
-		taken := make(map[string][]*place)
-		for _, p := range f.places {
-			p.capture.Name = cmp.Or(strings.Join(p.steps[len(p.steps)-p.named:], "/"), ".")
-			taken[p.capture.Name] = append(taken[p.capture.Name], p)
+// sortedCaptures returns the captures sorted by name, after lengthening ambiguous names until they
+// are unique.
+func (f *finder) sortedCaptures() []Capture {
+	for changed := true; changed; {
+		changed = false
+		byName := make(map[string][]*namedCapture)
+		for _, p := range f.captures {
+			p.capture.Name = cmp.Or(strings.Join(p.pathElements[len(p.pathElements)-p.nameLen:], "/"), ".")
+			byName[p.capture.Name] = append(byName[p.capture.Name], p)
 		}
-		for _, rivals := range taken {
-			for _, p := range rivals {
-				if len(rivals) > 1 && p.named < len(p.steps) {
-					p.named++
-					again = true
+		for _, sameName := range byName {
+			for _, p := range sameName {
+				if len(sameName) > 1 && p.nameLen < len(p.pathElements) {
+					p.nameLen++
+					changed = true
 				}
 			}
 		}
 	}
-	captures := make([]Capture, 0, len(f.places))
-	for _, p := range f.places {
+	captures := make([]Capture, 0, len(f.captures))
+	for _, p := range f.captures {
 		captures = append(captures, p.capture)
 	}
 	slices.SortFunc(captures, func(a, b Capture) int { return cmp.Compare(a.Name, b.Name) })
 	return captures
 }
 
-// A found is a snapshot, and how many folders lie between it and where the search began.
-type found struct {
-	at    folder
+// A candidate is a capture that the search has found. depth is the number of directory levels
+// between the start of the search and the capture.
+type candidate struct {
+	loc   location
 	files []string
 	depth int
 }
 
-// walk returns every snapshot from a directory down.
-func (f *finder) walk(at folder, depth int) (all []found) {
-	files, folders := f.list(at)
-	all = f.apart(at, files, depth)
-	if len(files) == 0 && at.file == "" {
-		f.lostArchives(at, depth)
+// walk returns every capture in and below the directory loc, which lies depth levels below the
+// start of the search.
+func (f *finder) walk(loc location, depth int) (candidates []candidate) {
+	files, subdirs := f.listCapture(loc)
+	candidates = f.splitDumps(loc, files, depth)
+	if len(files) == 0 && loc.archivePath == "" {
+		f.reportBrokenArchives(loc, depth)
 	}
-	for _, name := range folders {
-		sub := at.sub(name)
+	for _, name := range subdirs {
+		sub := loc.child(name)
 		switch {
-		case len(files) > 0 && searched(files, name):
+		case len(files) > 0 && isClaimedDir(files, name):
 		case isArchive(sub):
-			inside := f.inArchive(sub, depth+1)
-			if err := problemOf(sub); len(inside) == 0 && err != nil {
-				f.problem(sub.shown, &PathError{Err: err, Depth: depth + 1})
+			contents := f.walkArchive(sub, depth+1)
+			if err := archiveError(sub); len(contents) == 0 && err != nil {
+				f.reportError(sub.displayPath, &PathError{Err: err, Depth: depth + 1})
 			}
-			all = append(all, inside...)
+			candidates = append(candidates, contents...)
 		default:
-			all = append(all, f.walk(sub, depth+1)...)
+			candidates = append(candidates, f.walk(sub, depth+1)...)
 		}
 	}
-	return all
+	return candidates
 }
 
-// lostArchives reports the files of a directory that are called like archives, and are none. A capture that was emptied must not just vanish.
-func (f *finder) lostArchives(at folder, depth int) {
-	files, _ := f.entries(at)
+// reportBrokenArchives reports the files in loc that have an archive extension but are not
+// archives. Otherwise a capture whose archive was emptied would disappear silently.
+func (f *finder) reportBrokenArchives(loc location, depth int) {
+	files, _ := f.listDir(loc)
 	for _, name := range files {
 		if archives.NamesArchive(name) {
-			f.problem(at.sub(name).shown, &PathError{Err: errors.New("called like an archive, but empty or damaged"), Depth: depth + 1})
+			f.reportError(loc.child(name).displayPath,
+				&PathError{Err: errors.New("called like an archive, but empty or damaged"), Depth: depth + 1})
 		}
 	}
 }
 
-// apart returns the snapshots that the files of a directory are: one, unless several of them are dumps of a whole cluster. Then each dump is one, and
-// so is the rest if it has documents.
-func (f *finder) apart(at folder, files []string, depth int) (all []found) {
+// splitDumps groups the files of a directory into captures. They form one capture, unless several
+// of them are status dumps of a whole cluster. Then each dump is a capture, and so are the
+// remaining files if they include a document.
+func (f *finder) splitDumps(loc location, files []string, depth int) (candidates []candidate) {
 	if len(files) == 0 {
 		return nil
 	}
-	fsys := within(at.fsys, at.dir)
+	fsys := subFS(loc.fsys, loc.dir)
 	var rest []string
 	for _, name := range files {
 		if strings.Contains(name, "/") || documents.NamesDocument(name) || !f.reader.HoldsDump(text.NewSource(fsys, name)) {
 			rest = append(rest, name)
 			continue
 		}
-		dump := at.sub(name)
-		dump.dir = at.dir
-		all = append(all, found{dump, []string{name}, depth + 1})
+		dump := loc.child(name)
+		dump.dir = loc.dir
+		candidates = append(candidates, candidate{dump, []string{name}, depth + 1})
 	}
 	switch {
-	case len(all) < 2:
-		return []found{{at, files, depth}}
-	case f.holdsDocument(fsys, rest):
-		all = append(all, found{at, rest, depth})
+	case len(candidates) < 2:
+		return []candidate{{loc, files, depth}}
+	case f.hasDocument(fsys, rest):
+		candidates = append(candidates, candidate{loc, rest, depth})
 	}
-	return all
+	return candidates
 }
 
-// list returns the files of the snapshot that a directory holds, none if it holds none, and its sub-folders.
-func (f *finder) list(at folder) (files, folders []string) {
-	files, folders = f.entries(at)
-	gather := func(folder string) {
-		for _, name := range folders {
-			if name == folder || archives.Stem(name) == folder && isArchive(at.sub(name)) {
-				files = append(files, f.below(at, name)...)
+// listCapture returns the files of the capture in the directory loc, and the directory's
+// subdirectories. files is nil if the directory is not a capture.
+func (f *finder) listCapture(loc location) (files, subdirs []string) {
+	files, subdirs = f.listDir(loc)
+	addDir := func(dir string) {
+		for _, name := range subdirs {
+			if name == dir || archives.Stem(name) == dir && isArchive(loc.child(name)) {
+				files = append(files, f.listRecursive(loc, name)...)
 			}
 		}
 	}
-	gather(metadataFolder)
-	files = append(files, f.storeFiles(at, folders)...)
-	documents := len(files)
-	for _, name := range tableFolders {
-		gather(name)
+	addDir(metadataDir)
+	files = append(files, f.storeFiles(loc, subdirs)...)
+	documentCount := len(files)
+	for _, name := range tableDirs {
+		addDir(name)
 	}
-	if fsys := within(at.fsys, at.dir); !f.holdsDocument(fsys, files[:documents]) && !f.holdsDocument(fsys, files[documents:]) {
-		return nil, folders
+	if fsys := subFS(loc.fsys, loc.dir); !f.hasDocument(fsys, files[:documentCount]) && !f.hasDocument(fsys, files[documentCount:]) {
+		return nil, subdirs
 	}
-	for _, name := range exportFolders {
-		if name != metadataFolder && !slices.Contains(tableFolders, name) {
-			gather(name)
+	for _, name := range exportDirs {
+		if name != metadataDir && !slices.Contains(tableDirs, name) {
+			addDir(name)
 		}
 	}
 	slices.Sort(files)
-	for i, file := range files { // each name takes memory once: the captures of a fleet have the same files
-		files[i] = cmp.Or(f.names[file], file)
-		f.names[files[i]] = files[i]
+	for i, file := range files { // intern the names, which repeat in every capture of a fleet
+		files[i] = cmp.Or(f.internedNames[file], file)
+		f.internedNames[files[i]] = files[i]
 	}
-	return slices.Clone(files), folders
+	return slices.Clone(files), subdirs
 }
 
-// holdsDocument reports whether a file was meant to be a document, or is one or a store. Names are quicker to look at.
-func (f *finder) holdsDocument(fsys fs.FS, files []string) bool {
-	meant := func(file string) bool {
-		return documents.NamesDocument(file) && (path.Ext(file) == ".json" || path.Ext(file) == "") || snapshots.TableIn(file) == documents.LiveNodes
+// hasDocument reports whether any of files is named like a metadata document, contains one, or is a
+// store. It checks the names first, because that needs no I/O.
+func (f *finder) hasDocument(fsys fs.FS, files []string) bool {
+	hasDocumentName := func(file string) bool {
+		return documents.NamesDocument(file) && (path.Ext(file) == ".json" || path.Ext(file) == "") ||
+			snapshots.TableIn(file) == documents.LiveNodes
 	}
-	holds := func(file string) bool {
+	hasDocumentContent := func(file string) bool {
 		return storescan.Holds(fsys, file) || f.reader.HoldsDocument(text.NewSource(fsys, file))
 	}
-	return slices.ContainsFunc(files, meant) || slices.ContainsFunc(files, holds)
+	return slices.ContainsFunc(files, hasDocumentName) || slices.ContainsFunc(files, hasDocumentContent)
 }
 
-// onlyStores returns the files of the snapshots below a directory if they are nothing but one store, or all RocksDB databases. So a
-// copy of a bucket is found under any prefix, and the metadata servers of a cluster are one snapshot under any names.
-func onlyStores(at folder, all []found) (files []string) {
+// mergeStoreFiles returns the files of all candidates, relative to loc, if the candidates are a
+// single store or are all RocksDB databases. Otherwise it returns nil. This finds the copy of a
+// bucket under any prefix, and combines the metadata servers of a cluster into one capture whatever
+// their directories are called.
+func mergeStoreFiles(loc location, candidates []candidate) (files []string) {
 	databases := 0
-	for _, one := range all {
-		for _, file := range one.files {
+	for _, match := range candidates {
+		for _, file := range match.files {
 			switch {
 			case path.Ext(file) == ".json":
 				return nil
 			case path.Base(file) == "CURRENT":
 				databases++
 			}
-			files = append(files, path.Join(strings.TrimPrefix(strings.TrimPrefix(one.at.dir, at.dir), "/"), file))
+			files = append(files, path.Join(strings.TrimPrefix(strings.TrimPrefix(match.loc.dir, loc.dir), "/"), file))
 		}
 	}
-	if len(all) > 1 && databases < len(all) {
+	if len(candidates) > 1 && databases < len(candidates) {
 		return nil
 	}
 	slices.Sort(files)
 	return files
 }
 
-// splitArchive takes a path apart at the first file in it. The rest leads into an archive, and is "." if there is none.
-func splitArchive(given string) (file, rest string, info fs.FileInfo, err error) {
-	if info, err = os.Stat(given); err == nil {
-		return given, ".", info, nil
+// splitArchivePath splits a path at its first element that is a regular file. rest is the path
+// inside that archive, or "." if the whole path exists on disk.
+func splitArchivePath(arg string) (file, rest string, info fs.FileInfo, err error) {
+	if info, err = os.Stat(arg); err == nil {
+		return arg, ".", info, nil
 	}
-	for file = filepath.Clean(given); info == nil && filepath.Dir(file) != file; info, _ = os.Stat(file) {
+	for file = filepath.Clean(arg); info == nil && filepath.Dir(file) != file; info, _ = os.Stat(file) {
 		file, rest = filepath.Dir(file), path.Join(filepath.Base(file), rest)
 	}
 	if info == nil || !info.Mode().IsRegular() {
@@ -432,43 +468,45 @@ func splitArchive(given string) (file, rest string, info fs.FileInfo, err error)
 	return file, rest, info, nil
 }
 
-// enter returns a file itself, the one that it holds if it is compressed, or what a path in an archive leads to.
-func (f *finder) enter(file fs.FS, at folder, rest string) (_ folder, isFolder bool, err error) {
-	name := path.Base(at.absolute)
-	inside, single, err := archives.NewTree(file, f.memory).Enter(name)
+// resolveFile returns the location that a path through a regular file leads to: the file itself,
+// its content if it is compressed, or the path rest inside it if it is an archive.
+func (f *finder) resolveFile(file fs.FS, loc location, rest string) (_ location, isDir bool, err error) {
+	name := path.Base(loc.absPath)
+	contents, single, err := archives.NewTree(file, f.cache).Enter(name)
 	switch {
 	case errors.Is(err, archives.ErrNotArchive) && rest != ".":
-		return at, false, errNoFolder
+		return loc, false, errNotDirectory
 	case errors.Is(err, archives.ErrNotArchive):
-		at.fsys, at.dir = file, name
-		return at, false, nil
+		loc.fsys, loc.dir = file, name
+		return loc, false, nil
 	case err != nil:
-		return at, false, err
+		return loc, false, err
 	}
-	at.fsys, at.file = inside, at.absolute
+	loc.fsys, loc.archivePath = contents, loc.absPath
 	if rest != "." {
-		at = at.sub(rest)
-	} else if entries, err := inside.ReadDir("."); single && err == nil && len(entries) == 1 {
-		at.dir = entries[0].Name()
+		loc = loc.child(rest)
+	} else if entries, err := contents.ReadDir("."); single && err == nil && len(entries) == 1 {
+		loc.dir = entries[0].Name()
 	}
-	info, err := fs.Stat(inside, at.dir)
-	return at, err == nil && info.IsDir(), err
+	info, err := fs.Stat(contents, loc.dir)
+	return loc, err == nil && info.IsDir(), err
 }
 
-// fileCapture is the capture of a file that was named by itself.
-func fileCapture(at folder) Capture {
-	capture := captureOf(folder{fsys: at.fsys, dir: path.Dir(at.dir), file: at.file}, []string{path.Base(at.dir)})
-	capture.Name, capture.alone = path.Base(at.dir), true
+// newFileCapture returns the capture that consists of the single file at loc.
+func newFileCapture(loc location) Capture {
+	capture := newDirCapture(location{fsys: loc.fsys, dir: path.Dir(loc.dir), archivePath: loc.archivePath}, []string{path.Base(loc.dir)})
+	capture.Name, capture.singleFile = path.Base(loc.dir), true
 	return capture
 }
 
-var errNoFolder = errors.New("neither a directory nor an archive")
+var errNotDirectory = errors.New("neither a directory nor an archive")
 
-// problemOf is why an archive may hold less than it should; nil if nothing is wrong with it.
-func problemOf(at folder) error {
-	if tree, ok := at.fsys.(*archives.FS); ok {
+// archiveError returns the reason why the archive at loc could not be read completely, or nil if it
+// is intact or not an archive.
+func archiveError(loc location) error {
+	if tree, ok := loc.fsys.(*archives.FS); ok {
 		for _, problem := range tree.Problems() {
-			if problem.Path == at.dir {
+			if problem.Path == loc.dir {
 				return errors.New(problem.Reason)
 			}
 		}
@@ -476,36 +514,37 @@ func problemOf(at folder) error {
 	return nil
 }
 
-// inArchive returns every snapshot that an archive holds. A single one is called like the archive, wherever it is in it: most archives
-// have a folder at the top.
-func (f *finder) inArchive(at folder, depth int) []found {
-	at.file = cmp.Or(at.file, at.absolute)
-	all := f.walk(at, depth)
-	if len(all) != 1 {
-		return all
+// walkArchive returns every capture in the archive at loc. If there is only one, it is named after
+// the archive wherever it lies inside, because most archives have a top-level directory.
+func (f *finder) walkArchive(loc location, depth int) []candidate {
+	loc.archivePath = cmp.Or(loc.archivePath, loc.absPath)
+	candidates := f.walk(loc, depth)
+	if len(candidates) != 1 {
+		return candidates
 	}
-	top := at
-	for range strings.Count(all[0].at.dir, "/") {
-		_, folders := f.list(top)
-		folders = slices.DeleteFunc(folders, func(name string) bool { return name == "__MACOSX" })
-		if len(folders) != 1 {
+	top := loc
+	for range strings.Count(candidates[0].loc.dir, "/") {
+		_, subdirs := f.listCapture(top)
+		subdirs = slices.DeleteFunc(subdirs, func(name string) bool { return name == "__MACOSX" })
+		if len(subdirs) != 1 {
 			break
 		}
-		top = top.sub(folders[0])
+		top = top.child(subdirs[0])
 	}
-	if files := onlyStores(top, all); files != nil {
-		all[0].at, all[0].files = top, files
+	if files := mergeStoreFiles(top, candidates); files != nil {
+		candidates[0].loc, candidates[0].files = top, files
 	}
-	all[0].at.label, all[0].depth = at.label, depth
-	return all
+	candidates[0].loc.namePath, candidates[0].depth = loc.namePath, depth
+	return candidates
 }
 
-func isArchive(at folder) bool {
-	tree, ok := at.fsys.(*archives.FS)
-	return ok && tree.IsArchive(at.dir)
+func isArchive(loc location) bool {
+	tree, ok := loc.fsys.(*archives.FS)
+	return ok && tree.IsArchive(loc.dir)
 }
 
-// captureOf is the capture of files in a folder.
-func captureOf(at folder, files []string) Capture {
-	return Capture{FS: within(at.fsys, at.dir), Files: files, at: at}
+// newDirCapture returns the capture that consists of files, which are relative to the directory
+// loc.
+func newDirCapture(loc location, files []string) Capture {
+	return Capture{FS: subFS(loc.fsys, loc.dir), Files: files, loc: loc}
 }

@@ -22,8 +22,9 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// pack makes an archive in the form that a name asks for; a compressed file holds the only one of the files.
-func pack(t testing.TB, name string, files map[string]string) string {
+// makeArchive packs files in the format that the extension of name indicates. For a name without
+// .tar or .zip, files must have one entry.
+func makeArchive(t testing.TB, name string, files map[string]string) string {
 	t.Helper()
 	var text bytes.Buffer
 	must := func(err error) {
@@ -72,8 +73,13 @@ func pack(t testing.TB, name string, files map[string]string) string {
 	return text.String()
 }
 
-func TestFindInArchives(t *testing.T) {
-	capture := map[string]string{"metadata/nodes_config.json": smallNodes, "metadata/pp_epoch_0.json": smallEpoch, "restatectl/sql-nodes.json": queryResult, "notes/x": "x"}
+func TestFind_InArchives(t *testing.T) {
+	capture := map[string]string{
+		"metadata/nodes_config.json": smallNodes,
+		"metadata/pp_epoch_0.json":   smallEpoch,
+		"restatectl/sql-nodes.json":  queryResult,
+		"notes/x":                    "x",
+	}
 	moved := func(prefix string, files ...map[string]string) map[string]string {
 		all := make(map[string]string)
 		for i, files := range files {
@@ -92,56 +98,81 @@ func TestFindInArchives(t *testing.T) {
 		problems string
 	}{
 		{
-			"an archive is what the directory would be",
-			map[string]string{"a.tar": pack(t, ".tar", capture), "b.tgz": pack(t, ".tar.gz", capture), "c": pack(t, ".tar.zst", capture), "d.zip": pack(t, ".zip", capture)},
+			"an archive is treated like a directory",
+			map[string]string{
+				"a.tar": makeArchive(t, ".tar", capture),
+				"b.tgz": makeArchive(t, ".tar.gz", capture),
+				"c":     makeArchive(t, ".tar.zst", capture),
+				"d.zip": makeArchive(t, ".zip", capture),
+			},
 			"a.tar b.tgz c d.zip",
 			"a.tar: " + members + "\nb.tgz: " + members + "\nc: " + members + "\nd.zip: " + members, "",
 		}, {
 			"a folder at the top does not matter",
-			map[string]string{"a.tar.gz": pack(t, ".tar.gz", moved("./deep/er/", capture)), "b.zip": pack(t, ".zip", moved(`win\`, capture))},
+			map[string]string{
+				"a.tar.gz": makeArchive(t, ".tar.gz", moved("./deep/er/", capture)),
+				"b.zip":    makeArchive(t, ".zip", moved(`win\`, capture)),
+			},
 			"a.tar.gz b.zip",
 			"a.tar.gz: " + members + "\nb.zip: " + members, "",
 		}, {
-			"of several snapshots one has to be named",
-			map[string]string{"a.tar": pack(t, ".tar", moved("#/", capture, capture))},
+			"an archive of several captures needs a path to one",
+			map[string]string{"a.tar": makeArchive(t, ".tar", moved("#/", capture, capture))},
 			"a.tar a.tar/1 a.tar/1/metadata/nodes_config.json",
 			"1: " + members + "\nnodes_config.json: nodes_config.json",
 			"a.tar: holds 2 captures: name one of them, such as a.tar/0, or all of them: a.tar/...",
 		}, {
-			"or all of them",
-			map[string]string{"a.tar": pack(t, ".tar", moved("x/#/", capture, capture)), "b.tar": pack(t, ".tar", moved("x/", capture))},
+			"an archive can be searched recursively",
+			map[string]string{
+				"a.tar": makeArchive(t, ".tar", moved("x/#/", capture, capture)),
+				"b.tar": makeArchive(t, ".tar", moved("x/", capture)),
+			},
 			"a.tar/... b.tar/...",
 			"b.tar: " + members + "\nx/0: " + members + "\nx/1: " + members, "",
 		}, {
-			"a place counts once",
-			map[string]string{"a.tar": pack(t, ".tar", moved("x/", capture))},
+			"a location is returned once",
+			map[string]string{"a.tar": makeArchive(t, ".tar", moved("x/", capture))},
 			"a.tar ./a.tar/... a.tar/x",
 			"x: " + members, "",
 		}, {
 			"archives are found below a directory",
-			map[string]string{"c/one.tar.gz": pack(t, ".tar.gz", moved("top/", capture)), "c/two.zip": pack(t, ".zip", moved("#/", capture, capture)),
-				"c/plain/n": smallNodes, "c/other.zip": pack(t, ".zip", map[string]string{"x": "y"}), "c/in/out.tar": pack(t, ".tar", map[string]string{"d/in.zip": pack(t, ".zip", capture)})},
+			map[string]string{"c/one.tar.gz": makeArchive(t, ".tar.gz", moved("top/", capture)),
+				"c/two.zip": makeArchive(t, ".zip", moved("#/", capture, capture)),
+				"c/plain/n": smallNodes, "c/other.zip": makeArchive(t, ".zip", map[string]string{"x": "y"}),
+				"c/in/out.tar": makeArchive(t, ".tar", map[string]string{"d/in.zip": makeArchive(t, ".zip", capture)})},
 			"c/...",
 			"in/out.tar: " + members + "\none.tar.gz: " + members + "\nplain: n\ntwo.zip/0: " + members + "\ntwo.zip/1: " + members, "",
 		}, {
-			"a path may go on from archive to archive",
-			map[string]string{"out.tar": pack(t, ".tar", map[string]string{"d/in.zip": pack(t, ".zip", moved("#/", capture, capture))})},
+			"a path may lead through nested archives",
+			map[string]string{"out.tar": makeArchive(t, ".tar",
+				map[string]string{"d/in.zip": makeArchive(t, ".zip", moved("#/", capture, capture))})},
 			"out.tar/d/in.zip/1",
 			"1: " + members, "",
 		}, {
 			"a compressed file is a file",
-			map[string]string{"n.json.gz": pack(t, ".gz", map[string]string{"": smallNodes}), "x": pack(t, ".zst", map[string]string{"": smallNodes})},
+			map[string]string{
+				"n.json.gz": makeArchive(t, ".gz", map[string]string{"": smallNodes}),
+				"x":         makeArchive(t, ".zst", map[string]string{"": smallNodes}),
+			},
 			"n.json.gz x",
 			"n.json.gz: n.json\nx: x", "",
 		}, {
-			"compressed files and archives belong to a snapshot like files and folders",
-			map[string]string{"c/nodes_config.json.gz": pack(t, ".gz", map[string]string{"": smallNodes}), "c/metadata.tar.gz": pack(t, ".tar.gz", map[string]string{"e": smallEpoch}),
-				"c/config/all.zip": pack(t, ".zip", map[string]string{"n1.toml": "x"}), "c/more.zip": pack(t, ".zip", map[string]string{"e": smallEpoch})},
+			"compressed files and archives belong to a capture like files and directories",
+			map[string]string{"c/nodes_config.json.gz": makeArchive(t, ".gz", map[string]string{"": smallNodes}),
+				"c/metadata.tar.gz": makeArchive(t, ".tar.gz", map[string]string{"e": smallEpoch}),
+				"c/config/all.zip":  makeArchive(t, ".zip", map[string]string{"n1.toml": "x"}),
+				"c/more.zip":        makeArchive(t, ".zip", map[string]string{"e": smallEpoch})},
 			"c",
 			"c: config/all.zip/n1.toml, metadata.tar.gz/e, nodes_config.json", "",
 		}, {
-			"what is no archive is said to be none",
-			map[string]string{"text": "hello", "c/n": smallNodes, "x.xz": "\xfd7zXZ\x00", "a.zip": pack(t, ".zip", map[string]string{"x": "y"}), "e.tar": pack(t, ".tar", map[string]string{"n": smallNodes})},
+			"unusable paths are reported",
+			map[string]string{
+				"text":  "hello",
+				"c/n":   smallNodes,
+				"x.xz":  "\xfd7zXZ\x00",
+				"a.zip": makeArchive(t, ".zip", map[string]string{"x": "y"}),
+				"e.tar": makeArchive(t, ".tar", map[string]string{"n": smallNodes}),
+			},
 			"text/... text/x c/n/... x.xz a.zip e.tar/none e.tar/n/... e.tar",
 			"e.tar: n", `text/...: neither a directory nor an archive
 text/x: neither a directory nor an archive
@@ -151,8 +182,11 @@ a.zip: holds no document of Restate's metadata
 e.tar/none: file does not exist
 e.tar/n/...: neither a directory nor an archive`,
 		}, {
-			"an archive of which nothing can be read says why",
-			map[string]string{"a.tar.gz": pack(t, ".tar.gz", map[string]string{"x": strings.Repeat("text", 9999)})[:100], "c/b.zip": pack(t, ".zip", moved("long/", capture))[:20]},
+			"an unreadable archive reports the reason",
+			map[string]string{
+				"a.tar.gz": makeArchive(t, ".tar.gz", map[string]string{"x": strings.Repeat("text", 9999)})[:100],
+				"c/b.zip":  makeArchive(t, ".zip", moved("long/", capture))[:20],
+			},
 			"a.tar.gz c/...",
 			"", `a.tar.gz: holds no document of Restate's metadata: it ends in the middle: it was cut off
 c/b.zip: it has no directory, which stands at its end: it was cut off or is damaged
@@ -161,10 +195,10 @@ c/...: holds no document of Restate's metadata`,
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			tree(t, test.files)
+			chdirToTempTree(t, test.files)
 			paths := strings.Fields(test.paths)
 			captures, err := Find(paths...)
-			if got := listed(captures); got != test.want {
+			if got := formatCaptures(captures); got != test.want {
 				t.Errorf("found\n%s\nwant\n%s", got, test.want)
 			}
 			if got := fmt.Sprint(err); got != test.problems && (err != nil || test.problems != "") {
@@ -180,17 +214,17 @@ c/...: holds no document of Restate's metadata`,
 			}
 			slices.Reverse(paths)
 			again, _ := Find(paths...)
-			if got := listed(again); got != test.want {
+			if got := formatCaptures(again); got != test.want {
 				t.Errorf("in reverse order found\n%s\nwant\n%s", got, test.want)
 			}
 		})
 	}
 }
 
-// A compressed document that is called like a text is read by whoever is given its name.
-func TestCompressedFilesThatAreNotCalledSo(t *testing.T) {
-	packed := pack(t, ".gz", map[string]string{"": smallNodes})
-	tree(t, map[string]string{"c/metadata/nodes_config.json": packed, "c/metadata/pp_epoch_0.json": packed[:20]})
+// A compressed document is decompressed on reading even if it has the extension of a text file.
+func TestRead_DecompressesFilesWithoutExtension(t *testing.T) {
+	packed := makeArchive(t, ".gz", map[string]string{"": smallNodes})
+	chdirToTempTree(t, map[string]string{"c/metadata/nodes_config.json": packed, "c/metadata/pp_epoch_0.json": packed[:20]})
 	captures, err := Find("c")
 	if err != nil {
 		t.Fatal(err)
@@ -202,56 +236,66 @@ func TestCompressedFilesThatAreNotCalledSo(t *testing.T) {
 	if hash, err := s.Nodes.Document.Source.SHA256(); err != nil || len(hash) != 64 {
 		t.Error(hash, err)
 	}
-	if got := sourced(s); !slices.Contains(got, "pp_epoch_0 (metadata/pp_epoch_0.json): the text ends in the middle of a value") {
+	if got := sourceGaps(s); !slices.Contains(got, "pp_epoch_0 (metadata/pp_epoch_0.json): the text ends in the middle of a value") {
 		t.Errorf("gaps: %q", got)
 	}
-	twice := pack(t, ".gz", map[string]string{"": packed})
+	twice := makeArchive(t, ".gz", map[string]string{"": packed})
 	if s, err := Read("x", fstest.MapFS{"x.json": {Data: []byte(twice)}}, "x.json"); err == nil {
 		t.Errorf("read %v", s.Documents)
 	}
 }
 
-// What is wrong with an archive is a gap of the snapshots in it, and of no others.
-func TestDamagedArchivesAreGaps(t *testing.T) {
-	files := map[string]string{"a/metadata/nodes_config.json": smallNodes, "b/metadata/nodes_config.json": smallNodes, "b/metadata/pp_epoch_0.json": smallEpoch, "b/x": strings.Repeat("x", 2000)}
-	whole := pack(t, ".tar", files)
-	tree(t, map[string]string{"cut.tar": whole[:len(whole)-2500], "d/one.json.gz": pack(t, ".gz", map[string]string{"": smallNodes}), "d/metadata/pp_epoch_0.json.gz": pack(t, ".gz", map[string]string{"": smallEpoch})[:40],
-		"d/other.tar": whole[:len(whole)-2500]})
+// A problem with an archive is a gap only in the captures that it affects.
+func TestRead_DamagedArchiveIsGap(t *testing.T) {
+	files := map[string]string{
+		"a/metadata/nodes_config.json": smallNodes,
+		"b/metadata/nodes_config.json": smallNodes,
+		"b/metadata/pp_epoch_0.json":   smallEpoch,
+		"b/x":                          strings.Repeat("x", 2000),
+	}
+	whole := makeArchive(t, ".tar", files)
+	chdirToTempTree(t, map[string]string{"cut.tar": whole[:len(whole)-2500],
+		"d/one.json.gz":                 makeArchive(t, ".gz", map[string]string{"": smallNodes}),
+		"d/metadata/pp_epoch_0.json.gz": makeArchive(t, ".gz", map[string]string{"": smallEpoch})[:40],
+		"d/other.tar":                   whole[:len(whole)-2500]})
 	captures, err := Find("cut.tar/...", "d")
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := map[string][]string{
 		"a": {"cut.tar: it ends in the middle: it was cut off"},
-		"b": {"cut.tar: it ends in the middle: it was cut off", "x: only 572 of 2000 bytes can be read: it ends in the middle: it was cut off"},
-		"d": {"pp_epoch_0 (metadata/pp_epoch_0.json): the text ends in the middle of a value", "pp_epoch_0 (metadata/pp_epoch_0.json): it ends in the middle: it was cut off"},
+		"b": {"cut.tar: it ends in the middle: it was cut off",
+			"x: only 572 of 2000 bytes can be read: it ends in the middle: it was cut off"},
+		"d": {"pp_epoch_0 (metadata/pp_epoch_0.json): the text ends in the middle of a value",
+			"pp_epoch_0 (metadata/pp_epoch_0.json): it ends in the middle: it was cut off"},
 	}
 	for _, c := range captures {
 		s, err := c.Read()
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := sourced(s); !slices.Equal(got, want[c.Name]) {
+		if got := sourceGaps(s); !slices.Equal(got, want[c.Name]) {
 			t.Errorf("%s: gaps %q, want %q", c.Name, got, want[c.Name])
 		}
 	}
 }
 
-// A source in an archive can be opened at any place, as often as one likes, and has the size and hash of what it holds.
-func TestSourcesInArchives(t *testing.T) {
-	docs := captured(t, "bifrost_config.json")
+// A source in an archive can be opened repeatedly and at any offset, and has the size and hash of
+// the uncompressed member.
+func TestSource_InArchive(t *testing.T) {
+	docs := capturedDocuments(t, "bifrost_config.json")
 	for name, document := range docs {
 		files := map[string]string{"c/metadata/bifrost_config.json": string(document)}
 		plain, err := Read("c", fstest.MapFS{"f": {Data: document}}, "f")
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := dumpedLogs(t, plain)
+		want := dumpLogs(t, plain)
 		hash, _ := plain.Logs.Document.Source.SHA256()
 		for _, form := range []string{"x.tar", "x.tar.gz", "x.tar.zst", "x.zip", "y.tar"} {
-			content := pack(t, form, files)
+			content := makeArchive(t, form, files)
 			if form == "y.tar" {
-				content = pack(t, form, map[string]string{"x.zip": pack(t, ".zip", files)})
+				content = makeArchive(t, form, map[string]string{"x.zip": makeArchive(t, ".zip", files)})
 			}
 			if err := os.WriteFile(filepath.Join(t.TempDir(), form), []byte(content), 0o600); err != nil {
 				t.Fatal(err)
@@ -265,10 +309,11 @@ func TestSourcesInArchives(t *testing.T) {
 				t.Fatal(form, err)
 			}
 			source := s.Logs.Document.Source
-			if got := dumpedLogs(t, s); len(got) != len(want) || !s.Captured(documents.BifrostConfig) {
+			if got := dumpLogs(t, s); len(got) != len(want) || !s.Captured(documents.BifrostConfig) {
 				t.Errorf("%s: %s: %d logs, want %d; gaps %v", name, form, len(got), len(want), s.Gaps)
 			}
-			if found, err := source.SHA256(); err != nil || found != hash || source.Size != int64(len(document)) || source.Name != "metadata/bifrost_config.json" {
+			if found, err := source.SHA256(); err != nil || found != hash || source.Size != int64(len(document)) ||
+				source.Name != "metadata/bifrost_config.json" {
 				t.Errorf("%s: %s: %s has %d bytes and the hash %s, %v", name, form, source.Name, source.Size, found, err)
 			}
 		}
@@ -276,9 +321,9 @@ func TestSourcesInArchives(t *testing.T) {
 	}
 }
 
-func TestStandardInput(t *testing.T) {
+func TestFindWithStdin(t *testing.T) {
 	files := map[string]string{"metadata/nodes_config.json": smallNodes, "metadata/pp_epoch_0.json": smallEpoch}
-	tree(t, map[string]string{"file": "##" + smallNodes, "dir/x": ""})
+	chdirToTempTree(t, map[string]string{"file": "##" + smallNodes, "dir/x": ""})
 	file, err := os.Open("file")
 	if err != nil {
 		t.Fatal(err)
@@ -299,25 +344,32 @@ func TestStandardInput(t *testing.T) {
 		docs    int
 		problem string
 	}{
-		"a document":            {strings.NewReader(smallNodes), "-", "stdin: stdin", 1, ""},
-		"documents":             {iotest.OneByteReader(strings.NewReader(smallNodes + "\n" + smallEpoch + `{"version":3,"num_partitions":1,"partitions":[]}`)), "-", "stdin: stdin", 2, ""},
+		"a document": {strings.NewReader(smallNodes), "-", "stdin: stdin", 1, ""},
+		"documents": {iotest.OneByteReader(strings.NewReader(smallNodes + "\n" + smallEpoch +
+			`{"version":3,"num_partitions":1,"partitions":[]}`)), "-", "stdin: stdin", 2, ""},
 		"a file from somewhere": {file, "-", "stdin: stdin", 1, ""},
-		"an archive":            {strings.NewReader(pack(t, ".tar.gz", files)), "-", "stdin: metadata/nodes_config.json, metadata/pp_epoch_0.json", 2, ""},
-		"all of an archive":     {strings.NewReader(pack(t, ".zip", map[string]string{"a/n": smallNodes, "b/n": smallNodes})), "-/...", "a: n\nb: n", 1, ""},
-		"one of an archive":     {strings.NewReader(pack(t, ".zip", map[string]string{"a/n": smallNodes, "b/n": smallNodes})), "-/b", "b: n", 1, ""},
-		"several in an archive": {strings.NewReader(pack(t, ".zip", map[string]string{"a/n": smallNodes, "b/n": smallNodes})), "-", "", 0, "-: holds 2 captures: name one of them, such as -/a, or all of them: -/..."},
-		"a compressed document": {strings.NewReader(pack(t, ".zst", map[string]string{"": smallNodes})), "-", "stdin: stdin", 1, ""},
+		"an archive": {strings.NewReader(makeArchive(t, ".tar.gz", files)), "-",
+			"stdin: metadata/nodes_config.json, metadata/pp_epoch_0.json", 2, ""},
+		"all of an archive": {strings.NewReader(makeArchive(t, ".zip",
+			map[string]string{"a/n": smallNodes, "b/n": smallNodes})), "-/...", "a: n\nb: n", 1, ""},
+		"one of an archive": {strings.NewReader(makeArchive(t, ".zip",
+			map[string]string{"a/n": smallNodes, "b/n": smallNodes})), "-/b", "b: n", 1, ""},
+		"several in an archive": {strings.NewReader(makeArchive(t, ".zip",
+			map[string]string{"a/n": smallNodes, "b/n": smallNodes})), "-", "", 0,
+			"-: holds 2 captures: name one of them, such as -/a, or all of them: -/..."},
+		"a compressed document": {strings.NewReader(makeArchive(t, ".zst", map[string]string{"": smallNodes})), "-", "stdin: stdin", 1, ""},
 		"a directory":           {dir, "-", "", 0, "-: is a directory"},
 		"a broken pipe":         {iotest.ErrReader(errors.New("broken")), "-", "", 0, "-: broken"},
 		"twice":                 {strings.NewReader(smallNodes), "- -", "stdin: stdin", 1, "-: no such file or directory"},
-		"too much":              {bytes.NewReader(make([]byte, 3<<20+1)), "-", "", 0, "-: more than 3 MiB: save it as a file, and give its path"},
-		"just enough":           {strings.NewReader(smallNodes + strings.Repeat(" ", 3<<20-len(smallNodes))), "-", "stdin: stdin", 1, ""},
+		"too much": {bytes.NewReader(make([]byte, 3<<20+1)), "-", "", 0,
+			"-: more than 3 MiB: save it as a file, and give its path"},
+		"just enough": {strings.NewReader(smallNodes + strings.Repeat(" ", 3<<20-len(smallNodes))), "-", "stdin: stdin", 1, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			defer func(m int64) { maxStdin = m }(maxStdin)
-			maxStdin = 3 << 20
+			defer func(m int64) { maxStdinSize = m }(maxStdinSize)
+			maxStdinSize = 3 << 20
 			captures, err := FindWith(test.in, strings.Fields(test.paths)...)
-			if got := listed(captures); got != test.want {
+			if got := formatCaptures(captures); got != test.want {
 				t.Errorf("found %s", got)
 			}
 			if (test.problem != "" || err != nil) && fmt.Sprint(err) != test.problem {
@@ -333,8 +385,9 @@ func TestStandardInput(t *testing.T) {
 	}
 }
 
-// A hint names paths as they were given. It is for who gave them, and apart from the reason, which goes into reports.
-func TestHintsAreNoPartOfReasons(t *testing.T) {
+// A hint repeats the user's paths, so it is kept separate from the reason, which appears in
+// reports.
+func TestPathError_KeepsHintOutOfReason(t *testing.T) {
 	dir := t.TempDir()
 	two := filepath.Join(dir, "two.zip")
 	must := func(err error) {
@@ -342,13 +395,17 @@ func TestHintsAreNoPartOfReasons(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	must(os.WriteFile(two, []byte(pack(t, "x.zip", map[string]string{"a/n": smallNodes, "b/n": smallNodes})), 0o600))
+	must(os.WriteFile(two, []byte(makeArchive(t, "x.zip", map[string]string{"a/n": smallNodes, "b/n": smallNodes})), 0o600))
 	must(os.MkdirAll(filepath.Join(dir, "above", "one"), 0o700))
 	must(os.WriteFile(filepath.Join(dir, "above", "one", "nodes_config.json"), []byte(smallNodes), 0o600))
-	for given, want := range map[string]string{two: "holds 2 captures", filepath.Join(dir, "above"): "is no capture itself, but there are some below it"} {
+	for given, want := range map[string]string{
+		two:                         "holds 2 captures",
+		filepath.Join(dir, "above"): "is no capture itself, but there are some below it",
+	} {
 		_, err := Find(given)
-		of := (*PathError)(nil)
-		if !errors.As(err, &of) || of.Err.Error() != want || !strings.Contains(of.Hint, given) || err.Error() != given+": "+want+": "+of.Hint {
+		pathErr := (*PathError)(nil)
+		if !errors.As(err, &pathErr) || pathErr.Err.Error() != want || !strings.Contains(pathErr.Hint, given) ||
+			err.Error() != given+": "+want+": "+pathErr.Hint {
 			t.Errorf("%s: %v", given, err)
 		}
 	}

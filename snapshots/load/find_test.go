@@ -12,14 +12,15 @@ import (
 )
 
 const (
-	smallNodes  = `{"version":1,"cluster_name":"c","nodes":[],"name_lookup":{}}`
-	smallEpoch  = `{"version":2,"leader_metadata":null,"current":null,"next":null}`
-	manifest    = `{"version":"V1","cluster_name":"c","cluster_fingerprint":1,"partition_id":0,"node_name":"n1","snapshot_id":"snap_1"}`
-	queryResult = `[{"plain_node_id":"N1"}]`
+	smallNodes       = `{"version":1,"cluster_name":"c","nodes":[],"name_lookup":{}}`
+	smallEpoch       = `{"version":2,"leader_metadata":null,"current":null,"next":null}`
+	snapshotMetadata = `{"version":"V1","cluster_name":"c","cluster_fingerprint":1,"partition_id":0,"node_name":"n1","snapshot_id":"snap_1"}`
+	queryResult      = `[{"plain_node_id":"N1"}]`
 )
 
-// tree writes files, and folders where a name ends in a slash, below a new directory and goes there.
-func tree(t *testing.T, files map[string]string) {
+// chdirToTempTree writes files under a new temporary directory and makes that the working
+// directory. An entry whose content ends in a slash becomes a directory.
+func chdirToTempTree(t *testing.T, files map[string]string) {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "root")
 	for name, content := range files {
@@ -40,8 +41,8 @@ func tree(t *testing.T, files map[string]string) {
 	t.Chdir(dir)
 }
 
-// listed renders captures as "name: file, file".
-func listed(captures []Capture) string {
+// formatCaptures renders each capture as a line "name: file, file".
+func formatCaptures(captures []Capture) string {
 	var lines []string
 	for _, c := range captures {
 		lines = append(lines, c.Name+": "+strings.Join(c.Files, ", "))
@@ -58,34 +59,37 @@ func TestFind(t *testing.T) {
 		problems string
 	}{
 		{
-			"a file is a snapshot of its own, whatever it holds",
+			"a file is a capture, whatever it contains",
 			map[string]string{"dump": smallNodes, "dir/notes.txt": "hello"},
 			"dump dir/notes.txt",
 			"dump: dump\nnotes.txt: notes.txt", "",
 		}, {
-			"a directory with documents of any name is one snapshot",
+			"a directory with documents of any name is one capture",
 			map[string]string{"c/x": smallNodes, "c/y.dump": smallEpoch, "c/other.json": "{}"},
 			"c",
 			"c: other.json, x, y.dump", "",
 		}, {
-			"the folders of an export belong to the snapshot, others do not",
+			"only export subdirectories belong to the capture",
 			map[string]string{"c/metadata/old/n.json": smallNodes, "c/restatectl/sql-nodes.json": queryResult, "c/config/n1.toml": "x",
-				"c/snapshots/0/latest.json": manifest, "c/sql/a.json": queryResult, "c/misc/b.json": "{}", "c/capture.json": "{}"},
+				"c/snapshots/0/latest.json": snapshotMetadata, "c/sql/a.json": queryResult, "c/misc/b.json": "{}", "c/capture.json": "{}"},
 			"c",
 			"c: capture.json, config/n1.toml, metadata/old/n.json, restatectl/sql-nodes.json, snapshots/0/latest.json, sql/a.json", "",
 		}, {
-			"a directory in which all documents are damaged is a snapshot by their names",
+			"a directory in which all documents are damaged is recognized by file names",
 			map[string]string{"c/metadata/nodes_config.json": "", "d/pp_epoch_7.json": "null\n"},
 			"c d",
 			"c: metadata/nodes_config.json\nd: pp_epoch_7.json", "",
 		}, {
-			"names of documents on other kinds of files mean nothing",
+			"a document name with another extension is ignored",
 			map[string]string{"c/nodes_config.go": "package x", "c/rule_book.json": ""},
 			"c",
 			"", "c: holds no document of Restate's metadata",
 		}, {
 			"prose that quotes a document is no document",
-			map[string]string{"c/README.md": "Like this:\n\n" + smallNodes + "\n", "c/case.txtar": "-- nodes_config.json --\n" + smallNodes},
+			map[string]string{
+				"c/README.md":  "Like this:\n\n" + smallNodes + "\n",
+				"c/case.txtar": "-- nodes_config.json --\n" + smallNodes,
+			},
 			"c",
 			"", "c: holds no document of Restate's metadata",
 		}, {
@@ -99,12 +103,12 @@ func TestFind(t *testing.T) {
 			"c",
 			"c: n", "",
 		}, {
-			"a snapshot repository may be all that is left",
-			map[string]string{"c/0/latest.json": manifest, "c/latest.json": manifest, "c/metadata.json": manifest},
+			"a snapshot repository alone is a capture",
+			map[string]string{"c/0/latest.json": snapshotMetadata, "c/latest.json": snapshotMetadata, "c/metadata.json": snapshotMetadata},
 			"c c/0",
 			"c: 0/latest.json", "c/0: holds no document of Restate's metadata",
 		}, {
-			"a directory above snapshots is none itself",
+			"a parent directory of captures is not a capture",
 			map[string]string{"c/a/b/nodes_config.json": smallNodes},
 			"c",
 			"", "c: is no capture itself, but there are some below it: try c/...",
@@ -140,7 +144,7 @@ func TestFind(t *testing.T) {
 			"b/... a/...",
 			"a/x: n\nb/x: n", "",
 		}, {
-			"a place counts once",
+			"a location is returned once",
 			map[string]string{"a/x/n": smallNodes},
 			"a/x ./a/x/ a/... a/../a/x",
 			"x: n", "",
@@ -153,10 +157,10 @@ func TestFind(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			tree(t, test.files)
+			chdirToTempTree(t, test.files)
 			paths := strings.Fields(test.paths)
 			captures, err := Find(paths...)
-			if got := listed(captures); got != test.want {
+			if got := formatCaptures(captures); got != test.want {
 				t.Errorf("found\n%s\nwant\n%s", got, test.want)
 			}
 			if got := fmt.Sprint(err); got != test.problems && (err != nil || test.problems != "") {
@@ -164,54 +168,55 @@ func TestFind(t *testing.T) {
 			}
 			slices.Reverse(paths)
 			again, _ := Find(paths...)
-			if got := listed(again); got != test.want {
+			if got := formatCaptures(again); got != test.want {
 				t.Errorf("in reverse order found\n%s\nwant\n%s", got, test.want)
 			}
 		})
 	}
 }
 
-func TestFindOpensRegularFilesOnly(t *testing.T) {
-	tree(t, map[string]string{"a/metadata/n": smallNodes, "b/n": smallNodes, "far": smallNodes})
+func TestFind_OpensOnlyRegularFiles(t *testing.T) {
+	chdirToTempTree(t, map[string]string{"a/metadata/n": smallNodes, "b/n": smallNodes, "far": smallNodes})
 	for name, target := range map[string]string{"a/linked.json": "../far", "a/sub": "../b", "a/broken.json": "nowhere", "loop": "."} {
 		if err := os.Symlink(target, name); err != nil {
 			t.Skip(err)
 		}
 	}
 	captures, err := Find("./...")
-	if got, want := listed(captures), "a: linked.json, metadata/n\nb: n\nroot: far"; got != want || err != nil {
+	if got, want := formatCaptures(captures), "a: linked.json, metadata/n\nb: n\nroot: far"; got != want || err != nil {
 		t.Errorf("found\n%s\n%v\nwant\n%s", got, err, want)
 	}
-	if captures, err = Find("a/sub"); err != nil || listed(captures) != "sub: n" {
-		t.Errorf("a link that is named itself gives %s, %v", listed(captures), err)
+	if captures, err = Find("a/sub"); err != nil || formatCaptures(captures) != "sub: n" {
+		t.Errorf("a link that is named itself gives %s, %v", formatCaptures(captures), err)
 	}
 	if _, err := Find(os.DevNull); err == nil || err.Error() != os.DevNull+": not a regular file" {
 		t.Errorf("a device gives %v", err)
 	}
 }
 
-func TestFindNamesADirectoryThatCannotBeRead(t *testing.T) {
+func TestFind_ReportsUnreadableDirectory(t *testing.T) {
 	if runtime.GOOS == "windows" || os.Getuid() == 0 {
 		t.Skip("permissions do not keep this user out")
 	}
-	tree(t, map[string]string{"c/a/n": smallNodes, "c/b/n": smallNodes})
+	chdirToTempTree(t, map[string]string{"c/a/n": smallNodes, "c/b/n": smallNodes})
 	if err := os.Chmod("c/a", 0); err != nil {
 		t.Fatal(err)
 	}
 	defer os.Chmod("c/a", 0o755)
 	captures, err := Find("c/...")
-	if listed(captures) != "b: n" || err == nil || err.Error() != "c/a: permission denied" {
-		t.Errorf("found %s, %v", listed(captures), err)
+	if formatCaptures(captures) != "b: n" || err == nil || err.Error() != "c/a: permission denied" {
+		t.Errorf("found %s, %v", formatCaptures(captures), err)
 	}
 	for _, path := range []string{"c/a", "c/a/..."} {
-		if captures, err := Find(path); len(captures) > 0 || err == nil || strings.TrimSuffix(err.Error(), "/...") != "c/a: permission denied" {
-			t.Errorf("%s: found %s, %v", path, listed(captures), err)
+		if captures, err := Find(path); len(captures) > 0 || err == nil ||
+			strings.TrimSuffix(err.Error(), "/...") != "c/a: permission denied" {
+			t.Errorf("%s: found %s, %v", path, formatCaptures(captures), err)
 		}
 	}
 }
 
-func TestOpenReadsOneCapture(t *testing.T) {
-	tree(t, map[string]string{"c/metadata/n": smallNodes, "d/a/n": smallNodes, "d/b/n": smallNodes, "text": "hello"})
+func TestOpen_RequiresExactlyOneCapture(t *testing.T) {
+	chdirToTempTree(t, map[string]string{"c/metadata/n": smallNodes, "d/a/n": smallNodes, "d/b/n": smallNodes, "text": "hello"})
 	s, err := Open("c")
 	if err != nil || s.Name != "c" || s.Nodes == nil || s.Nodes.Document.Source.Name != "metadata/n" {
 		t.Errorf("got %+v, %v", s, err)
@@ -228,8 +233,8 @@ func TestOpenReadsOneCapture(t *testing.T) {
 	}
 }
 
-// A directory of many captures must be cheap to look through.
-func TestFindAmongHundreds(t *testing.T) {
+// Find handles a tree of 400 captures. The test logs the time that it takes.
+func TestFind_HundredsOfCaptures(t *testing.T) {
 	if testing.Short() {
 		t.Skip("writes 1,200 files")
 	}
@@ -239,7 +244,7 @@ func TestFindAmongHundreds(t *testing.T) {
 		files[fmt.Sprintf("%02d/%04d/metadata/pp_epoch_0.json", i%50, i)] = smallEpoch
 		files[fmt.Sprintf("%02d/%04d/capture.json", i%50, i)] = "{}"
 	}
-	tree(t, files)
+	chdirToTempTree(t, files)
 	start := time.Now()
 	captures, err := Find("./...")
 	if len(captures) != 400 || err != nil {
@@ -248,8 +253,8 @@ func TestFindAmongHundreds(t *testing.T) {
 	t.Logf("%d captures in %v", len(captures), time.Since(start))
 }
 
-func TestFindSaysWhereACaptureIs(t *testing.T) {
-	tree(t, map[string]string{"c/x": smallNodes, "dump": smallNodes})
+func TestFind_SetsAbsolutePath(t *testing.T) {
+	chdirToTempTree(t, map[string]string{"c/x": smallNodes, "dump": smallNodes})
 	dir, err := os.Getwd()
 	if err != nil {
 		t.Fatal(err)

@@ -18,18 +18,20 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A PathError says why a path could not be used, or one below it that was searched.
+// A PathError reports why a path argument, or a path found below it, could not be used.
 type PathError struct {
-	// Path is as it was given, or how it is called from there.
+	// Path is the argument as given, extended by the elements below it if Depth is positive.
 	Path string
 	Err  error
-	// Depth is how many steps of the path lie below where the search began; 0 for a path that was given.
+	// Depth is the number of elements of Path below the start of the search. It is 0 for a path
+	// argument itself.
 	Depth int
-	// Hint says what to give instead, if that is known. It repeats paths as they were given, so it is no part of
-	// any report.
+	// Hint suggests an argument to use instead, and may be empty. It repeats paths as the user gave
+	// them, so it must not appear in reports.
 	Hint string
 }
 
+// Error returns the sanitized path, the reason and the hint, separated by colons.
 func (e *PathError) Error() string {
 	text := text.Untrusted(e.Path).String() + ": " + e.Err.Error()
 	if e.Hint != "" {
@@ -38,78 +40,82 @@ func (e *PathError) Error() string {
 	return text
 }
 
-// Name is what a capture would be called in this place.
+// Name returns the name that a capture at Path would have.
 func (e *PathError) Name() string {
-	steps := strings.Split(filepath.ToSlash(filepath.Clean(strings.TrimSuffix(e.Path, "..."))), "/")
-	return cmp.Or(path.Join(steps[max(len(steps)-max(e.Depth, 1), 0):]...), "/")
+	elements := strings.Split(filepath.ToSlash(filepath.Clean(strings.TrimSuffix(e.Path, "..."))), "/")
+	return cmp.Or(path.Join(elements[max(len(elements)-max(e.Depth, 1), 0):]...), "/")
 }
 
-// Unwrap returns the reason.
+// Unwrap returns Err.
 func (e *PathError) Unwrap() error { return e.Err }
 
-// A finder gathers captures, and what went wrong.
+// A finder accumulates the captures and errors of one search.
 type finder struct {
-	stdin    io.Reader // nil if there is none, or it was used
-	memory   *archives.Cache
-	reader   *snapshots.Reader
-	places   map[string]*place // by absolute path
-	problems *multierror.Error
-	said     map[string]bool   // their texts
-	names    map[string]string // of files
-	locked   int               // how many of them are that something may not be read
+	stdin            io.Reader // nil if absent or already consumed
+	cache            *archives.Cache
+	reader           *snapshots.Reader
+	captures         map[string]*namedCapture // keyed by absolute path
+	errs             *multierror.Error
+	reported         map[string]bool   // messages in errs, for deduplication
+	internedNames    map[string]string // file names, to share their memory
+	permissionErrors int               // number of errs that wrap fs.ErrPermission
 }
 
-// A place is where a capture is.
-type place struct {
-	capture Capture
-	steps   []string // of the absolute path
-	named   int      // how many of the last steps make the name
+// A namedCapture is a capture together with the path from which its name is derived.
+type namedCapture struct {
+	capture      Capture
+	pathElements []string // elements of the absolute path
+	nameLen      int      // number of trailing elements that form the name
 }
 
-// problem says what is wrong with a path, once.
-func (f *finder) problem(path string, err error) {
-	of := &PathError{Err: text.Underlying(err)}
-	_ = errors.As(err, &of)
-	of.Path = path
-	if text := of.Error(); !f.said[text] {
-		f.said[text] = true
-		f.problems = multierror.Append(f.problems, of)
-		if errors.Is(of, fs.ErrPermission) {
-			f.locked++
+// reportError records err as a *PathError for path, unless an identical error was recorded before.
+func (f *finder) reportError(path string, err error) {
+	pathErr := &PathError{Err: text.Underlying(err)}
+	_ = errors.As(err, &pathErr)
+	pathErr.Path = path
+	if text := pathErr.Error(); !f.reported[text] {
+		f.reported[text] = true
+		f.errs = multierror.Append(f.errs, pathErr)
+		if errors.Is(pathErr, fs.ErrPermission) {
+			f.permissionErrors++
 		}
 	}
 }
 
-// below returns all files from a folder of a directory down, with their paths in the directory.
-func (f *finder) below(at folder, dir string) []string {
-	files, folders := f.entries(at.sub(dir))
+// listRecursive returns all files in and below the subdirectory dir of loc, with paths relative to
+// loc.
+func (f *finder) listRecursive(loc location, dir string) []string {
+	files, subdirs := f.listDir(loc.child(dir))
 	for i, file := range files {
 		files[i] = path.Join(dir, file)
 	}
-	for _, name := range folders {
-		files = append(files, f.below(at, path.Join(dir, name))...)
+	for _, name := range subdirs {
+		files = append(files, f.listRecursive(loc, path.Join(dir, name))...)
 	}
 	return files
 }
 
-// entries returns the regular files of a directory, links to such included, and its folders; neither hidden ones, but for
-// the marker of a data directory. What is no regular file is returned if its name is that of a document, so that reading
-// it gives a gap; it is never opened.
-func (f *finder) entries(at folder) (files, folders []string) {
-	entries, err := fs.ReadDir(at.fsys, at.dir)
+// listDir returns the regular files, including links to them, and the subdirectories of loc. It
+// skips hidden entries, except for the cluster marker of a data directory.
+//
+// A special file, such as a named pipe, is returned if it is named like a document, so that reading
+// the capture records a gap. It is never opened.
+func (f *finder) listDir(loc location) (files, subdirs []string) {
+	entries, err := fs.ReadDir(loc.fsys, loc.dir)
 	if err != nil {
-		f.problem(at.shown, err)
+		f.reportError(loc.displayPath, err)
 	}
 	for _, entry := range entries {
 		mode := entry.Type()
 		switch {
 		case strings.HasPrefix(entry.Name(), ".") && entry.Name() != documents.MarkerFile:
 		case mode.IsDir():
-			folders = append(folders, entry.Name())
+			subdirs = append(subdirs, entry.Name())
 		case mode&fs.ModeSymlink != 0:
-			info, err := fs.Stat(at.fsys, path.Join(at.dir, entry.Name()))
-			if err == nil && info.IsDir() && at.dir == "." && (entry.Name() == repositoryFolder || slices.ContainsFunc(nodeFolders, at.sub(entry.Name()).hasFolder)) {
-				folders = append(folders, entry.Name())
+			info, err := fs.Stat(loc.fsys, path.Join(loc.dir, entry.Name()))
+			if err == nil && info.IsDir() && loc.dir == "." &&
+				(entry.Name() == repositoryDir || slices.ContainsFunc(nodeDatabaseDirs, loc.child(entry.Name()).hasSubdir)) {
+				subdirs = append(subdirs, entry.Name())
 			} else if err == nil && info.Mode().IsRegular() || documents.NamesDocument(entry.Name()) && (err != nil || !info.IsDir()) {
 				files = append(files, entry.Name())
 			}
@@ -117,43 +123,45 @@ func (f *finder) entries(at folder) (files, folders []string) {
 			files = append(files, entry.Name())
 		}
 	}
-	return files, folders
+	return files, subdirs
 }
 
-// storeFiles returns the files of the stores that belong to a directory, given its folders: what is in a folder for stores,
-// what is in the databases of the data directory of a node or of etcd, and that of every such directory directly below.
-func (f *finder) storeFiles(at folder, folders []string) (files []string) {
-	for _, name := range folders {
+// storeFiles returns the files of the stores that belong to the directory loc, given its
+// subdirectories: everything under storeCopyDirs, and the databases of Restate nodes and etcd
+// members whose data directory is loc or one of its subdirectories.
+func (f *finder) storeFiles(loc location, subdirs []string) (files []string) {
+	for _, name := range subdirs {
 		switch {
-		case slices.Contains(storeFolders, name), slices.Contains(nodeFolders, name):
-			files = append(files, f.below(at, name)...)
-		case slices.Contains(exportFolders, name):
-		case name == path.Dir(path.Dir(etcdFile)):
-			files = append(files, etcdFiles(at, ".")...)
+		case slices.Contains(storeCopyDirs, name), slices.Contains(nodeDatabaseDirs, name):
+			files = append(files, f.listRecursive(loc, name)...)
+		case slices.Contains(exportDirs, name):
+		case name == path.Dir(path.Dir(etcdDatabasePath)):
+			files = append(files, etcdFiles(loc, ".")...)
 		default:
-			files = append(files, f.dataFiles(at, name)...)
+			files = append(files, f.dataDirFiles(loc, name)...)
 		}
 	}
 	return files
 }
 
-// dataFiles returns the files of the stores in a data directory; none if it is no data directory, or a snapshot of its own.
-func (f *finder) dataFiles(at folder, dir string) (files []string) {
-	entries, err := fs.ReadDir(at.fsys, path.Join(at.dir, dir))
+// dataDirFiles returns the database files and the cluster marker in the subdirectory dir of loc. It
+// returns nil if dir is not a data directory, or is a capture of its own.
+func (f *finder) dataDirFiles(loc location, dir string) (files []string) {
+	entries, err := fs.ReadDir(loc.fsys, path.Join(loc.dir, dir))
 	if err != nil {
-		return nil // whoever searches it will say so
+		return nil // the search reports the error when it descends into dir
 	}
 	marker := ""
 	for _, entry := range entries {
 		switch name := entry.Name(); {
-		case name == metadataFolder:
+		case name == metadataDir:
 			return nil
 		case name == documents.MarkerFile && entry.Type().IsRegular():
 			marker = path.Join(dir, name)
-		case entry.IsDir() && slices.Contains(nodeFolders, name):
-			files = append(files, f.below(at, path.Join(dir, name))...)
-		case entry.IsDir() && name == path.Dir(path.Dir(etcdFile)):
-			files = append(files, etcdFiles(at, dir)...)
+		case entry.IsDir() && slices.Contains(nodeDatabaseDirs, name):
+			files = append(files, f.listRecursive(loc, path.Join(dir, name))...)
+		case entry.IsDir() && name == path.Dir(path.Dir(etcdDatabasePath)):
+			files = append(files, etcdFiles(loc, dir)...)
 		}
 	}
 	if len(files) > 0 && marker != "" {
@@ -162,10 +170,11 @@ func (f *finder) dataFiles(at folder, dir string) (files []string) {
 	return files
 }
 
-// etcdFiles returns the database of a data directory of etcd's.
-func etcdFiles(at folder, dir string) []string {
-	if info, err := fs.Stat(at.fsys, path.Join(at.dir, dir, etcdFile)); err == nil && info.Mode().IsRegular() {
-		return []string{path.Join(dir, etcdFile)}
+// etcdFiles returns the path of the database in the etcd data directory dir, or nil if there is
+// none.
+func etcdFiles(loc location, dir string) []string {
+	if info, err := fs.Stat(loc.fsys, path.Join(loc.dir, dir, etcdDatabasePath)); err == nil && info.Mode().IsRegular() {
+		return []string{path.Join(dir, etcdDatabasePath)}
 	}
 	return nil
 }

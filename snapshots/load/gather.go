@@ -18,141 +18,148 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// logHead is how much of standard input tells whether it is a log of a server.
-const logHead = 64 << 10
+// logSniffSize is the number of leading bytes that are examined to recognize a server log.
+const logSniffSize = 64 << 10
 
-// ReadAll reads all server logs and all snapshots that paths name, wherever they lie in directories and archives. The path "-" means standard
-// input: a log is read as it comes, of anything else up to 1 GiB is held in memory. The error has a *PathError for each path and file that could
-// not be read or was skipped (ErrSkipped); the rest is returned with it.
+// ReadAll reads all server logs and captures at or below paths, including those in archives. The
+// path "-" reads stdin: a log is streamed, and other input is buffered in memory up to 1 GiB.
+//
+// The error has a *PathError for each path or file that was unreadable or skipped (ErrSkipped).
+// Everything that could be read is returned along with it.
 func ReadAll(stdin io.Reader, paths ...string) ([]*serverlog.Log, []*snapshots.Snapshot, error) {
-	g := &gatherer{finder: newFinder(stdin)}
-	for _, given := range paths {
-		if err := g.gather(given); err != nil {
-			g.problem(given, err)
+	c := &collector{finder: newFinder(stdin)}
+	for _, arg := range paths {
+		if err := c.readPath(arg); err != nil {
+			c.reportError(arg, err)
 		}
 	}
-	return g.logs, g.snapshots, g.problems.ErrorOrNil()
+	return c.logs, c.snapshots, c.errs.ErrorOrNil()
 }
 
-type gatherer struct {
+// A collector accumulates the server logs and snapshots that ReadAll returns.
+type collector struct {
 	*finder
-	logs      []*serverlog.Log
-	snapshots []*snapshots.Snapshot
-	from      string // the folder of what is read
+	logs       []*serverlog.Log
+	snapshots  []*snapshots.Snapshot
+	currentDir string // directory of the path argument being read
 }
 
-// readLog reads the logs in a file. Files of several hosts may have the same name.
-func (g *gatherer) readLog(source *text.Source) error {
+// readLog parses the server logs in source. It records their directory, because files from
+// different hosts may have the same name.
+func (c *collector) readLog(source *text.Source) error {
 	logs, err := serverlog.Read(source)
 	for _, log := range logs {
-		log.Folder = g.from
+		log.Folder = c.currentDir
 	}
-	g.logs = append(g.logs, logs...)
-	serverlog.Forget(g.logs)
+	c.logs = append(c.logs, logs...)
+	serverlog.Forget(c.logs)
 	return err
 }
 
-func (g *gatherer) gather(given string) error {
-	dir, _ := cutEllipsis(given)
-	if dir == standardInput {
-		in := bufio.NewReaderSize(g.stdin, logHead)
-		if head, _ := in.Peek(logHead); serverlog.IsLog(head) {
+func (c *collector) readPath(arg string) error {
+	dir, _ := cutEllipsis(arg)
+	if dir == stdinPath {
+		in := bufio.NewReaderSize(c.stdin, logSniffSize)
+		if head, _ := in.Peek(logSniffSize); serverlog.IsLog(head) {
 			logs, err := serverlog.ReadFrom(in, text.FromBytes(stdinName, nil), nil)
-			g.logs = append(g.logs, logs...)
+			c.logs = append(c.logs, logs...)
 			return err
 		}
-		g.stdin = in
+		c.stdin = in
 	}
-	at, isFolder, err := g.locate(dir)
+	loc, isDir, err := c.locate(dir)
 	if err != nil {
 		return err
 	}
-	g.from = at.absolute
-	if at.file != "" || !isFolder {
-		g.from = path.Dir(cmp.Or(at.file, at.absolute))
+	c.currentDir = loc.absPath
+	if loc.archivePath != "" || !isDir {
+		c.currentDir = path.Dir(cmp.Or(loc.archivePath, loc.absPath))
 	}
-	if isFolder {
-		return g.below(at)
+	if isDir {
+		return c.readDir(loc)
 	}
-	return g.one(at)
+	return c.readFile(loc)
 }
 
-// one reads a file that is a log, a document or a store.
-func (g *gatherer) one(at folder) error {
-	source := text.NewSource(at.fsys, at.dir)
+// readFile reads the file at loc, which may be a server log, a document or a store.
+func (c *collector) readFile(loc location) error {
+	source := text.NewSource(loc.fsys, loc.dir)
 	if serverlog.HasLog(source) {
-		return g.readLog(source)
+		return c.readLog(source)
 	}
-	s, err := fileCapture(at).Read()
-	if isUTF16(source) {
+	s, err := newFileCapture(loc).Read()
+	if isUTF16Log(source) {
 		return errUTF16
 	} else if err != nil {
-		return errNothing
+		return errNoLogOrCapture
 	}
-	g.snapshots = append(g.snapshots, s)
+	c.snapshots = append(c.snapshots, s)
 	return nil
 }
 
 var (
-	errNothing = errors.New("holds neither a log of a Restate server nor a capture")
-	errUTF16   = errors.New("UTF-16, as PowerShell writes it: save it as UTF-8")
-	// ErrSkipped says that a file is called a log, but is none of a server.
+	errNoLogOrCapture = errors.New("holds neither a log of a Restate server nor a capture")
+	errUTF16          = errors.New("UTF-16, as PowerShell writes it: save it as UTF-8")
+	// ErrSkipped is the reason in a PathError of ReadAll for a .log file that contains no message
+	// of a Restate server.
 	ErrSkipped = errors.New("skipped, as it has no message of a Restate server")
 )
 
-// isUTF16 reports whether a file is a log of a server, but with two bytes for each character.
-func isUTF16(source *text.Source) bool {
-	head := source.Head(logHead)
-	marked := bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff"))
-	return marked && serverlog.IsLog(bytes.ReplaceAll(head[2:], []byte{0}, nil))
+// isUTF16Log reports whether source is a server log encoded as UTF-16 with a byte order mark.
+func isUTF16Log(source *text.Source) bool {
+	head := source.Head(logSniffSize)
+	hasBOM := bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff"))
+	return hasBOM && serverlog.IsLog(bytes.ReplaceAll(head[2:], []byte{0}, nil))
 }
 
-// ofRocksDB are the names that RocksDB gives its own logs.
-var ofRocksDB = regexp.MustCompile(`^\d{6,}\.log$`)
+// rocksDBWALPattern matches the file names of RocksDB's write-ahead logs, which also end in .log.
+var rocksDBWALPattern = regexp.MustCompile(`^\d{6,}\.log$`)
 
-// below reads what is in a folder and below it.
-func (g *gatherer) below(at folder) error {
-	logs := len(g.logs)
-	problems := len(g.problems.Errors)
-	captures := g.walk(at, 0)
-	for _, one := range captures {
-		files := slices.DeleteFunc(one.files, func(file string) bool { return strings.HasPrefix(file, logsFolder+"/") }) // they are read below
-		if s, err := captureOf(one.at, files).Read(); err == nil {
-			g.snapshots = append(g.snapshots, s)
+// readDir reads the captures and server logs in and below the directory loc.
+func (c *collector) readDir(loc location) error {
+	logsBefore := len(c.logs)
+	errsBefore := len(c.errs.Errors)
+	captures := c.walk(loc, 0)
+	for _, match := range captures {
+		// readLogs reads these
+		files := slices.DeleteFunc(match.files, func(file string) bool { return strings.HasPrefix(file, logsDir+"/") })
+		if s, err := newDirCapture(match.loc, files).Read(); err == nil {
+			c.snapshots = append(c.snapshots, s)
 		}
 	}
-	if err := g.readLogs(at); err != nil {
+	if err := c.readLogs(loc); err != nil {
 		return err
 	}
-	if len(g.logs) == logs && len(captures) == 0 && len(g.problems.Errors) == problems {
-		return errNothing
+	if len(c.logs) == logsBefore && len(captures) == 0 && len(c.errs.Errors) == errsBefore {
+		return errNoLogOrCapture
 	}
 	return nil
 }
 
-// readLogs reads the logs in a folder and below it. Other files are passed over, and named if they are called logs.
-func (g *gatherer) readLogs(at folder) error {
-	return fs.WalkDir(at.fsys, at.dir, func(name string, entry fs.DirEntry, err error) error {
+// readLogs reads the server logs in and below the directory loc. It ignores other files, but
+// reports those with the extension .log as skipped.
+func (c *collector) readLogs(loc location) error {
+	return fs.WalkDir(loc.fsys, loc.dir, func(name string, entry fs.DirEntry, err error) error {
 		switch {
-		case err != nil || entry.IsDir() && strings.HasPrefix(entry.Name(), ".") && name != at.dir:
+		case err != nil || entry.IsDir() && strings.HasPrefix(entry.Name(), ".") && name != loc.dir:
 			return fs.SkipDir
 		case entry.IsDir():
 			return nil
 		}
-		source := unpacked(text.NewSource(at.fsys, name), at.fsys)
-		label := cmp.Or(strings.TrimPrefix(strings.TrimPrefix(name, at.dir), "/"), path.Base(name))
-		shown := filepath.Join(at.shown, filepath.FromSlash(label))
+		source := decompressedSource(text.NewSource(loc.fsys, name), loc.fsys)
+		label := cmp.Or(strings.TrimPrefix(strings.TrimPrefix(name, loc.dir), "/"), path.Base(name))
+		displayPath := filepath.Join(loc.displayPath, filepath.FromSlash(label))
 		switch {
 		case serverlog.HasLog(source):
 			source.Name = text.Untrusted(label)
-			err = g.readLog(source)
-		case isUTF16(source):
+			err = c.readLog(source)
+		case isUTF16Log(source):
 			err = errUTF16
-		case path.Ext(name) == ".log" && !ofRocksDB.MatchString(path.Base(name)):
+		case path.Ext(name) == ".log" && !rocksDBWALPattern.MatchString(path.Base(name)):
 			err = ErrSkipped
 		}
 		if err != nil {
-			g.problem(shown, err)
+			c.reportError(displayPath, err)
 		}
 		return nil
 	})

@@ -9,7 +9,7 @@ import (
 	multierror "github.com/hashicorp/go-multierror"
 )
 
-func TestLogsAreFoundBehindOtherThings(t *testing.T) {
+func TestReadAll_FindsLogsAfterLeadingNoise(t *testing.T) {
 	const (
 		message = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:1 node_name=n1 cluster_name=c\n"
 		sidecar = "[2026-12-22 07:19:38.364][1][info] all dependencies initialized. starting workers\n"
@@ -18,7 +18,7 @@ func TestLogsAreFoundBehindOtherThings(t *testing.T) {
 	for _, c := range message {
 		utf16 += string(c) + "\x00"
 	}
-	tree(t, map[string]string{
+	chdirToTempTree(t, map[string]string{
 		"logs/emptied.log": strings.Repeat("\x00", 200_000) + message, "logs/mixed.log": strings.Repeat(sidecar, 2000) + message,
 		"logs/late.log": strings.Repeat(sidecar, 20_000) + message, "logs/sidecar.log": sidecar, "logs/notes.txt": "restate_node",
 		"logs/powershell.txt": utf16, "logs/db/000004.log": "\x01\x02\x00\x03",

@@ -10,16 +10,17 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// Damaged rows before the first sound one are not all told of.
-func TestDamagedLinesAreBounded(t *testing.T) {
-	s, _ := read(map[string]string{"a.jsonl": strings.Repeat(`{"plain_node_id":"N1","state":x}`+"\n", 1000)})
+// Only a limited number of the damaged rows before the first valid row are reported.
+func TestRead_LimitsGapsForDamagedRows(t *testing.T) {
+	s, _ := readFileMap(map[string]string{"a.jsonl": strings.Repeat(`{"plain_node_id":"N1","state":x}`+"\n", 1000)})
 	if gaps := slices.DeleteFunc(s.Gaps, func(g documents.Gap) bool { return g.Source == "" }); len(gaps) == 0 || len(gaps) > 20 {
 		t.Errorf("%d gaps", len(gaps))
 	}
 }
 
-// A log server may trim behind the end of its segment. What it says of one loglet says nothing of the next one.
-func TestATrimPointStaysWithinItsSegment(t *testing.T) {
+// A log server's trim point may lie beyond the end of its segment. It must not be applied to the
+// next segment's loglet.
+func TestTrimPoint_StaysWithinSegment(t *testing.T) {
 	segment := func(base, index int) string {
 		return fmt.Sprintf(`[%d,{"index":%d,"kind":"replicated","params":"{\"loglet_id\":%[2]d,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[1]}"}]`, base, index)
 	}
@@ -28,7 +29,7 @@ func TestATrimPointStaysWithinItsSegment(t *testing.T) {
 		offset uint32
 		want   cluster.LSN
 	}{{"0_0", 4294967295, 99}, {"0_0", 7, 16}, {"0_0", 90, 99}, {"0_1", 4294967295, 100 + 4294967295 - 1}} {
-		s, err := read(map[string]string{
+		s, err := readFileMap(map[string]string{
 			"b.json": `{"version":1,"config":null,"logs":[[0,{"chain":[` + segment(10, 0) + "," + segment(100, 1) + `]}]]}`,
 			"l.json": fmt.Sprintf(`[{"plain_node_id":"N1","loglet_id":%q,"trim_point":%d}]`, test.loglet, test.offset),
 		})

@@ -22,63 +22,64 @@ import (
 
 var updateLive = flag.Bool("update-live", false, "write what is read into the files of testdata/live")
 
-// dumpLive renders all that was understood of the query results of a snapshot, a line for each thing. Without places
-// it does not depend on how the results are laid out.
-func dumpLive(t testing.TB, s *snapshots.Snapshot, places bool) string {
+// dumpLive renders the query results in s, one fact per line. If withPositions is false, the output
+// does not depend on the layout of the files.
+func dumpLive(t testing.TB, s *snapshots.Snapshot, withPositions bool) string {
 	d := dumper{t: t}
 	at := func(at text.Position) string {
-		if !places {
+		if !withPositions {
 			return ""
 		}
-		return fmt.Sprintf(", at %s %s", d.place(at), at.Pointer)
+		return fmt.Sprintf(", at %s %s", d.formatPos(at), at.Pointer)
 	}
 	kinds := make(map[documents.Kind]bool)
 	for _, document := range s.Documents {
-		if document.Kind.Live() && places {
-			d.line("%s, complete %t, %s", document.Key(), document.Complete, d.place(document.At(document.Offset, "")))
+		if document.Kind.Live() && withPositions {
+			d.writeLine("%s, complete %t, %s", document.Key(), document.Complete, d.formatPos(document.At(document.Offset, "")))
 		}
 		kinds[document.Kind] = true
 	}
 	if l := s.Live; l != nil {
 		for _, kind := range []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable} {
 			if view := l.View(kind); view != nil {
-				d.line("view of %s: %v%s", kind, view.Version, at(view.At()))
+				d.writeLine("view of %s: %v%s", kind, view.Version, at(view.At()))
 			}
 		}
 		for _, n := range l.Nodes {
-			d.line("%v, generation %d, %q%s", n.ID, n.Generation, n.State, at(n.At()))
+			d.writeLine("%v, generation %d, %q%s", n.ID, n.Generation, n.State, at(n.At()))
 		}
 		for _, p := range l.Processors {
-			d.line("processor of %d on %v: effective %q, replay %q, broken %q, %v, applied %d, archived %d%s", p.Partition,
+			d.writeLine("processor of %d on %v: effective %q, replay %q, broken %q, %v, applied %d, archived %d%s", p.Partition,
 				p.Node, p.Effective, p.ReplayStatus, p.Broken, p.LeaderEpoch, p.LastAppliedLSN, p.ArchivedLSN, at(p.At()))
 		}
 		for _, w := range l.Loglets {
-			d.line("loglet %v on %v: local tail %d, global tail %d, trim point %d, sealed %t%s", w.Loglet, w.Node, w.LocalTail, w.GlobalTail, w.TrimPoint, w.Sealed, at(w.At()))
+			d.writeLine("loglet %v on %v: local tail %d, global tail %d, trim point %d, sealed %t%s", w.Loglet, w.Node,
+				w.LocalTail, w.GlobalTail, w.TrimPoint, w.Sealed, at(w.At()))
 		}
 		if s.Logs != nil {
 			for log := range s.Logs.All() {
 				if point := l.TrimPoint(log); point.LSN > 0 {
-					d.line("log %d is trimmed up to %d, says %v of %v", log.ID, point.LSN, point.Worker.Node, point.Worker.Loglet)
+					d.writeLine("log %d is trimmed up to %d, says %v of %v", log.ID, point.LSN, point.Worker.Node, point.Worker.Loglet)
 				}
 			}
 		}
 	}
 	for _, oddity := range s.Oddities {
-		if oddity.Document.Kind.Live() && places {
-			d.line("odd: %s", d.oddity(oddity))
+		if oddity.Document.Kind.Live() && withPositions {
+			d.writeLine("odd: %s", d.formatAnomaly(oddity))
 		}
 	}
 	for _, gap := range s.Gaps {
-		if gap.Source != "" && places {
-			d.line("gap: %s", gap)
+		if gap.Source != "" && withPositions {
+			d.writeLine("gap: %s", gap)
 		}
 	}
 	return d.String()
 }
 
-// Every archive of testdata/live is one capture of query results, with a comment on what is special about it. Its file
-// "want" is all that must be understood of the others.
-func TestQueryResults(t *testing.T) {
+// Each txtar file in testdata/live is one capture of query results, with a comment that describes
+// the case. Its file "want" is the expected output of dumpLive for the other files.
+func TestRead_QueryResults(t *testing.T) {
 	archives, err := filepath.Glob("../testdata/live/*.txtar")
 	if err != nil || len(archives) == 0 {
 		t.Fatal("no archives", err)
@@ -90,7 +91,7 @@ func TestQueryResults(t *testing.T) {
 				t.Fatal(err)
 			}
 			if len(bytes.TrimSpace(archive.Comment)) == 0 {
-				t.Error("the archive does not say what it is about")
+				t.Error("the archive has no comment")
 			}
 			files, want := make(map[string]string), ""
 			for _, file := range archive.Files {
@@ -100,7 +101,7 @@ func TestQueryResults(t *testing.T) {
 					files[file.Name] = string(file.Data)
 				}
 			}
-			s, _ := read(files)
+			s, _ := readFileMap(files)
 			got := dumpLive(t, s, true)
 			if got == want {
 				return
@@ -120,7 +121,7 @@ func TestQueryResults(t *testing.T) {
 	}
 }
 
-// capturedResults are the query results among the captures of testdata, by path.
+// capturedResults returns the SQL query results in the captures of testdata, keyed by path.
 func capturedResults(t testing.TB) map[string][]byte {
 	results := make(map[string][]byte)
 	err := filepath.WalkDir("../testdata/captures", func(path string, entry fs.DirEntry, err error) error {
@@ -136,8 +137,9 @@ func capturedResults(t testing.TB) map[string][]byte {
 	return results
 }
 
-// asLines turns what --json prints into what --jsonl prints. ok is false when it is no array of objects.
-func asLines(array []byte) (lines []byte, ok bool) {
+// toJSONLines converts the output of restatectl sql --json to that of --jsonl. ok is false if array
+// is not an array of objects.
+func toJSONLines(array []byte) (lines []byte, ok bool) {
 	var rows []json.RawMessage
 	if json.Unmarshal(array, &rows) != nil {
 		return nil, false
@@ -152,18 +154,18 @@ func asLines(array []byte) (lines []byte, ok bool) {
 	return out.Bytes(), true
 }
 
-func TestBothFormsOfARealResultAreReadAlike(t *testing.T) {
+func TestRead_JSONAndJSONLinesAreEquivalent(t *testing.T) {
 	for path, data := range capturedResults(t) {
-		lines, ok := asLines(data)
+		lines, ok := toJSONLines(data)
 		if !ok {
 			t.Fatalf("%s is no array of objects", path)
 		}
-		array, err := read(map[string]string{"a.json": string(data)})
+		array, err := readFileMap(map[string]string{"a.json": string(data)})
 		if err != nil {
 			t.Errorf("%s: %v", path, err)
 			continue
 		}
-		byLine, err := read(map[string]string{"a.jsonl": string(lines)})
+		byLine, err := readFileMap(map[string]string{"a.jsonl": string(lines)})
 		if err != nil {
 			t.Errorf("%s, one row on a line: %v", path, err)
 			continue
@@ -178,13 +180,13 @@ func TestBothFormsOfARealResultAreReadAlike(t *testing.T) {
 	}
 }
 
-func TestRealResultsAreRecognisedByTheirColumns(t *testing.T) {
+func TestRead_DetectsTableByColumns(t *testing.T) {
 	for path, data := range capturedResults(t) {
 		table := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(path), "sql-"), ".json")
 		if table == "logs_tail_segments" {
 			table = "logs"
 		}
-		s, err := read(map[string]string{"anything.txt": string(data)})
+		s, err := readFileMap(map[string]string{"anything.txt": string(data)})
 		if err != nil {
 			t.Errorf("%s: %v", path, err)
 			continue
@@ -195,13 +197,14 @@ func TestRealResultsAreRecognisedByTheirColumns(t *testing.T) {
 	}
 }
 
-// The nodes of a capture are those of its nodes configuration, and capture.json says which of them ran.
-func TestRealCapturesSayWhichNodesRan(t *testing.T) {
+// In each real capture, the nodes table agrees with the nodes configuration, and the live nodes are
+// those that capture.json records as running.
+func TestRead_LivenessMatchesRecordedNodes(t *testing.T) {
 	captures, err := Find("../testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
 	}
-	asked := 0
+	checked := 0
 	for _, capture := range captures {
 		s, err := capture.Read()
 		if err != nil {
@@ -210,7 +213,7 @@ func TestRealCapturesSayWhichNodesRan(t *testing.T) {
 		if s.Live == nil || len(s.Live.Nodes) == 0 {
 			continue
 		}
-		asked++
+		checked++
 		var about struct {
 			NodesRunning []string `json:"nodes_running"`
 		}
@@ -220,12 +223,12 @@ func TestRealCapturesSayWhichNodesRan(t *testing.T) {
 		}
 		var running []string
 		for node := range s.Nodes.All() {
-			said := s.Live.Node(node.ID)
+			status := s.Live.Node(node.ID)
 			switch {
-			case node.Removed && said == nil:
-			case said == nil || said.Generation != node.Generation.Generation:
-				t.Errorf("%s: of %v, %v, it was said %+v", capture.Name, node.ID, node.Generation, said)
-			case said.State == snapshots.Alive:
+			case node.Removed && status == nil:
+			case status == nil || status.Generation != node.Generation.Generation:
+				t.Errorf("%s: of %v, %v, the nodes table has %+v", capture.Name, node.ID, node.Generation, status)
+			case status.State == snapshots.Alive:
 				running = append(running, string(node.Name))
 			}
 		}
@@ -234,13 +237,13 @@ func TestRealCapturesSayWhichNodesRan(t *testing.T) {
 			t.Errorf("%s: %q ran, want %q", capture.Name, running, about.NodesRunning)
 		}
 	}
-	if asked == 0 {
+	if checked == 0 {
 		t.Error("no capture holds the nodes of a query")
 	}
 }
 
-func TestQueryResultsThatAreNotThereAreNotMissing(t *testing.T) {
-	s, err := read(map[string]string{"nodes_config.json": `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[]}`})
+func TestRead_AbsentQueryResultsAreNotGaps(t *testing.T) {
+	s, err := readFileMap(map[string]string{"nodes_config.json": `{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[]}`})
 	if err != nil || s.Live != nil {
 		t.Fatal(err, s.Live)
 	}
@@ -250,14 +253,14 @@ func TestQueryResultsThatAreNotThereAreNotMissing(t *testing.T) {
 		}
 	}
 	if s.Captured(documents.LiveNodes) || s.Live.Node(1) != nil || s.Live.View(documents.NodesConfig) != nil {
-		t.Error("something is known of a table that was not captured")
+		t.Error("a table that was not captured has data")
 	}
 	if point := s.Live.TrimPoint(&snapshots.Log{}); point.Worker != nil {
 		t.Error("a trim point is known without a log server")
 	}
 }
 
-func TestTheOrderOfTheFilesDoesNotMatter(t *testing.T) {
+func TestRead_IsIndependentOfFileOrder(t *testing.T) {
 	fsys := fstest.MapFS{}
 	var names []string
 	for name, text := range map[string]string{
@@ -299,7 +302,7 @@ func TestTheOrderOfTheFilesDoesNotMatter(t *testing.T) {
 
 func FuzzReadLive(f *testing.F) {
 	for _, data := range capturedResults(f) {
-		if lines, ok := asLines(data); ok {
+		if lines, ok := toJSONLines(data); ok {
 			f.Add(lines[:min(len(lines), 3000)])
 		}
 		f.Add(data[:min(len(data), 2000)])
@@ -313,9 +316,9 @@ func FuzzReadLive(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		s, _ := read(map[string]string{"a.json": string(data)})
-		if again, _ := read(map[string]string{"a.json": string(data)}); dumpLive(t, s, true) != dumpLive(t, again, true) {
-			t.Error("read twice, it is not the same")
+		s, _ := readFileMap(map[string]string{"a.json": string(data)})
+		if again, _ := readFileMap(map[string]string{"a.json": string(data)}); dumpLive(t, s, true) != dumpLive(t, again, true) {
+			t.Error("two reads of the same input differ")
 		}
 		if s.Live == nil {
 			return
@@ -332,14 +335,14 @@ func FuzzReadLive(f *testing.F) {
 		}
 		for _, at := range rows {
 			if at.Offset < 0 || at.Offset >= int64(len(data)) || data[at.Offset] != '{' && data[at.Offset] != '"' {
-				t.Errorf("a row is at %d, which is none", at.Offset)
+				t.Errorf("no row starts at offset %d", at.Offset)
 			}
 		}
-		increasing(t, s.Live.Nodes, func(a, b snapshots.NodeStatus) bool { return a.ID < b.ID })
-		increasing(t, s.Live.Processors, func(a, b snapshots.ProcessorStatus) bool {
+		checkIncreasing(t, s.Live.Nodes, func(a, b snapshots.NodeStatus) bool { return a.ID < b.ID })
+		checkIncreasing(t, s.Live.Processors, func(a, b snapshots.ProcessorStatus) bool {
 			return a.Partition < b.Partition || a.Partition == b.Partition && a.Node.ID < b.Node.ID
 		})
-		increasing(t, s.Live.Loglets, func(a, b snapshots.LogletWorker) bool {
+		checkIncreasing(t, s.Live.Loglets, func(a, b snapshots.LogletWorker) bool {
 			return a.Loglet < b.Loglet || a.Loglet == b.Loglet && a.Node.ID < b.Node.ID
 		})
 		for _, d := range s.Documents {
@@ -351,7 +354,7 @@ func FuzzReadLive(f *testing.F) {
 	})
 }
 
-func increasing[T any](t *testing.T, list []T, less func(a, b T) bool) {
+func checkIncreasing[T any](t *testing.T, list []T, less func(a, b T) bool) {
 	for i := 1; i < len(list); i++ {
 		if !less(list[i-1], list[i]) {
 			t.Errorf("%+v comes before %+v", list[i-1], list[i])

@@ -9,8 +9,9 @@ import (
 	"restate-lint/snapshots"
 )
 
-// What the nodes remember of the metadata is what the store has. Only removed nodes, and what no table has, are missing from it.
-func TestMemoryOfNodesSaysWhatTheStoreSays(t *testing.T) {
+// The cached metadata that nodes expose through SQL tables equals the metadata store's, except for
+// removed nodes and fields that no table has.
+func TestRead_CachedMetadataMatchesStore(t *testing.T) {
 	captures, err := Find("../testdata/captures/...")
 	if err != nil {
 		t.Fatal(err)
@@ -28,21 +29,21 @@ func TestMemoryOfNodesSaysWhatTheStoreSays(t *testing.T) {
 			}
 			return nil
 		})
-		remembered, err := c.Read()
-		if err != nil || remembered.Live == nil {
+		cached, err := c.Read()
+		if err != nil || cached.Live == nil {
 			continue
 		}
-		if nodes := remembered.Nodes; nodes != nil && nodes.Document.Version == stored.Nodes.Document.Version {
+		if nodes := cached.Nodes; nodes != nil && nodes.Document.Version == stored.Nodes.Document.Version {
 			compared++
-			same(t, c.Name, saidOfNodes(stored), saidOfNodes(remembered))
+			checkCachedMatchesStored(t, c.Name, summarizeNodes(stored), summarizeNodes(cached))
 		}
-		if logs := remembered.Logs; logs != nil && logs.Document.Version == stored.Logs.Document.Version {
+		if logs := cached.Logs; logs != nil && logs.Document.Version == stored.Logs.Document.Version {
 			compared++
-			same(t, c.Name, saidOfLogs(stored), saidOfLogs(remembered))
+			checkCachedMatchesStored(t, c.Name, summarizeLogs(stored), summarizeLogs(cached))
 		}
-		if partitions := remembered.Partitions; partitions != nil && partitions.Document.Version == stored.Partitions.Document.Version {
+		if partitions := cached.Partitions; partitions != nil && partitions.Document.Version == stored.Partitions.Document.Version {
 			compared++
-			same(t, c.Name, saidOfPartitions(stored), saidOfPartitions(remembered))
+			checkCachedMatchesStored(t, c.Name, summarizePartitions(stored), summarizePartitions(cached))
 		}
 	}
 	if compared < 10 {
@@ -50,43 +51,44 @@ func TestMemoryOfNodesSaysWhatTheStoreSays(t *testing.T) {
 	}
 }
 
-func same(t *testing.T, name string, stored, remembered map[string]string) {
+func checkCachedMatchesStored(t *testing.T, name string, stored, cached map[string]string) {
 	t.Helper()
 	for key, want := range stored {
-		if remembered[key] != want {
-			t.Errorf("%s: %s is remembered as %q and stored as %q", name, key, remembered[key], want)
+		if cached[key] != want {
+			t.Errorf("%s: %s is cached as %q and stored as %q", name, key, cached[key], want)
 		}
 	}
 }
 
-func saidOfNodes(s *snapshots.Snapshot) map[string]string {
-	said := make(map[string]string)
+func summarizeNodes(s *snapshots.Snapshot) map[string]string {
+	summary := make(map[string]string)
 	for n := range s.Nodes.All() {
 		if !n.Removed {
-			said[n.ID.String()] = fmt.Sprint(n.Name, n.Generation, n.Address, len(n.Roles), n.Location, n.Storage, n.Worker, n.Metadata, n.Release)
+			summary[n.ID.String()] = fmt.Sprint(n.Name, n.Generation, n.Address, len(n.Roles), n.Location, n.Storage,
+				n.Worker, n.Metadata, n.Release)
 		}
 	}
-	return said
+	return summary
 }
 
-func saidOfLogs(s *snapshots.Snapshot) map[string]string {
-	said := make(map[string]string)
+func summarizeLogs(s *snapshots.Snapshot) map[string]string {
+	summary := make(map[string]string)
 	for log := range s.Logs.All() {
 		for i, segment := range log.Segments {
 			key := fmt.Sprintf("segment %d of log %d", i, log.ID)
-			said[key] = fmt.Sprint(segment.Kind, segment.BaseLSN, segment.Index, segment.Sequencer)
+			summary[key] = fmt.Sprint(segment.Kind, segment.BaseLSN, segment.Index, segment.Sequencer)
 			if segment.Placement != nil {
-				said[key] += fmt.Sprint(segment.Loglet, segment.Placement.Replication, segment.Placement.Nodeset)
+				summary[key] += fmt.Sprint(segment.Loglet, segment.Placement.Replication, segment.Placement.Nodeset)
 			}
 		}
 	}
-	return said
+	return summary
 }
 
-func saidOfPartitions(s *snapshots.Snapshot) map[string]string {
-	said := make(map[string]string)
+func summarizePartitions(s *snapshots.Snapshot) map[string]string {
+	summary := make(map[string]string)
 	for partition := range s.Partitions.All() {
-		said[fmt.Sprint("partition ", partition.ID)] = fmt.Sprint(partition.Start, partition.End, partition.Log)
+		summary[fmt.Sprint("partition ", partition.ID)] = fmt.Sprint(partition.Start, partition.End, partition.Log)
 	}
-	return said
+	return summary
 }

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// A pipe blocks whoever opens it.
-func TestFindPassesOverPipes(t *testing.T) {
-	tree(t, map[string]string{"c/metadata/partition_table.json": "{}"})
+// Opening a named pipe would block, so one that is named like a document becomes a gap.
+func TestFind_DoesNotOpenNamedPipes(t *testing.T) {
+	chdirToTempTree(t, map[string]string{"c/metadata/partition_table.json": "{}"})
 	for _, pipe := range []string{"c/metadata/nodes_config.json", "c/metadata/pipe", "c/pp_epoch_0"} {
 		if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 			t.Skip(err)
@@ -25,7 +25,7 @@ func TestFindPassesOverPipes(t *testing.T) {
 		t.Errorf("the files are %q, want %q", got, want)
 	}
 	s, _ := captures[0].Read()
-	if got := sourced(s); !slices.Contains(got, "nodes_config (metadata/nodes_config.json): not a regular file") {
+	if got := sourceGaps(s); !slices.Contains(got, "nodes_config (metadata/nodes_config.json): not a regular file") {
 		t.Errorf("gaps: %q", got)
 	}
 }

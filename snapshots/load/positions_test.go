@@ -14,8 +14,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// The founding case: the unknown node N9 in the tail of log 1 is found on its line, at its very digit.
-func TestPositionOfAnUnknownNode(t *testing.T) {
+// The position of the unknown node N9 in the tail segment of log 1 is the exact line and column of
+// its digit.
+func TestPosition_UnknownNodesetMember(t *testing.T) {
 	s, err := Open("../testdata/captures/unknown-node-1.7.12/b-tail-segment")
 	if err != nil {
 		t.Fatal(err)
@@ -37,7 +38,8 @@ func TestPositionOfAnUnknownNode(t *testing.T) {
 				t.Fatal(err)
 			}
 			line := lines[0]
-			if at.Source.Name != "metadata/bifrost_config.json" || line.At.Line != 40 || !bytes.HasPrefix(line.Text[line.At.Column-line.Start:], []byte("9]")) {
+			if at.Source.Name != "metadata/bifrost_config.json" || line.At.Line != 40 ||
+				!bytes.HasPrefix(line.Text[line.At.Column-line.Start:], []byte("9]")) {
 				t.Errorf("found at %s:%d:%d %s", at.Source.Name, line.At.Line, line.At.Column, line.Text[line.At.Column-line.Start:])
 			}
 			if want := fmt.Sprintf("%s/1/chain/%d/1/params", log.At().Pointer, tail); at.Pointer != want {
@@ -50,8 +52,9 @@ func TestPositionOfAnUnknownNode(t *testing.T) {
 	}
 }
 
-// Every position within every capture's segments is where a search by line and regular expression finds it.
-func TestPositionsInSegments(t *testing.T) {
+// In every capture, the position of each segment field equals the position that a line-by-line
+// regexp search finds.
+func TestPosition_SegmentFields(t *testing.T) {
 	params := regexp.MustCompile(`^ *"params": (.*)$`)
 	fields := map[string]*regexp.Regexp{
 		"loglet id":   regexp.MustCompile(`\\"loglet_id\\":()`),
@@ -59,8 +62,8 @@ func TestPositionsInSegments(t *testing.T) {
 		"replication": regexp.MustCompile(`\\"replication\\":()`),
 	}
 	nodeset := regexp.MustCompile(`\\"nodeset\\":\[([0-9,]*)\]`)
-	for name, document := range captured(t, "bifrost_config.json") {
-		s, err := read(map[string]string{"b.json": string(document)})
+	for name, document := range capturedDocuments(t, "bifrost_config.json") {
+		s, err := readFileMap(map[string]string{"b.json": string(document)})
 		if err != nil || s.Logs == nil {
 			t.Errorf("%s: no logs", name)
 			continue
@@ -70,7 +73,7 @@ func TestPositionsInSegments(t *testing.T) {
 			t.Fatal(name, err)
 		}
 		lines := strings.Split(string(document), "\n")
-		next := 0 // the first line behind the segment before
+		next := 0 // index of the first line after the previous segment
 		check := func(what string, at text.Position, column int) {
 			t.Helper()
 			got, err := at.Source.Lines([]text.Position{at})
@@ -81,7 +84,7 @@ func TestPositionsInSegments(t *testing.T) {
 				t.Errorf("%s: %s at %d:%d, want %d:%d", name, what, got[0].At.Line, got[0].At.Column, next+1, column+1)
 			}
 		}
-		for _, log := range asWritten(s.Logs) {
+		for _, log := range logsInDocumentOrder(s.Logs) {
 			for i, segment := range log.Segments {
 				for !params.MatchString(lines[next]) {
 					next++
@@ -93,11 +96,15 @@ func TestPositionsInSegments(t *testing.T) {
 				if err := json.Unmarshal([]byte(params.FindStringSubmatch(line)[1]), &want); err != nil {
 					t.Fatal(name, err)
 				}
-				if got := resolve(t, decoded, at.Pointer); got != want {
+				if got := resolveJSONPointer(t, decoded, at.Pointer); got != want {
 					t.Errorf("%s: %s leads to %v, want %v", name, at.Pointer, got, want)
 				}
 				if segment.Placement != nil {
-					for what, at := range map[string]text.Position{"loglet id": log.LogletAt(i), "sequencer": log.SequencerAt(i), "replication": log.ReplicationAt(i)} {
+					for what, at := range map[string]text.Position{
+						"loglet id":   log.LogletAt(i),
+						"sequencer":   log.SequencerAt(i),
+						"replication": log.ReplicationAt(i),
+					} {
 						check(what, at, fields[what].FindStringSubmatchIndex(line)[2])
 					}
 					column := nodeset.FindStringSubmatchIndex(line)[2]
@@ -112,49 +119,53 @@ func TestPositionsInSegments(t *testing.T) {
 	}
 }
 
-// resolve follows a JSON pointer.
-func resolve(t *testing.T, v any, pointer string) any {
+// resolveJSONPointer returns the value in v that a JSON pointer refers to.
+func resolveJSONPointer(t *testing.T, v any, pointer string) any {
 	t.Helper()
 	for _, step := range strings.Split(pointer, "/")[1:] {
-		switch of := v.(type) {
+		switch container := v.(type) {
 		case map[string]any:
-			v = of[strings.NewReplacer("~1", "/", "~0", "~").Replace(step)]
+			v = container[strings.NewReplacer("~1", "/", "~0", "~").Replace(step)]
 		case []any:
 			i, err := strconv.Atoi(step)
-			if err != nil || i >= len(of) {
-				t.Fatalf("%s leads nowhere", pointer)
+			if err != nil || i >= len(container) {
+				t.Fatalf("%s does not resolve", pointer)
 			}
-			v = of[i]
+			v = container[i]
 		default:
-			t.Fatalf("%s leads nowhere", pointer)
+			t.Fatalf("%s does not resolve", pointer)
 		}
 	}
 	return v
 }
 
-// Positions within parameters are right whatever is escaped before them, and when a field is not there they are those
-// of the parameters.
-func TestPositionsBehindEscapes(t *testing.T) {
+// Positions inside a segment's params string are correct after any escape sequences. A missing
+// field has the position of the string itself.
+func TestPosition_AfterEscapeSequences(t *testing.T) {
 	for _, params := range []string{
 		`{\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[9]}`,
 		`{\u0022a\u0022:\"\u00e4\\n\\\"\\u00e4\",\"b\":\"ä€\",\n \"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[9]}`,
 		`{\"\ud83d\ude00\":1,\"loglet_id\":0,\"sequencer\":\"N1:1\",\"replication\":{\"node\":1},\"nodeset\":[9]}`,
 	} {
 		document := `{"version":1,"logs":[[0,{"chain":["x",[1,{"kind":"replicated","index":0,"params":"` + params + `"}]]}]]}`
-		s, _ := read(map[string]string{"b.json": document})
+		s, _ := readFileMap(map[string]string{"b.json": document})
 		for log := range s.Logs.All() {
 			if len(log.Segments) != 2 || log.Segments[1].Placement == nil {
 				t.Fatalf("%s: got %v, %v", params, log.Segments, log.Defects)
 			}
-			for name, at := range map[string]text.Position{"9]": log.MemberAt(1, 0), `\"N1:1`: log.SequencerAt(1), `{\"node`: log.ReplicationAt(1)} {
-				if exact := exactly(t, at); !strings.HasPrefix(document[exact.Offset:], name) {
-					t.Errorf("%s: %.20s stands where %s belongs", params, document[exact.Offset:], name)
+			for name, at := range map[string]text.Position{
+				"9]":      log.MemberAt(1, 0),
+				`\"N1:1`:  log.SequencerAt(1),
+				`{\"node`: log.ReplicationAt(1),
+			} {
+				if exact := resolvePosition(t, at); !strings.HasPrefix(document[exact.Offset:], name) {
+					t.Errorf("%s: found %.20s, want %s", params, document[exact.Offset:], name)
 				}
 			}
-			if at := log.SegmentAt(1).Inside("1.params", "missing"); exactly(t, at) != exactly(t, log.ParamsAt(1)) {
+			if at := log.SegmentAt(1).Inside("1.params", "missing"); resolvePosition(t, at) != resolvePosition(t, log.ParamsAt(1)) {
 				t.Errorf("what is missing is at %v", at)
 			}
-			// The first element of the chain is no segment, and keeps its place.
+			// The first element of the chain is not a segment, but keeps its index.
 			if at := log.SegmentAt(1); at.Pointer != "/logs/0/1/chain/1" || document[at.Offset] != '[' {
 				t.Errorf("the segment is at %v", at)
 			}
@@ -162,8 +173,8 @@ func TestPositionsBehindEscapes(t *testing.T) {
 	}
 }
 
-// exactly is a position with its line and its exact offset.
-func exactly(t testing.TB, at text.Position) text.Position {
+// resolvePosition returns a position with its line, column and exact offset filled in.
+func resolvePosition(t testing.TB, at text.Position) text.Position {
 	t.Helper()
 	lines, err := at.Source.Lines([]text.Position{at})
 	if err != nil {
@@ -172,16 +183,18 @@ func exactly(t testing.TB, at text.Position) text.Position {
 	return lines[0].At
 }
 
-// FuzzRead reads any bytes as a file of any name: it must end, within bounds, and never panic.
+// FuzzRead reads arbitrary bytes under an arbitrary file name. Reading must terminate without a
+// panic, and every position must lie inside the file.
 func FuzzRead(f *testing.F) {
-	for _, name := range []string{"bifrost_config.json", "nodes_config.json", "partition_table.json", "pp_epoch_0.json", "schema_registry.json"} {
-		document := captured(f, name)[victim]
+	for _, name := range []string{"bifrost_config.json", "nodes_config.json", "partition_table.json",
+		"pp_epoch_0.json", "schema_registry.json"} {
+		document := capturedDocuments(f, name)[damageTargetCapture]
 		f.Add(document, name)
 		f.Add(document[:len(document)/2], "x")
 		f.Add(append(bytes.Clone(document), document...), "x.json")
 	}
-	f.Add([]byte(pointer), "snapshots/c/7/latest.json")
-	f.Add([]byte("601\tc/7/latest.json\n602\tc/7/"+oneFolder+"/metadata.json\n"), "listing.txt")
+	f.Add([]byte(latestPointerJSON), "snapshots/c/7/latest.json")
+	f.Add([]byte("601\tc/7/latest.json\n602\tc/7/"+newerSnapshotDir+"/metadata.json\n"), "listing.txt")
 	f.Add([]byte("\xef\xbb\xbf\x1b[0mINFO\nnull\n[]{}"), "nodes_config.json")
 	f.Fuzz(func(t *testing.T, content []byte, name string) {
 		if !fs.ValidPath(name) || name == "." {
@@ -201,18 +214,18 @@ func FuzzRead(f *testing.F) {
 		}
 		for _, oddity := range s.Oddities {
 			if oddity.Document == nil || !inside(oddity.At) {
-				t.Errorf("an oddity is nowhere: %+v", oddity)
+				t.Errorf("anomaly outside the file: %+v", oddity)
 			}
 		}
-		for _, log := range asWritten(s.Logs) {
+		for _, log := range logsInDocumentOrder(s.Logs) {
 			for i, segment := range log.Segments {
 				places := []text.Position{log.SegmentAt(i), log.ParamsAt(i), log.SequencerAt(i)}
 				if segment.Placement != nil {
 					places = append(places, log.MemberAt(i, len(segment.Placement.Nodeset)-1))
 				}
 				for _, at := range places {
-					if at = exactly(t, at); !inside(at) {
-						t.Errorf("a position is nowhere: %+v", at)
+					if at = resolvePosition(t, at); !inside(at) {
+						t.Errorf("position outside the file: %+v", at)
 					}
 				}
 			}

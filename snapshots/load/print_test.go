@@ -16,7 +16,7 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-func printed(t testing.TB, d *documents.Document) string {
+func printToString(t testing.TB, d *documents.Document) string {
 	t.Helper()
 	var out bytes.Buffer
 	if err := Print(&out, d); err != nil {
@@ -25,8 +25,9 @@ func printed(t testing.TB, d *documents.Document) string {
 	return out.String()
 }
 
-// Whatever restatectl printed of real clusters of Restate 1.5.3 to 1.7.12 is printed as it was, from any layout.
-func TestDocumentsArePrintedAsTheyWere(t *testing.T) {
+// Every document that restatectl printed for real clusters of Restate 1.5.3 to 1.7.12 is reproduced
+// byte for byte, from any JSON layout.
+func TestPrintDocument_MatchesRestatectl(t *testing.T) {
 	files, err := filepath.Glob("../testdata/captures/*/*/metadata/*.json")
 	if err != nil || len(files) < 100 {
 		t.Fatal(len(files), err)
@@ -42,13 +43,14 @@ func TestDocumentsArePrintedAsTheyWere(t *testing.T) {
 			}
 			for name, layout := range map[string]string{
 				"as it is": string(text), "compact": gjson.GetBytes(text, "@ugly").Raw,
-				"sorted": "log line\n" + gjson.GetBytes(text, `@pretty:{"indent":"\t","sortKeys":true}`).Raw, "backwards": backwards(text),
+				"sorted":    "log line\n" + gjson.GetBytes(text, `@pretty:{"indent":"\t","sortKeys":true}`).Raw,
+				"backwards": reverseFields(text),
 			} {
 				s, err := Read("x", fstest.MapFS{filepath.Base(file): {Data: []byte(layout)}}, filepath.Base(file))
 				if err != nil {
 					t.Fatalf("%s, %s: %v", file, name, err)
 				}
-				if got := printed(t, s.Documents[0]); got != string(text) {
+				if got := printToString(t, s.Documents[0]); got != string(text) {
 					t.Fatalf("%s, %s, is printed as\n%s", file, name, got)
 				}
 			}
@@ -56,8 +58,8 @@ func TestDocumentsArePrintedAsTheyWere(t *testing.T) {
 	}
 }
 
-// backwards has the fields of a document in the opposite order.
-func backwards(text []byte) string {
+// reverseFields returns the JSON object text with its top-level fields in reverse order.
+func reverseFields(text []byte) string {
 	var fields []string
 	gjson.ParseBytes(text).ForEach(func(key, value gjson.Result) bool {
 		fields = append(fields, key.Raw+":"+value.Raw)
@@ -67,14 +69,14 @@ func backwards(text []byte) string {
 	return "{" + strings.Join(fields, ",") + "}"
 }
 
-func TestValuesOfStoresArePrintedAsTheyWere(t *testing.T) {
+func TestPrintDocument_StoredValuesMatchRestatectl(t *testing.T) {
 	s, err := Read("x", fstest.MapFS{"db": {Data: etcdSnapshot(t)}}, "db")
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := filesOf(t, capturedEtcd+"/metadata")
+	want := readFixtureDir(t, capturedEtcd+"/metadata")
 	for _, d := range s.Documents {
-		if got := printed(t, d); got != string(want[d.Key()+".json"].Data) {
+		if got := printToString(t, d); got != string(want[d.Key()+".json"].Data) {
 			t.Errorf("%s is printed as\n%s", d.Key(), got)
 		}
 		delete(want, d.Key()+".json")
@@ -84,10 +86,11 @@ func TestValuesOfStoresArePrintedAsTheyWere(t *testing.T) {
 	}
 }
 
-func TestDamagedDocumentsAreNotPrinted(t *testing.T) {
+func TestPrintDocument_RejectsDamagedDocument(t *testing.T) {
 	{
 		for _, text := range []string{
-			`{"version":1,"cluster_name":"c","nodes":[[1,tombstone]]`, `{"version":1,"nodes":[[1,"Tombstone"]`, `{"version":1,"nodes":[[1,"Tombstone"]],"x":tru}`,
+			`{"version":1,"cluster_name":"c","nodes":[[1,tombstone]]`, `{"version":1,"nodes":[[1,"Tombstone"]`,
+			`{"version":1,"nodes":[[1,"Tombstone"]],"x":tru}`,
 		} {
 			s, _ := Read("x", fstest.MapFS{"nodes_config.json": {Data: []byte(text)}}, "nodes_config.json")
 			d := s.Document(documents.NodesConfig)

@@ -12,15 +12,18 @@ import (
 )
 
 const (
-	oneFolder   = "lsn_00000000000000000921-snap_134PD57Pr1wIREDZAvU3LpL"
-	otherFolder = "lsn_00000000000000000500-snap_10Jfm2Jnw7opiQU6ykTdUgV"
-	pointer     = `{"version":"V2","partition_id":7,"log_id":9,"cluster_name":"c","cluster_fingerprint":12591687028427125161,"node_name":"n1",
-"created_at":"2026-11-23T02:10:36.113Z","snapshot_id":"snap_134PD57Pr1wIREDZAvU3LpL","min_applied_lsn":921,"path":"` + oneFolder + `","retained_snapshots":[
-{"snapshot_id":"snap_134PD57Pr1wIREDZAvU3LpL","min_applied_lsn":921,"created_at":"2026-11-23T02:10:36.113Z","path":"` + oneFolder + `"},
-{"snapshot_id":"snap_10Jfm2Jnw7opiQU6ykTdUgV","min_applied_lsn":500,"created_at":"2026-11-22T02:10:36.113Z","path":"` + otherFolder + `"}]}`
+	newerSnapshotDir  = "lsn_00000000000000000921-snap_134PD57Pr1wIREDZAvU3LpL"
+	olderSnapshotDir  = "lsn_00000000000000000500-snap_10Jfm2Jnw7opiQU6ykTdUgV"
+	latestPointerJSON = `{"version":"V2","partition_id":7,"log_id":9,"cluster_name":"c","cluster_fingerprint":12591687028427125161,"node_name":"n1",
+"created_at":"2026-11-23T02:10:36.113Z","snapshot_id":"snap_134PD57Pr1wIREDZAvU3LpL","min_applied_lsn":921,"path":"` +
+		newerSnapshotDir + `","retained_snapshots":[
+{"snapshot_id":"snap_134PD57Pr1wIREDZAvU3LpL","min_applied_lsn":921,"created_at":"2026-11-23T02:10:36.113Z","path":"` +
+		newerSnapshotDir + `"},
+{"snapshot_id":"snap_10Jfm2Jnw7opiQU6ykTdUgV","min_applied_lsn":500,"created_at":"2026-11-22T02:10:36.113Z","path":"` +
+		olderSnapshotDir + `"}]}`
 )
 
-func repositoryOf(t *testing.T, files map[string]string) *repository.Repository {
+func readRepository(t *testing.T, files map[string]string) *repository.Repository {
 	t.Helper()
 	fsys := fstest.MapFS{"nodes_config.json": {Data: []byte(`{"version":1,"cluster_name":"c","nodes":[]}`)}}
 	names := []string{"nodes_config.json"}
@@ -38,24 +41,26 @@ func repositoryOf(t *testing.T, files map[string]string) *repository.Repository 
 	return s.Repository
 }
 
-func TestPointersOfEveryFormat(t *testing.T) {
-	v1 := strings.Replace(pointer[:strings.Index(pointer, `,"retained`)]+"}", `"V2","partition_id":7,"log_id":9`, `"V1","partition_id":7`, 1)
+func TestRepository_ParsesEveryPointerFormat(t *testing.T) {
+	v1 := strings.Replace(latestPointerJSON[:strings.Index(latestPointerJSON, `,"retained`)]+"}",
+		`"V2","partition_id":7,"log_id":9`, `"V1","partition_id":7`, 1)
 	for name, file := range map[string]struct {
 		text     string
 		retained int
 		hasLog   bool
 		archived uint64
 	}{
-		"V2":     {pointer, 2, true, 500},
+		"V2":     {latestPointerJSON, 2, true, 500},
 		"V1":     {v1, 0, false, 921},
-		"sorted": {strings.Replace(pointer, `"version":"V2",`, "", 1)[:len(pointer)-len(`"version":"V2",`)-1] + `,"version":"V2"}`, 2, true, 500},
+		"sorted": {strings.Replace(latestPointerJSON, `"version":"V2",`, "", 1)[:len(latestPointerJSON)-len(`"version":"V2",`)-1] + `,"version":"V2"}`, 2, true, 500},
 	} {
 		t.Run(name, func(t *testing.T) {
-			latest := repositoryOf(t, map[string]string{"any/name.json": file.text}).Get(7)
+			latest := readRepository(t, map[string]string{"any/name.json": file.text}).Get(7)
 			if latest == nil {
 				t.Fatal("not read")
 			}
-			if latest.MinAppliedLSN != 921 || latest.Path != oneFolder || latest.ClusterName != "c" || latest.Fingerprint != 12591687028427125161 || latest.Under ||
+			if latest.MinAppliedLSN != 921 || latest.Path != newerSnapshotDir || latest.ClusterName != "c" ||
+				latest.Fingerprint != 12591687028427125161 || latest.Under ||
 				!latest.CreatedAt.Equal(time.Date(2026, 11, 23, 2, 10, 36, 113e6, time.UTC)) {
 				t.Errorf("%+v", latest)
 			}
@@ -63,15 +68,16 @@ func TestPointersOfEveryFormat(t *testing.T) {
 			if n := len(latest.Retained); n > 0 { // the newest one comes first
 				oldest = latest.Retained[n-1]
 			}
-			if len(latest.Retained) != file.retained || latest.HasLog != file.hasLog || uint64(oldest.MinAppliedLSN) != file.archived || latest.Format != name && name != "sorted" {
+			if len(latest.Retained) != file.retained || latest.HasLog != file.hasLog ||
+				uint64(oldest.MinAppliedLSN) != file.archived || latest.Format != name && name != "sorted" {
 				t.Errorf("%s: %d retained, log %t, archived %d", latest.Format, len(latest.Retained), latest.HasLog, oldest.MinAppliedLSN)
 			}
 		})
 	}
 }
 
-// Listings of all tools name the same files.
-func TestListingsOfEveryTool(t *testing.T) {
+// The output of every supported listing tool yields the same repository files.
+func TestRepository_ParsesListingsOfEveryTool(t *testing.T) {
 	for name, format := range map[string]string{
 		"aws s3 ls --recursive": "2026-11-23 02:10:36      35546 %s\n",
 		"aws s3 ls, no prefix":  "2026-11-23 02:10:36      35546 %s\r\n",
@@ -90,21 +96,25 @@ func TestListingsOfEveryTool(t *testing.T) {
 				prefix = ""
 			}
 			var listing strings.Builder
-			for _, path := range []string{"7/latest.json", "7/" + oneFolder + "/000020.sst", "7/" + oneFolder + "/metadata.json", "7/" + otherFolder + "/000021.sst"} {
+			for _, path := range []string{"7/latest.json", "7/" + newerSnapshotDir + "/000020.sst",
+				"7/" + newerSnapshotDir + "/metadata.json", "7/" + olderSnapshotDir + "/000021.sst"} {
 				fmt.Fprintf(&listing, format, prefix+path)
 			}
-			r := repositoryOf(t, map[string]string{"snapshots/listing.txt": listing.String(), "snapshots/snaps/cl1/7/latest.json": pointer})
+			r := readRepository(t, map[string]string{
+				"snapshots/listing.txt":             listing.String(),
+				"snapshots/snaps/cl1/7/latest.json": latestPointerJSON,
+			})
 			if !r.Listed || !r.Holds(7) || r.Holds(8) {
 				t.Fatalf("listed %t", r.Listed)
 			}
-			one, known := r.Folder(r.Get(7), oneFolder)
+			one, known := r.Folder(r.Get(7), newerSnapshotDir)
 			if !known || !one.Metadata || one.Files != 1 {
 				t.Errorf("%+v %t", one, known)
 			}
 			if size := one.Sizes["000020.sst"]; strings.Contains(format, "35546") != (size != nil && *size == 35546) {
 				t.Errorf("the size is %v", size)
 			}
-			other, known := r.Folder(r.Get(7), otherFolder)
+			other, known := r.Folder(r.Get(7), olderSnapshotDir)
 			if !known || other.Metadata || other.Files != 1 {
 				t.Errorf("%+v %t", other, known)
 			}
@@ -112,39 +122,41 @@ func TestListingsOfEveryTool(t *testing.T) {
 	}
 }
 
-// What other tools print is no listing, and the folders of an export hold much else.
-func TestOtherTextIsNoListing(t *testing.T) {
+// Other text is not mistaken for a repository listing. Export directories contain many unrelated
+// files.
+func TestRepository_IgnoresOtherText(t *testing.T) {
 	for _, text := range []string{
 		"", "\n", "Snapshot created for partition 0: snap_134PD57Pr1wIREDZAvU3LpL (log 0 @ LSN >= 921)\n",
-		"lsn_1-snap_x/metadata.json\n", "x/lsn_1-snap_x/metadata.json\n", "99999999/latest.json\n", "latest.json\n", "7/lsn_x-snap_x/\n", "\x00\x01 7/latest.json\n",
-		strings.Repeat("2026-11-23 INFO something else\n", 3) + "INFO uploaded s3://b/7/" + oneFolder + "/metadata.json\n",
+		"lsn_1-snap_x/metadata.json\n", "x/lsn_1-snap_x/metadata.json\n", "99999999/latest.json\n", "latest.json\n",
+		"7/lsn_x-snap_x/\n", "\x00\x01 7/latest.json\n",
+		strings.Repeat("2026-11-23 INFO something else\n", 3) + "INFO uploaded s3://b/7/" + newerSnapshotDir + "/metadata.json\n",
 	} {
-		if r := repositoryOf(t, map[string]string{"restatectl/out.txt": text}); r.Listed {
+		if r := readRepository(t, map[string]string{"restatectl/out.txt": text}); r.Listed {
 			t.Errorf("%q is taken for a listing", text)
 		}
 	}
 }
 
-func TestPrefixesOfOtherClustersAreLeftOut(t *testing.T) {
-	other := strings.Replace(strings.Replace(pointer, `"cluster_name":"c"`, `"cluster_name":"other"`, 1), "921", "5000", 1)
-	r := repositoryOf(t, map[string]string{"snapshots/a/7/latest.json": other, "snapshots/b/7/latest.json": pointer})
+func TestRepository_IgnoresOtherClustersPrefixes(t *testing.T) {
+	other := strings.Replace(strings.Replace(latestPointerJSON, `"cluster_name":"c"`, `"cluster_name":"other"`, 1), "921", "5000", 1)
+	r := readRepository(t, map[string]string{"snapshots/a/7/latest.json": other, "snapshots/b/7/latest.json": latestPointerJSON})
 	if len(r.Latest) != 1 || r.Get(7).ClusterName != "c" {
 		t.Errorf("%+v", r.Latest)
 	}
-	r = repositoryOf(t, map[string]string{"snapshots/a/7/latest.json": other})
+	r = readRepository(t, map[string]string{"snapshots/a/7/latest.json": other})
 	if len(r.Latest) != 1 || r.Get(7).ClusterName != "other" {
 		t.Errorf("the only prefix is left out: %+v", r.Latest)
 	}
 }
 
-// A repository that lies about by itself is no capture; damaged files of one in a capture are gaps.
-func TestDamagedPointersAreGaps(t *testing.T) {
-	for n := range len(pointer) {
+// The snapshot repository does not count as captured if its latest.json is truncated at any byte.
+func TestRepository_DamagedPointerIsGap(t *testing.T) {
+	for n := range len(latestPointerJSON) {
 		fsys := fstest.MapFS{
 			"nodes_config.json":         {Data: []byte(`{"version":1,"cluster_name":"c","nodes":[]}`)},
-			"snapshots/7/latest.json":   {Data: []byte(pointer[:n])},
+			"snapshots/7/latest.json":   {Data: []byte(latestPointerJSON[:n])},
 			"snapshots/7/listing.txt":   {Data: []byte("1 x/7/latest.json\n")},
-			"snapshots/7/metadata.json": {Data: []byte(strings.ReplaceAll(pointer, "921", `"x"`)[:n])},
+			"snapshots/7/metadata.json": {Data: []byte(strings.ReplaceAll(latestPointerJSON, "921", `"x"`)[:n])},
 		}
 		s, err := Read("case", fsys, "nodes_config.json", "snapshots/7/latest.json", "snapshots/7/listing.txt", "snapshots/7/metadata.json")
 		if err != nil {
@@ -156,7 +168,7 @@ func TestDamagedPointersAreGaps(t *testing.T) {
 	}
 }
 
-func TestRegistryKeepsNoSecretAndNoMoreThanRulesNeed(t *testing.T) {
+func TestRegistry_RetainsNoSecrets(t *testing.T) {
 	const v2 = `{"version":2,"deployments_v2":[{"id":"dp_1","ty":{"Http":{"address":"https://u:hunter2@svc:9080/p?sig=hunter2"}},
 "delivery_options":{"additional_headers":{"Authorization":"hunter2"}},"supported_protocol_versions":{"start":5,"end":7},"sdk_version":"s/1",
 "services":[{"name":"A","revision":2,"public":false,"handlers":[{"name":"run"},{"name":"go"}]}]}],"subscriptions":[],
@@ -184,8 +196,9 @@ func TestRegistryKeepsNoSecretAndNoMoreThanRulesNeed(t *testing.T) {
 	}
 }
 
-// The name of a file was overwritten: nobody can tell whether its snapshot is whole.
-func TestAGarbledListingIsDamage(t *testing.T) {
+// A listing with a corrupted file name is damaged, because it no longer shows whether that
+// partition snapshot is complete.
+func TestRepository_GarbledListingIsDamaged(t *testing.T) {
 	const listing = "bucket/0/latest.json\nbucket/0/lsn_00000000000000000553-snap_13Cg2CREaA8IjUzlwezvzLr/000020.sst\n"
 	for text, damaged := range map[string]bool{listing: false, strings.Replace(listing, "snap_", "sn\x93p_", 1): true} {
 		s, err := Read("c", fstest.MapFS{"bucket.txt": {Data: []byte(text)}}, "bucket.txt")

@@ -13,20 +13,20 @@ import (
 
 var updateShapes = flag.Bool("update-shapes", false, "write what is read into the files of testdata/shapes")
 
-// Every archive of testdata/shapes is one capture, with a comment on what is special about it. Its file "want" is all
-// that must be understood of the others.
-func TestShapesOfDocuments(t *testing.T) {
+// Each txtar file in testdata/shapes is one capture, with a comment that describes the case. Its
+// file "want" is the expected output of dumpSnapshot for the other files.
+func TestRead_DocumentShapes(t *testing.T) {
 	archives, err := filepath.Glob("../testdata/shapes/*.txtar")
 	if err != nil || len(archives) == 0 {
 		t.Fatal("no archives", err)
 	}
 	for _, name := range archives {
 		t.Run(strings.TrimSuffix(filepath.Base(name), ".txtar"), func(t *testing.T) {
-			files := archived(t, name)
+			files := readTxtar(t, name)
 			want := files["want"]
 			delete(files, "want")
-			s, err := read(files)
-			got := dump(t, s, err)
+			s, err := readFileMap(files)
+			got := dumpSnapshot(t, s, err)
 			if got == want {
 				return
 			}
@@ -48,14 +48,15 @@ func TestShapesOfDocuments(t *testing.T) {
 	}
 }
 
-// archived returns the files of an archive.
-func archived(t testing.TB, name string) map[string]string {
+// readTxtar returns the files of the txtar archive name, and fails the test if the archive has no
+// comment.
+func readTxtar(t testing.TB, name string) map[string]string {
 	archive, err := txtar.ParseFile(name)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(bytes.TrimSpace(archive.Comment)) == 0 {
-		t.Errorf("%s does not say what it is about", name)
+		t.Errorf("%s has no comment", name)
 	}
 	files := make(map[string]string)
 	for _, file := range archive.Files {

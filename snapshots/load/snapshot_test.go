@@ -19,8 +19,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A kind is captured only if all of it was: a part that is missing must not be taken for something that is not there.
-func TestCapturedMeansAllOfIt(t *testing.T) {
+// A kind of document counts as captured only if it is complete. Otherwise a part missing from the
+// capture could be mistaken for one that does not exist in the cluster.
+func TestCaptured_RequiresCompleteDocuments(t *testing.T) {
 	const table = `{"version":1,"num_partitions":2,"partitions":[[0,{"key_range":{"start":0,"end":9}}],[1,{"key_range":{"start":10,"end":18446744073709551615}}]]}`
 	epoch := func(id int) string {
 		return fmt.Sprintf(`{"version":1,"leader_metadata":{"partition_id":%d,"node_id":[1,1]}}`, id)
@@ -38,10 +39,11 @@ func TestCapturedMeansAllOfIt(t *testing.T) {
 		{"every epoch", map[string]string{"p": table, "a": epoch(0), "b": epoch(1)}, documents.EpochMetadata, true},
 		{"not every epoch", map[string]string{"p": table, "a": epoch(0)}, documents.EpochMetadata, false},
 		{"epochs without a table", map[string]string{"a": epoch(0)}, documents.EpochMetadata, true},
-		{"a damaged copy beside a whole one", map[string]string{"a": smallNodes, "b": smallNodes[:len(smallNodes)-3]}, documents.NodesConfig, true},
+		{"a damaged copy beside a whole one", map[string]string{"a": smallNodes, "b": smallNodes[:len(smallNodes)-3]},
+			documents.NodesConfig, true},
 	}
 	for _, test := range tests {
-		s, err := read(test.files)
+		s, err := readFileMap(test.files)
 		if err != nil {
 			t.Fatal(test.name, err)
 		}
@@ -51,15 +53,22 @@ func TestCapturedMeansAllOfIt(t *testing.T) {
 	}
 }
 
-func TestNodesByID(t *testing.T) {
+func TestNodes_LookupByID(t *testing.T) {
 	text := `{"version":1,"cluster_name":"prod","name_lookup":{},"nodes":[[7,"Tombstone"],
 		[2,{"Node":{"name":"b","current_generation":[2,1],"address":"a","roles":[],"binary_version":"1.7.12"}}],
 		[9,{"Node":{"name":"c","current_generation":[9,1],"address":"a","roles":[],"binary_version":"1.6.2"}}]]}`
-	s, err := read(map[string]string{"n": text})
+	s, err := readFileMap(map[string]string{"n": text})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for id, want := range map[cluster.NodeID]cluster.Class{1: cluster.Unknown, 2: cluster.Active, 3: cluster.Unknown, 7: cluster.Removed, 9: cluster.Active, 10: cluster.Unknown} {
+	for id, want := range map[cluster.NodeID]cluster.Class{
+		1:  cluster.Unknown,
+		2:  cluster.Active,
+		3:  cluster.Unknown,
+		7:  cluster.Removed,
+		9:  cluster.Active,
+		10: cluster.Unknown,
+	} {
 		if got := s.Nodes.Class(id); got != want {
 			t.Errorf("%v is %v, want %v", id, got, want)
 		}
@@ -78,13 +87,14 @@ func TestNodesByID(t *testing.T) {
 	}
 }
 
-// The order of ids is that of numbers, not that of the document, and holes are no matter.
-func TestPartitionsAndEpochsByID(t *testing.T) {
+// Partitions are ordered by numeric id rather than by document order, and the ids need not be
+// contiguous.
+func TestPartitions_LookupByID(t *testing.T) {
 	files := map[string]string{"p": `{"version":1,"num_partitions":3,"partitions":[[5,{"key_range":{"start":1,"end":2},"log_id":8}],[0,{"key_range":{"start":0,"end":0}}],[2,{"key_range":{"start":3,"end":4}}]]}`}
 	for _, id := range []int{5, 0, 2} {
 		files[fmt.Sprintf("e%d", id)] = fmt.Sprintf(`{"version":%d,"leader_metadata":{"partition_id":%d,"node_id":[1,1]}}`, id+1, id)
 	}
-	s, err := read(files)
+	s, err := readFileMap(files)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,8 +116,8 @@ func TestPartitionsAndEpochsByID(t *testing.T) {
 	}
 }
 
-func TestEndsOfAChain(t *testing.T) {
-	s, err := read(map[string]string{"b": `{"version":1,"logs":[[0,{"chain":[]}],
+func TestLog_HeadAndTail(t *testing.T) {
+	s, err := readFileMap(map[string]string{"b": `{"version":1,"logs":[[0,{"chain":[]}],
 		[1,{"chain":[[1,{"kind":"local","index":0,"params":"1"}],[5,{"kind":"local","index":1,"params":"2"}]]}],
 		[2,{"chain":[[1,{"kind":"local","index":0,"params":"1"}],[5,{"kind":"sealed","index":0,"params":"{}"}]]}]]}`})
 	if err != nil {
@@ -131,10 +141,10 @@ func TestEndsOfAChain(t *testing.T) {
 	}
 }
 
-func TestSourcesHash(t *testing.T) {
+func TestSource_HashAndOpenAtOffset(t *testing.T) {
 	content := strings.Repeat("some text\n", 1000)
 	want := sha256.Sum256([]byte(content))
-	for _, fsys := range []wrapped{{memory(map[string]string{"x": content}), func(r io.Reader) io.Reader { return r }}} {
+	for _, fsys := range []wrappedFS{{newMapFS(map[string]string{"x": content}), func(r io.Reader) io.Reader { return r }}} {
 		source := text.NewSource(fsys, "x")
 		if got, err := source.SHA256(); err != nil || got != hex.EncodeToString(want[:]) {
 			t.Errorf("got %s, %v", got, err)
@@ -144,7 +154,7 @@ func TestSourcesHash(t *testing.T) {
 			t.Fatal(err)
 		}
 		if rest, err := io.ReadAll(r); err != nil || string(rest) != content[9990:] {
-			t.Errorf("behind the offset stands %q, %v", rest, err)
+			t.Errorf("read from the offset: %q, %v", rest, err)
 		}
 		if _, err := source.Open(20_000); err == nil {
 			t.Error("an offset beyond the end can be opened")
@@ -160,10 +170,10 @@ func TestSourcesHash(t *testing.T) {
 	}
 }
 
-// Same looks at what is said, not at how.
-func TestSameDocuments(t *testing.T) {
+// Documents are compared by content, regardless of whitespace and of the order of fields and nodes.
+func TestDocument_ComparisonIgnoresLayout(t *testing.T) {
 	document := func(text string) *documents.Document {
-		s, err := read(map[string]string{"x": text})
+		s, err := readFileMap(map[string]string{"x": text})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -190,14 +200,15 @@ func TestSameDocuments(t *testing.T) {
 	}
 }
 
-// Objects beyond the size that is looked through are searched for duplicates in another way.
-func TestDuplicatesInLargeObjects(t *testing.T) {
+// Duplicate keys are also found in objects that are too large for a linear search.
+func TestRead_FindsDuplicateKeysInLargeObjects(t *testing.T) {
 	var names []string
 	for i := range 100 {
 		names = append(names, fmt.Sprintf(`"node/%d~":%d`, i, i))
 	}
 	names = append(names, `"node/3~":7`, `"node/99~":8`)
-	s, err := read(map[string]string{"n": `{"version":1,"cluster_name":"c","nodes":[],"name_lookup":{` + strings.Join(names, ",") + `}}`})
+	s, err := readFileMap(map[string]string{"n": `{"version":1,"cluster_name":"c","nodes":[],"name_lookup":{` +
+		strings.Join(names, ",") + `}}`})
 	if err != nil || len(s.Nodes.NameLookup) != 100 {
 		t.Fatal(err, len(s.Nodes.NameLookup))
 	}
@@ -206,9 +217,10 @@ func TestDuplicatesInLargeObjects(t *testing.T) {
 	}
 }
 
-// Each partition has a document of its own. Eight times as many take about eight times as long, and not 64 times.
-func TestMostPartitions(t *testing.T) {
-	const most = 16_384
+// Each partition has its own epoch document. Eight times as many partitions must take about eight
+// times as long, not 64 times.
+func TestRead_ScalesLinearlyWithPartitions(t *testing.T) {
+	const maxPartitions = 16_384
 	took := func(partitions int) time.Duration {
 		c := testcluster.Cluster{Logs: partitions}
 		table := string(c.PartitionTable())
@@ -217,22 +229,22 @@ func TestMostPartitions(t *testing.T) {
 			epochs.Write(c.Epoch(id))
 		}
 		start := time.Now()
-		s, err := read(map[string]string{"p": table, "e": epochs.String()})
+		s, err := readFileMap(map[string]string{"p": table, "e": epochs.String()})
 		if err != nil || len(s.Epochs) != c.Logs || !s.Captured(documents.EpochMetadata) || len(s.Rivals) > 0 {
 			t.Errorf("%d epochs, %v", len(s.Epochs), err)
 		}
-		s, err = read(map[string]string{"p": table, "e": string(c.Epoch(7))})
+		s, err = readFileMap(map[string]string{"p": table, "e": string(c.Epoch(7))})
 		if err != nil || len(s.Gaps) != 4 || s.Captured(documents.EpochMetadata) {
 			t.Errorf("%d gaps, %v", len(s.Gaps), err)
 		}
 		return time.Since(start)
 	}
-	few, many := took(most/8), took(most)
-	for range 5 { // whatever else the machine does only ever adds to a time
+	few, many := took(maxPartitions/8), took(maxPartitions)
+	for range 5 { // retry, because other load on the machine can only increase the time
 		if many < 32*few {
 			return
 		}
-		many = min(many, took(most))
+		many = min(many, took(maxPartitions))
 	}
-	t.Errorf("%d partitions take %v, and %d %v", most/8, few, most, many)
+	t.Errorf("%d partitions take %v, and %d %v", maxPartitions/8, few, maxPartitions, many)
 }

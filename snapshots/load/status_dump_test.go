@@ -17,7 +17,7 @@ const capturedOutage = "../testdata/captures/faults-1.8.1/9-n3-n5-dead"
 
 func statusDump() []byte { return testdump.Dump{Written: 3}.Of(os.DirFS(capturedOutage)) }
 
-func TestStatusDumpIsReadAsRestatectlSavesIt(t *testing.T) {
+func TestStatusDump_OpensCompressedFile(t *testing.T) {
 	packer, err := zstd.NewWriter(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -32,44 +32,51 @@ func TestStatusDumpIsReadAsRestatectlSavesIt(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s.Live.Node(3).State != snapshots.Dead || len(s.Live.Processors) == 0 || s.Manifest.CapturedAt.IsZero() || s.Observations.Uptime(1) == 0 {
+		if s.Live.Node(3).State != snapshots.Dead || len(s.Live.Processors) == 0 || s.Manifest.CapturedAt.IsZero() ||
+			s.Observations.Uptime(1) == 0 {
 			t.Errorf("%s: %+v", given, s)
 		}
 	}
 }
 
-// What is missing, or of another form, hides nothing else.
-func TestPartsOfStatusDumps(t *testing.T) {
+// A missing or malformed part of a status dump does not hide the other parts.
+func TestStatusDump_ToleratesDamagedParts(t *testing.T) {
 	whole := string(statusDump())
 	for name, test := range map[string]struct{ from, to, gap string }{
-		"a newer format":            {`"format":1`, `"format":2`, "format 2"},
-		"a table with an error":     {`"partitions":{"Ok"`, `"partitions":{"Err":"N3: timed out","Was"`, "sql/partitions"},
-		"an error of another form":  {`"partition_replica_set":{"Ok"`, `"partition_replica_set":{"Err":{"code":3},"Was"`, `{"code":3}`},
-		"a warning":                 {`"warnings":[]}`, `"warnings":["cluster state unavailable"]}`, "status (a.json): "},
-		"a silent metadata server":  {`"metadata_servers":{`, `"metadata_servers":{"N3":{"Err":"timed out"},`, "the metadata server of N3 did not answer"},
-		"the metadata is elsewhere": {`"metadata_servers":{`, `"metadata_servers":{"3":{"Err":"not a replicated metadata server"},`, ""},
-		"a state that is none":      {`"cluster_state":"`, `"cluster_state":"?`, ""},
-		"an unknown field":          {`"format":1`, `"format":1,"more":{"a":[1,{}]}`, ""},
+		"a newer format":        {`"format":1`, `"format":2`, "format 2"},
+		"a table with an error": {`"partitions":{"Ok"`, `"partitions":{"Err":"N3: timed out","Was"`, "sql/partitions"},
+		"an error of another form": {`"partition_replica_set":{"Ok"`,
+			`"partition_replica_set":{"Err":{"code":3},"Was"`, `{"code":3}`},
+		"a warning": {`"warnings":[]}`, `"warnings":["cluster state unavailable"]}`, "status (a.json): "},
+		"an unresponsive metadata server": {`"metadata_servers":{`, `"metadata_servers":{"N3":{"Err":"timed out"},`,
+			"the metadata server of N3 did not answer"},
+		"the metadata is elsewhere": {`"metadata_servers":{`,
+			`"metadata_servers":{"3":{"Err":"not a replicated metadata server"},`, ""},
+		"an invalid cluster state": {`"cluster_state":"`, `"cluster_state":"?`, ""},
+		"an unknown field":         {`"format":1`, `"format":1,"more":{"a":[1,{}]}`, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, err := read(map[string]string{"a.json": strings.Replace(whole, test.from, test.to, 1)})
+			s, err := readFileMap(map[string]string{"a.json": strings.Replace(whole, test.from, test.to, 1)})
 			if err != nil || !strings.Contains(whole, test.from) {
 				t.Fatal(err)
 			}
-			if got := dump(t, s, nil) + dumpLive(t, s, true); !strings.Contains(got, test.gap) || s.Live.Node(3).State != snapshots.Dead {
+			if got := dumpSnapshot(t, s, nil) + dumpLive(t, s, true); !strings.Contains(got, test.gap) ||
+				s.Live.Node(3).State != snapshots.Dead {
 				t.Error(got)
 			}
 		})
 	}
-	if s, err := read(map[string]string{"a.json": whole[:len(whole)*3/4]}); err != nil || s.Live == nil || !strings.Contains(dump(t, s, nil), "ends in the middle") {
+	if s, err := readFileMap(map[string]string{"a.json": whole[:len(whole)*3/4]}); err != nil || s.Live == nil ||
+		!strings.Contains(dumpSnapshot(t, s, nil), "ends in the middle") {
 		t.Errorf("half of it: %v %v", err, s.Gaps)
 	}
 }
 
-// restatectl warns of much. Only some of it says that a node cannot be reached.
-func TestWarningsOfStatusDumps(t *testing.T) {
+// restatectl emits many kinds of warnings. Only some of them mean that a node is unreachable.
+func TestStatusDump_OnlyConnectWarningsMarkNodeOffline(t *testing.T) {
 	for warning, want := range map[string]int{"N1: cannot fetch metadata": 0, "N1: tcp connect error": 1} {
-		s, err := read(map[string]string{"a.json": strings.Replace(string(statusDump()), `"warnings":[]}`, `"warnings":["`+warning+`"]}`, 1)})
+		s, err := readFileMap(map[string]string{"a.json": strings.Replace(string(statusDump()), `"warnings":[]}`,
+			`"warnings":["`+warning+`"]}`, 1)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -85,35 +92,48 @@ func TestWarningsOfStatusDumps(t *testing.T) {
 	}
 }
 
-// Without the tables, the first sample says which nodes live.
-func TestSamplesStandInForTables(t *testing.T) {
+// If a status dump has no tables, node liveness is taken from its first sample.
+func TestStatusDump_FallsBackToSamples(t *testing.T) {
 	whole := string(statusDump())
-	s, err := read(map[string]string{"a.json": strings.Replace(whole, `"tables":{"logs"`, `"other":{"logs"`, 1)})
+	s, err := readFileMap(map[string]string{"a.json": strings.Replace(whole, `"tables":{"logs"`, `"other":{"logs"`, 1)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.Live.Node(3).State != snapshots.Dead || s.Live.Node(1).State != snapshots.Alive || len(s.Live.Processors) == 0 || s.Live.View(documents.NodesConfig) != nil {
+	if s.Live.Node(3).State != snapshots.Dead || s.Live.Node(1).State != snapshots.Alive ||
+		len(s.Live.Processors) == 0 || s.Live.View(documents.NodesConfig) != nil {
 		t.Error(dumpLive(t, s, true))
 	}
 }
 
-// A dump is a capture of its own, wherever another one lies.
-func TestDumpsOfTwoMomentsAreTwoCaptures(t *testing.T) {
+// Two status dumps in one directory or file describe different moments, so they are never merged
+// into one capture.
+func TestStatusDump_EachDumpIsOwnCapture(t *testing.T) {
 	dump := string(statusDump())
-	tree(t, map[string]string{"c/1.json": dump, "c/2.json": dump, "c/n1.toml": "x", "d/1.json": dump, "d/2.json": dump, "d/metadata/n": smallNodes, "e/1.json": dump, "e/n": smallNodes})
+	chdirToTempTree(t, map[string]string{
+		"c/1.json":     dump,
+		"c/2.json":     dump,
+		"c/n1.toml":    "x",
+		"d/1.json":     dump,
+		"d/2.json":     dump,
+		"d/metadata/n": smallNodes,
+		"e/1.json":     dump,
+		"e/n":          smallNodes,
+	})
 	found, err := Find("c/...", "d/...", "e")
-	if got, want := listed(found), "c/1.json: 1.json\nc/2.json: 2.json\nd: metadata/n\nd/1.json: 1.json\nd/2.json: 2.json\ne: 1.json, n"; err != nil || got != want {
+	if got, want := formatCaptures(found), "c/1.json: 1.json\nc/2.json: 2.json\nd: metadata/n\nd/1.json: 1.json\nd/2.json: 2.json\ne: 1.json, n"; err != nil || got != want {
 		t.Errorf("%v\n%s", err, got)
 	}
-	if _, err := Find("c"); err == nil || !strings.Contains(err.Error(), "c: holds 2 captures: name one of them, such as "+filepath.Join("c", "1.json")) {
+	if _, err := Find("c"); err == nil ||
+		!strings.Contains(err.Error(), "c: holds 2 captures: name one of them, such as "+filepath.Join("c", "1.json")) {
 		t.Error(err)
 	}
-	one, err := read(map[string]string{"a.json": dump})
+	one, err := readFileMap(map[string]string{"a.json": dump})
 	if err != nil {
 		t.Fatal(err)
 	}
-	both, err := read(map[string]string{"a.json": dump + strings.ReplaceAll(dump, `"dead"`, `"alive"`)})
-	if err != nil || dumpLive(t, both, true) != dumpLive(t, one, true)+"gap: a.json: a second dump, of another moment: check it by itself\n" {
+	both, err := readFileMap(map[string]string{"a.json": dump + strings.ReplaceAll(dump, `"dead"`, `"alive"`)})
+	if err != nil || dumpLive(t, both, true) != dumpLive(t, one, true)+
+		"gap: a.json: a second dump, of another moment: check it by itself\n" {
 		t.Errorf("%v\n%s", err, dumpLive(t, both, true))
 	}
 }
@@ -124,10 +144,10 @@ func FuzzStatusDump(f *testing.F) {
 	f.Add(whole[len(whole)-3000:])
 	f.Add([]byte(`{"written_by":"1","samples":[{"cluster_state":"IgQIARIA","tables":{"loglet_workers":{"Ok":[{}]}}}],"logs":{"version":1,"logs":[]}}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		s, err := read(map[string]string{"a.json": string(data)})
-		again, _ := read(map[string]string{"a.json": string(data)})
-		if dump(t, s, err)+dumpLive(t, s, true) != dump(t, again, err)+dumpLive(t, again, true) {
-			t.Error("read twice, it is not the same")
+		s, err := readFileMap(map[string]string{"a.json": string(data)})
+		again, _ := readFileMap(map[string]string{"a.json": string(data)})
+		if dumpSnapshot(t, s, err)+dumpLive(t, s, true) != dumpSnapshot(t, again, err)+dumpLive(t, again, true) {
+			t.Error("two reads of the same input differ")
 		}
 	})
 }

@@ -8,64 +8,69 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Text is a file of a snapshot, or a document that one of its stores holds.
+// A File is the content of one file of a capture, or of one document from a store in the capture.
 type Text struct {
-	// Name is relative to the snapshot, with forward slashes.
+	// Name is the slash-separated path relative to the capture.
 	Name    string
 	Content []byte
 }
 
-// Databases is the name of the text that describes the stores of a snapshot.
+// StoreSummaryFile is the name of the File in which Capture.Extract describes the capture's stores.
 const Databases = "databases.json"
 
-// mostHeld bounds all texts of a snapshot, in bytes. The largest log metadata that Restate can send has 64 MiB.
-const mostHeld = 128 << 20
+// maxExtractedSize bounds the total size of the files that Capture.Extract returns, in bytes. The
+// largest log metadata that Restate can send is 64 MiB.
+const maxExtractedSize = 128 << 20
 
-var errTooMuch = errors.New("more than 128 MiB: leave out what nobody needs")
+var errCaptureTooLarge = errors.New("more than 128 MiB: leave out what nobody needs")
 
-// Texts returns what the snapshot is read from: its files, unpacked, and the documents of its stores. What else a store has is in none of them. The error
-// is non-nil if something cannot be read, or if it is more than fits into memory.
-func (c Capture) Texts() (texts []Text, stores int, err error) {
+// Extract returns the capture as plain files in memory: its own files, decompressed, and the
+// documents of its stores as JSON. The stores themselves are replaced by a summary,
+// StoreSummaryFile, so their other content is omitted. storeCount is the number of stores.
+//
+// It returns an error if a file cannot be read, or if the files exceed 128 MiB in total.
+func (c Capture) Texts() (files []Text, storeCount int, err error) {
 	s, err := c.Read()
 	if err != nil {
 		return nil, 0, err
 	}
-	room := int64(mostHeld)
-	has := make(map[string]bool)
+	remaining := int64(maxExtractedSize)
+	added := make(map[string]bool)
 	add := func(name string, source *text.Source) {
-		if !has[name] && err == nil {
+		if !added[name] && err == nil {
 			var content []byte
-			content, err = source.Hold(room)
-			has[name], room = true, room-int64(len(content))
-			texts = append(texts, Text{name, content})
+			content, err = source.Hold(remaining)
+			added[name], remaining = true, remaining-int64(len(content))
+			files = append(files, Text{name, content})
 		}
 	}
 	for _, name := range c.Files {
-		source := unpacked(text.NewSource(c.FS, name), c.FS)
+		source := decompressedSource(text.NewSource(c.FS, name), c.FS)
 		if head := source.Head(storescan.HeadSize); !storescan.IsStore(name, head, source.Size) {
 			add(name, source)
 		}
 	}
 	if len(s.Stores) > 0 {
-		texts = append(texts, Text{Databases, describe(s.Stores)})
+		files = append(files, Text{Databases, encodeStoreSummary(s.Stores)})
 	}
 	for _, d := range s.Documents {
 		name := string(d.Source.Name)
-		if d.Kind == documents.LogStore { // the description has it
+		if d.Kind == documents.LogStore { // included in the store summary
 			continue
 		} else if s.StoreOf(d.Source) != nil {
-			name = metadataFolder + "/" + d.Key() + ".json"
-			if has[name] { // a file with the same document, or with an error instead
-				name = metadataFolder + "/stored/" + d.Key() + ".json"
+			name = metadataDir + "/" + d.Key() + ".json"
+			// the capture has a file with the same document, or with an error message in its place
+			if added[name] {
+				name = metadataDir + "/stored/" + d.Key() + ".json"
 			}
 		}
 		add(name, d.Source)
 	}
-	for _, config := range s.Configs { // a compose file may name them
+	for _, config := range s.Configs { // files that a compose file mounts may not be in c.Files
 		add(string(config.Source.Name), config.Source)
 	}
 	if errors.Is(err, text.ErrNoRoom) {
-		err = errTooMuch
+		err = errCaptureTooLarge
 	}
-	return texts, len(s.Stores), err
+	return files, len(s.Stores), err
 }
