@@ -19,75 +19,82 @@ import (
 )
 
 const (
-	maxName     = 1024 // bytes
-	maxProblems = 1000 // of one archive
+	maxNameLength = 1024 // bytes in the name of a member
+	maxProblems   = 1000 // recorded per archive
 )
 
-// An archive is the file system of what one archive holds.
+// An archive is an fs.FS of the members of one archive file.
 type archive struct {
-	fsys     fs.FS
-	path     string // where it lies in fsys
-	format   format
-	budget   *budget
-	memory   *Cache
-	small    small
-	again    sync.Mutex       // held by who unpacks it once more
-	nodes    map[string]*node // by name
-	problems []Problem
+	fsys        fs.FS
+	path        string // path of the archive file in fsys
+	format      format
+	budget      *extractionBudget
+	cache       *Cache
+	cached      cacheEntry
+	reextractMu sync.Mutex             // serializes repeated extractions
+	nodes       map[string]*memberNode // keyed by cleaned member name
+	problems    []Problem
 }
 
-// A node is a directory of an archive, or a member. It is its own fs.FileInfo.
-type node struct {
-	name     string // the whole one
+// A memberNode is a member or a directory in the tree of an archive. It implements fs.FileInfo.
+type memberNode struct {
+	name     string // full path within the archive
 	mode     fs.FileMode
-	children map[string]*node // of a directory
-	index    int              // its place among the members
-	size     int64            // what can be read, in bytes
+	children map[string]*memberNode // keyed by base name; nil unless a directory
+	index    int                    // position among the archive's members
+	size     int64                  // readable bytes, which damage may reduce
 }
 
-func (n *node) Name() string       { return path.Base(n.name) }
-func (n *node) Size() int64        { return max(n.size, 0) }
-func (n *node) Mode() fs.FileMode  { return n.mode | 0o444 }
-func (n *node) IsDir() bool        { return n.mode.IsDir() }
-func (n *node) ModTime() time.Time { return time.Time{} }
-func (n *node) Sys() any           { return nil }
+func (n *memberNode) Name() string       { return path.Base(n.name) }
+func (n *memberNode) Size() int64        { return max(n.size, 0) }
+func (n *memberNode) Mode() fs.FileMode  { return n.mode | 0o444 }
+func (n *memberNode) IsDir() bool        { return n.mode.IsDir() }
+func (n *memberNode) ModTime() time.Time { return time.Time{} }
+func (n *memberNode) Sys() any           { return nil }
 
-// openArchive reads what an archive holds. It never fails: an archive of which nothing can be read is empty, and says why.
-func openArchive(fsys fs.FS, name string, f format, budget *budget, memory *Cache) *archive {
-	a := &archive{fsys: fsys, path: name, format: f, budget: budget, memory: memory, nodes: make(map[string]*node)}
-	a.nodes["."] = &node{name: ".", mode: fs.ModeDir, children: make(map[string]*node)}
-	if _, err := a.unpack(budget, nil, a.add); err != nil {
-		a.problem(".", reasonOf(err))
+// openArchive indexes the members of the archive file name in fsys. It never fails: an unreadable
+// archive is empty and has a Problem that gives the reason.
+func openArchive(fsys fs.FS, name string, f format, budget *extractionBudget, cache *Cache) *archive {
+	a := &archive{fsys: fsys, path: name, format: f, budget: budget, cache: cache, nodes: make(map[string]*memberNode)}
+	a.nodes["."] = &memberNode{name: ".", mode: fs.ModeDir, children: make(map[string]*memberNode)}
+	if _, err := a.extract(budget, nil, a.addMember); err != nil {
+		a.addProblem(".", describeError(err))
 	}
 	return a
 }
 
-// problem notes what is wrong with a member, or with the archive, whose name is ".".
-func (a *archive) problem(name, reason string) {
+// addProblem records a problem with the member name, or with the archive itself if name is ".".
+// Problems beyond maxProblems are dropped.
+func (a *archive) addProblem(name, reason string) {
 	if len(a.problems) < maxProblems {
 		a.problems = append(a.problems, Problem{name, reason})
 	}
 }
 
-// unpack goes through the archive, and returns and holds the wanted members; nil wants as many small ones as there is room for. It calls visit for
-// each member; the damage is why it cannot be read as a whole.
-func (a *archive) unpack(budget *budget, wanted map[int]bool, visit func(h header, n *node, damage error) error) (members map[int][]byte, err error) {
+// extract makes one pass over the archive, and caches and returns the content of the wanted
+// members, keyed by index. If wanted is nil, it keeps as many small members as fit into the cache.
+// It calls visit for each member; damage is the error that prevented reading the member completely,
+// or nil.
+func (a *archive) extract(
+	budget *extractionBudget, wanted map[int]bool, visit func(h memberHeader, n *memberNode, damage error) error,
+) (members map[int][]byte, err error) {
 	members = make(map[int][]byte)
 	var buffer bytes.Buffer
 	index, size := -1, int64(0)
-	err = walk(a.fsys, a.path, a.format, budget, func(h header, content io.Reader) error {
+	err = walkMembers(a.fsys, a.path, a.format, budget, func(h memberHeader, content io.Reader) error {
 		index++
-		n := &node{mode: h.mode, index: index, size: h.size}
+		n := &memberNode{mode: h.mode, index: index, size: h.size}
 		var damage error
-		if h.mode.IsRegular() && h.target == "" {
+		if h.mode.IsRegular() && h.linkTarget == "" {
 			var kept []byte
-			room := (maxHeld - size) / 4 // a large member never takes the room of all small ones behind it
+			// so that one large member cannot crowd out the small ones after it
+			maxKept := (maxCacheBytes - size) / 4
 			if wanted[index] {
-				room = maxHeld
+				maxKept = maxCacheBytes
 			} else if wanted != nil {
-				room = -1
+				maxKept = -1
 			}
-			kept, n.size, damage = take(&buffer, h, content, room)
+			kept, n.size, damage = readMember(&buffer, h, content, maxKept)
 			if kept != nil {
 				members[index] = kept
 				size += int64(len(kept))
@@ -96,22 +103,23 @@ func (a *archive) unpack(budget *budget, wanted map[int]bool, visit func(h heade
 		if err := visit(h, n, damage); err != nil {
 			return err
 		}
-		if h.size < 0 || errors.Is(damage, budget.spent) {
+		if h.size < 0 || errors.Is(damage, budget.errExhausted) {
 			return damage
 		}
-		return nil // a member of a zip does not need those before it; a tar fails again
+		return nil // zip members are independent; a damaged tar fails again on the next header
 	})
-	a.memory.hold(&a.small, members, size)
+	a.cache.put(&a.cached, members, size)
 	return members, err
 }
 
-// take returns the size of a member, and its content if there is room for it.
-func take(buffer *bytes.Buffer, h header, r io.Reader, room int64) (content []byte, size int64, err error) {
-	if h.sure && h.size > room {
+// readMember returns the size of the member that r reads, and its content if it has at most
+// largeSizeLimit bytes. buffer is scratch space.
+func readMember(buffer *bytes.Buffer, h memberHeader, r io.Reader, maxSize int64) (content []byte, size int64, err error) {
+	if h.sizeTrusted && h.size > maxSize {
 		return nil, h.size, nil
 	}
 	buffer.Reset()
-	size, err = io.CopyN(buffer, r, room+1)
+	size, err = io.CopyN(buffer, r, maxSize+1)
 	switch {
 	case err == nil:
 		rest, err := io.Copy(io.Discard, r)
@@ -122,95 +130,102 @@ func take(buffer *bytes.Buffer, h header, r io.Reader, room int64) (content []by
 	return append([]byte{}, buffer.Bytes()...), size, err
 }
 
-// add takes up a member under a name of its archive.
-func (a *archive) add(h header, n *node, damage error) error {
-	name := clean(h.name)
+// addMember inserts n into the archive's tree under the cleaned name of h. It resolves hard links,
+// and records invalid names, name conflicts and damage as problems.
+func (a *archive) addMember(h memberHeader, n *memberNode, damage error) error {
+	name := cleanMemberName(h.name)
 	switch {
-	case len(h.name) > maxName:
-		a.problem(".", fmt.Sprintf("a member has a name of more than %d bytes, and is left out: %q", maxName, text.Shorten(h.name, 80)))
+	case len(h.name) > maxNameLength:
+		a.addProblem(".", fmt.Sprintf("a member has a name of more than %d bytes, and is left out: %q", maxNameLength,
+			text.Shorten(h.name, 80)))
 		return nil
 	case n.mode.IsDir():
-		_, err := a.directory(name)
+		_, err := a.ensureDir(name)
 		return err
 	case name == ".":
-		a.problem(".", fmt.Sprintf("a member has no name, and is left out: %q", text.Shorten(h.name, 80)))
+		a.addProblem(".", fmt.Sprintf("a member has no name, and is left out: %q", text.Shorten(h.name, 80)))
 		return nil
-	case h.target != "":
-		target := a.nodes[clean(h.target)]
+	case h.linkTarget != "":
+		target := a.nodes[cleanMemberName(h.linkTarget)]
 		if target == nil || !target.mode.IsRegular() {
-			a.problem(".", fmt.Sprintf("%q is a link to %q, which is not in the archive before it", text.Shorten(h.name, 80), text.Shorten(h.target, 80)))
+			a.addProblem(".", fmt.Sprintf("%q is a link to %q, which is not in the archive before it",
+				text.Shorten(h.name, 80), text.Shorten(h.linkTarget, 80)))
 			return nil
 		}
 		n.index, n.size = target.index, target.size
 	}
-	parent, err := a.parent(name)
+	parent, err := a.ensureParent(name)
 	if err != nil {
 		return err
 	}
-	if before := a.nodes[name]; before != nil && before.mode.IsDir() {
-		a.problem(name, "it is a file and a directory: the file is left out")
+	if existing := a.nodes[name]; existing != nil && existing.mode.IsDir() {
+		a.addProblem(name, "it is a file and a directory: the file is left out")
 		return nil
-	} else if before != nil {
-		a.problem(name, "it stands in the archive more than once: the last one counts")
+	} else if existing != nil {
+		a.addProblem(name, "it stands in the archive more than once: the last one counts")
 	}
 	switch {
 	case damage != nil && n.size < h.size:
-		a.problem(name, fmt.Sprintf("only %d of %d bytes can be read: %s", n.size, h.size, reasonOf(damage)))
-	case damage != nil && h.size >= 0: // otherwise it is all of the archive
-		a.problem(name, reasonOf(damage))
+		a.addProblem(name, fmt.Sprintf("only %d of %d bytes can be read: %s", n.size, h.size, describeError(damage)))
+	// a size of -1 means a compressed file, whose damage is reported for the archive
+	case damage != nil && h.size >= 0:
+		a.addProblem(name, describeError(damage))
 	}
 	n.name = name
 	a.nodes[name], parent.children[path.Base(name)] = n, n
 	return nil
 }
 
-// parent counts a new name, and returns the directory that it is in.
-func (a *archive) parent(name string) (*node, error) {
-	parent, err := a.directory(path.Dir(name))
-	return parent, cmp.Or(err, a.budget.member())
+// ensureParent charges a new name to the budget and returns its parent directory, creating it if
+// necessary.
+func (a *archive) ensureParent(name string) (*memberNode, error) {
+	parent, err := a.ensureDir(path.Dir(name))
+	return parent, cmp.Or(err, a.budget.chargeMember())
 }
 
-// directory returns a directory, which need not have been mentioned.
-func (a *archive) directory(name string) (*node, error) {
+// ensureDir returns the directory name, creating it and its parents if the archive has no entry for
+// them.
+func (a *archive) ensureDir(name string) (*memberNode, error) {
 	n := a.nodes[name]
 	if n != nil && n.mode.IsDir() {
 		return n, nil
 	}
-	parent, err := a.parent(name)
+	parent, err := a.ensureParent(name)
 	if err != nil {
 		return nil, err
 	}
 	if n != nil {
-		a.problem(name, "it is a file and a directory: the file is left out")
+		a.addProblem(name, "it is a file and a directory: the file is left out")
 	}
-	n = &node{name: name, mode: fs.ModeDir, children: make(map[string]*node)}
+	n = &memberNode{name: name, mode: fs.ModeDir, children: make(map[string]*memberNode)}
 	a.nodes[name], parent.children[path.Base(name)] = n, n
 	return n, nil
 }
 
-// clean makes a path within the archive of whatever a member is called.
-func clean(label string) string {
-	name := strings.ReplaceAll(strings.ToValidUTF8(label, "\uFFFD"), `\`, "/")
+// cleanMemberName converts any member name into a valid fs.FS path that stays inside the archive.
+func cleanMemberName(rawName string) string {
+	name := strings.ReplaceAll(strings.ToValidUTF8(rawName, "\uFFFD"), `\`, "/")
 	return cmp.Or(strings.TrimPrefix(path.Clean("/"+name), "/"), ".")
 }
 
-// Open opens a regular file: in memory, or by unpacking the archive up to it. Links are not followed.
+// Open opens a regular file, either from the cache or by streaming the archive up to that member.
+// Links are not followed.
 func (a *archive) Open(name string) (fs.File, error) {
 	if _, err := text.RegularSize(a.Stat(name)); err != nil {
 		return nil, err
 	}
 	n := a.nodes[name]
-	members, err := a.held(n)
+	members, err := a.cachedMembers(n)
 	if err != nil {
 		return nil, err
 	}
 	if content, ok := members[n.index]; ok {
-		return held{bytes.NewReader(content), content, n}, nil
+		return memFile{bytes.NewReader(content), content, n}, nil
 	}
-	next, stop := iter.Pull2(func(yield func(header, io.Reader) bool) {
-		err = walk(a.fsys, a.path, a.format, a.budget.again, func(h header, content io.Reader) error {
+	next, stop := iter.Pull2(func(yield func(memberHeader, io.Reader) bool) {
+		err = walkMembers(a.fsys, a.path, a.format, a.budget.reextraction, func(h memberHeader, content io.Reader) error {
 			if !yield(h, content) {
-				return io.EOF // nobody wants the next
+				return io.EOF // the file was closed: stop the walk
 			}
 			return nil
 		})
@@ -222,74 +237,78 @@ func (a *archive) Open(name string) (fs.File, error) {
 	if !ok {
 		return nil, err
 	}
-	return streamed{io.LimitReader(content, n.size), stop, n}, nil
+	return streamedFile{io.LimitReader(content, n.size), stop, n}, nil
 }
 
-// held returns small members. If this one is not among them, it unpacks the archive again for it and for those that will be read next.
-func (a *archive) held(n *node) (members map[int][]byte, err error) {
-	a.again.Lock()
-	defer a.again.Unlock()
-	members = a.memory.members(&a.small)
-	if _, ok := members[n.index]; !ok && n.size <= maxHeld/4 {
-		members, err = a.unpack(a.budget.again, a.following(n), func(header, *node, error) error { return nil })
-		if !errors.Is(err, errAgain) {
-			err = nil // all others are problems already
+// cachedMembers returns the cached contents of the archive, keyed by member index. If n is small
+// enough for the cache but not in it, the archive is extracted again for n and the members that are
+// likely to be read next.
+func (a *archive) cachedMembers(n *memberNode) (members map[int][]byte, err error) {
+	a.reextractMu.Lock()
+	defer a.reextractMu.Unlock()
+	members = a.cache.get(&a.cached)
+	if _, ok := members[n.index]; !ok && n.size <= maxCacheBytes/4 {
+		members, err = a.extract(a.budget.reextraction, a.prefetchIndexes(n), func(memberHeader, *memberNode, error) error { return nil })
+		if !errors.Is(err, errReextractLimit) {
+			err = nil // the first pass has recorded all other errors as problems
 		}
 	}
 	return members, err
 }
 
-// following are the places of a member and of the small ones after it by name, which is the order in which captures are read. There is room for them.
-func (a *archive) following(n *node) map[int]bool {
-	places, room := make(map[int]bool), maxHeld
+// prefetchIndexes returns the indexes of n and of the small members that follow it in name order,
+// as far as they fit into the cache. Captures are read in that order.
+func (a *archive) prefetchIndexes(n *memberNode) map[int]bool {
+	indexes, remaining := make(map[int]bool), maxCacheBytes
 	for _, name := range slices.Sorted(maps.Keys(a.nodes)) {
 		next := a.nodes[name]
-		if name < n.name || !next.mode.IsRegular() || next.size > maxHeld/4 {
+		if name < n.name || !next.mode.IsRegular() || next.size > maxCacheBytes/4 {
 			continue
 		}
-		room -= next.size
-		if room < 0 {
+		remaining -= next.size
+		if remaining < 0 {
 			break
 		}
-		places[next.index] = true
+		indexes[next.index] = true
 	}
-	return places
+	return indexes
 }
 
-// A held file can be read at any place.
-type held struct {
+// A memFile is an open file whose content is in memory, so it supports random access.
+type memFile struct {
 	*bytes.Reader
 	content []byte
-	info    *node
+	info    *memberNode
 }
 
-// Held returns a text in memory as an open file.
+// NewMemFile returns an open file with the given name that reads content. The slice is not copied.
 func Held(name string, content []byte) fs.File {
-	return held{bytes.NewReader(content), content, &node{name: name, size: int64(len(content))}}
+	return memFile{bytes.NewReader(content), content, &memberNode{name: name, size: int64(len(content))}}
 }
 
-// Content is all of the file. Nobody may change it.
-func (f held) Content() []byte { return f.content }
+// Content returns the whole file. The caller must not modify the result.
+func (f memFile) Content() []byte { return f.content }
 
-func (f held) Stat() (fs.FileInfo, error) { return f.info, nil }
-func (f held) Close() error               { return nil }
+func (f memFile) Stat() (fs.FileInfo, error) { return f.info, nil }
+func (f memFile) Close() error               { return nil }
 
-// A streamed file can be read from its beginning on.
-type streamed struct {
+// A streamedFile is an open member that is decompressed on the fly and can only be read
+// sequentially.
+type streamedFile struct {
 	io.Reader
 	stop func()
-	info *node
+	info *memberNode
 }
 
-func (f streamed) Stat() (fs.FileInfo, error) { return f.info, nil }
+func (f streamedFile) Stat() (fs.FileInfo, error) { return f.info, nil }
 
-// Close ends unpacking.
-func (f streamed) Close() error {
+// Close stops the extraction and closes the archive file.
+func (f streamedFile) Close() error {
 	f.stop()
 	return nil
 }
 
-// Stat describes a member, or a directory. Links are not followed.
+// Stat implements fs.StatFS for members and directories. Links are not followed.
 func (a *archive) Stat(name string) (fs.FileInfo, error) {
 	if n := a.nodes[name]; n != nil {
 		return n, nil
@@ -297,7 +316,7 @@ func (a *archive) Stat(name string) (fs.FileInfo, error) {
 	return nil, &fs.PathError{Op: "stat", Path: name, Err: fs.ErrNotExist}
 }
 
-// ReadDir lists a directory.
+// ReadDir implements fs.ReadDirFS. The entries are sorted by name.
 func (a *archive) ReadDir(name string) ([]fs.DirEntry, error) {
 	n := a.nodes[name]
 	if n == nil || !n.mode.IsDir() {

@@ -1,23 +1,28 @@
-// Package archives reads files out of archives where they lie: tar, zip, gzip and Zstandard, also one within another. A
-// Tree is a file system in which an archive looks like the directory that it would unpack to, and a compressed file like
-// the file itself.
+// Package archives reads tar, zip, gzip and Zstandard files in place, including nested ones. Its FS
+// is a file system in which an archive appears as the directory it would extract to, and a
+// compressed file as its uncompressed content. Package load uses it to find captures inside
+// archives.
 //
-// The content of a file tells what it is, never its name. Nothing is ever written. A damaged archive is read up to the
-// damage. The rest, and everything left out on purpose, is a Problem.
+// The format is detected from a file's content, not from its name. Nothing is written to disk. A
+// damaged archive is read up to the damage. The unreadable remainder, and every member that is
+// skipped on purpose, is reported as a Problem.
 //
 // # Members
 //
-// The names of members are labels within the archive. Backslashes count as slashes, and no name leads out of the archive.
-// Of several members with one name the last one counts. A hard link has the content of its target, which must come first.
-// Symbolic links and devices are listed and cannot be opened: no link is ever followed.
+// Member names are never used as paths on disk. Backslashes count as slashes, and no name can
+// escape the archive. If several members have the same name, the last one wins. A hard link has the
+// content of its target, which must precede it. Symbolic links and devices are listed but cannot be
+// opened, so no link is ever followed.
 //
 // # Limits
 //
-// Archives are opened in archives, and no deeper. Small archives may not unpack to much more than metadata does, large ones
-// to 1 GiB or 50 times their size, with at most 100,000 files.
+// Archives are opened up to two levels deep. To defuse decompression bombs, a small archive may not
+// expand much more than real metadata does, and a large one to at most 1 GiB or 50 times its size,
+// whichever is more. An archive may have at most 100,000 files.
 //
-// Unpacking an archive once finds all its members and keeps the small ones in memory. A large member is unpacked again each
-// time it is opened, and can then only be read from its beginning on. Members of a plain tar are read where they lie.
+// The first pass over an archive indexes all members and caches the small ones in memory. A large
+// member is extracted again each time it is opened, and can then only be read sequentially.
+// Indexing an uncompressed tar does not read the content of its large members.
 package archives
 
 import (
@@ -35,22 +40,23 @@ import (
 )
 
 var (
-	errLarge   = errors.New("it unpacks to far more than real archives of this size: the rest is not read")
-	errAgain   = errors.New("its large files would have to be unpacked too often: unpack it first")
-	errMembers = errors.New("it holds more than 100,000 files: the rest is not read")
-	errDepth   = errors.New("an archive in an archive in an archive is not opened")
+	errSizeLimit      = errors.New("it unpacks to far more than real archives of this size: the rest is not read")
+	errReextractLimit = errors.New("its large files would have to be unpacked too often: unpack it first")
+	errTooManyMembers = errors.New("it holds more than 100,000 files: the rest is not read")
+	errNestedTooDeep  = errors.New("an archive in an archive in an archive is not opened")
 )
 
-// A Problem is something of an archive that could not be read, or was left out.
+// A Problem describes a part of an archive that could not be read or was skipped.
 type Problem struct {
-	// Path is that of a member, or of the archive itself, within the tree.
+	// Path is the path in the FS of the affected member, or of the archive itself.
 	Path string
-	// Reason starts in lower case and does not repeat the path.
+	// Reason is a message for the user. It starts in lower case and does not repeat the path.
 	Reason string
 }
 
-// reasonOf says what is wrong with an archive, in the same words for all formats.
-func reasonOf(err error) string {
+// describeError translates a decoder error into a Problem.Reason, with the same wording for all
+// archive formats.
+func describeError(err error) string {
 	corrupt := flate.CorruptInputError(0)
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):

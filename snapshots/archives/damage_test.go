@@ -16,173 +16,187 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// short are files that are packed in few bytes.
-var short = files{"a/first": strings.Repeat("first ", 30), "b": "second", "c/d/third": strings.Repeat("0123456789", 100)}
+// smallFiles make an archive that is small enough to truncate or corrupt at every byte.
+var smallFiles = fileMap{"a/first": strings.Repeat("first ", 30), "b": "second", "c/d/third": strings.Repeat("0123456789", 100)}
 
-// Whatever is cut off or damaged, nothing panics, and what is left is what was there, as far as it goes.
-func prefixes(t *testing.T, tree *FS, what string) (whole int) {
+// checkPrefixes fails the test unless every file in tree is a prefix of its original in smallFiles.
+// It returns the number of complete files.
+func checkPrefixes(t *testing.T, tree *FS, description string) (complete int) {
 	t.Helper()
-	for name, text := range contents(t, tree) {
+	for name, text := range readAllFiles(t, tree) {
 		name = strings.TrimPrefix(name, "x/")
-		if name == "x" { // it is no archive any more
+		if name == "x" { // too short to be recognized as an archive
 			continue
 		}
-		text = strings.TrimSuffix(strings.TrimSuffix(strings.TrimSuffix(text, "PK\x07"), "PK"), "P") // of what stands behind in a zip
-		want, ok := short[name]
+		// start of the next zip record
+		text = strings.TrimSuffix(strings.TrimSuffix(strings.TrimSuffix(text, "PK\x07"), "PK"), "P")
+		want, ok := smallFiles[name]
 		if !ok || !strings.HasPrefix(want, text) {
-			t.Fatalf("%s: %s is %.60q", what, name, text)
+			t.Fatalf("%s: %s is %.60q", description, name, text)
 		}
 		if text == want {
-			whole++
+			complete++
 		}
 	}
-	return whole
+	return complete
 }
 
-func TestTruncatedArchives(t *testing.T) {
-	for name, packed := range containers(t, short) {
+func TestFS_ReadsPrefixOfTruncatedArchive(t *testing.T) {
+	for name, packed := range archivesInAllFormats(t, smallFiles) {
 		before := 0
 		for end := range len(packed) {
-			tree := treeOf(map[string][]byte{"x": packed[:end]})
-			whole := prefixes(t, tree, fmt.Sprintf("%s cut at %d", name, end))
-			if whole < before && !strings.HasSuffix(name, "zip") { // the directory of a zip knows more than what is left without it
-				t.Fatalf("%s cut at %d: %d files are whole, and %d were with less of it", name, end, whole, before)
+			tree := newTestFS(map[string][]byte{"x": packed[:end]})
+			whole := checkPrefixes(t, tree, fmt.Sprintf("%s cut at %d", name, end))
+			// a zip is read through its central directory, which truncation removes
+			if whole < before && !strings.HasSuffix(name, "zip") {
+				t.Fatalf("%s cut at %d: %d files are complete, but %d were in a shorter prefix", name, end, whole, before)
 			}
 			before = whole
-			if f, _ := formatOf(tree.base, "x", newBudget(1<<20)); f.container != noContainer && problems(tree) == "" && !(name == "a-tar" && len(packed)-end <= blockSize) { // one empty block is an end
-				t.Fatalf("%s cut at %d of %d: nobody says so", name, end, len(packed))
+			// one zero block suffices as the end marker of a tar
+			if f, _ := detectFormat(tree.base, "x", newBudget(1<<20)); f.container != noContainer &&
+				formatProblems(tree) == "" && !(name == "a-tar" && len(packed)-end <= tarBlockSize) {
+				t.Fatalf("%s cut at %d of %d: no problem is reported", name, end, len(packed))
 			}
 		}
-		if before != len(short) && name != "a-tar-zst" && !strings.HasSuffix(name, "zip") { // of which all is in one block, or the directory at the end
-			t.Errorf("%s without its last byte: %d of %d files are whole", name, before, len(short))
+		// the zstd data is a single block, and a zip needs its trailing directory
+		if before != len(smallFiles) && name != "a-tar-zst" && !strings.HasSuffix(name, "zip") {
+			t.Errorf("%s without its last byte: %d of %d files are whole", name, before, len(smallFiles))
 		}
 	}
-	for name, packed := range map[string][]byte{"gzip": gzipOf(t, []byte(short["c/d/third"])), "zstd": zstandardOf(t, []byte(short["c/d/third"]))} {
+	for name, packed := range map[string][]byte{
+		"gzip": makeGzip(t, []byte(smallFiles["c/d/third"])),
+		"zstd": makeZstd(t, []byte(smallFiles["c/d/third"])),
+	} {
 		for end := 20; end < len(packed); end++ {
-			tree := treeOf(map[string][]byte{"x": packed[:end]})
-			if text := contents(t, tree)["x"]; !strings.HasPrefix(short["c/d/third"], text) || problems(tree) == "" {
-				t.Fatalf("%s cut at %d: %q %s", name, end, text, problems(tree))
+			tree := newTestFS(map[string][]byte{"x": packed[:end]})
+			if text := readAllFiles(t, tree)["x"]; !strings.HasPrefix(smallFiles["c/d/third"], text) || formatProblems(tree) == "" {
+				t.Fatalf("%s cut at %d: %q %s", name, end, text, formatProblems(tree))
 			}
 		}
 	}
 }
 
-// What stands before a damaged header is read, and the rest is named.
-func TestDamagedHeaders(t *testing.T) {
-	packed := tarOf(t, short)
+// The members before a damaged tar header are readable, and the damage is reported.
+func TestFS_StopsAtDamagedTarHeader(t *testing.T) {
+	packed := makeTar(t, smallFiles)
 	packed[1024] ^= 1
-	for _, text := range [][]byte{packed, gzipOf(t, packed)} {
-		tree := treeOf(map[string][]byte{"x": text})
-		same(t, contents(t, tree), files{"x/a/first": short["a/first"]})
-		if got, want := problems(tree), "x: it is damaged: the rest is not read"; got != want {
+	for _, text := range [][]byte{packed, makeGzip(t, packed)} {
+		tree := newTestFS(map[string][]byte{"x": text})
+		checkFiles(t, readAllFiles(t, tree), fileMap{"x/a/first": smallFiles["a/first"]})
+		if got, want := formatProblems(tree), "x: it is damaged: the rest is not read"; got != want {
 			t.Errorf("problems: %s, want %s", got, want)
 		}
 	}
 }
 
-func TestFlippedBits(t *testing.T) {
+func TestFS_ReportsFlippedBits(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 7))
-	for name, packed := range containers(t, short) {
+	for name, packed := range archivesInAllFormats(t, smallFiles) {
 		for i := range packed {
 			damaged := bytes.Clone(packed)
 			damaged[i] ^= 1 << random.IntN(8)
-			tree := treeOf(map[string][]byte{"x": damaged})
-			got := contents(t, tree)
+			tree := newTestFS(map[string][]byte{"x": damaged})
+			got := readAllFiles(t, tree)
 			if len(got) > 100 {
 				t.Fatalf("%s: byte %d became %q: %d files", name, i, damaged[i], len(got))
 			}
-			// Checksums guard the content of everything but a plain tar.
+			// Every format but uncompressed tar protects its content with a checksum.
 			for file, text := range got {
-				if want, ok := short[strings.TrimPrefix(file, "x/")]; ok && text != want && problems(tree) == "" && name != "a-tar" {
-					t.Fatalf("%s: byte %d became %q: %s is %.60q and nobody says so", name, i, damaged[i], file, text)
+				if want, ok := smallFiles[strings.TrimPrefix(file, "x/")]; ok && text != want &&
+					formatProblems(tree) == "" && name != "a-tar" {
+					t.Fatalf("%s: byte %d became %q: %s is %.60q and no problem is reported", name, i, damaged[i], file, text)
 				}
 			}
 		}
 	}
 }
 
-// limits makes the limits small for a test.
-func limits(t *testing.T, size, ratio, members int64) {
+// setLimits overrides the extraction limits until the test ends.
+func setLimits(t *testing.T, size, ratio, members int64) {
 	t.Helper()
-	a, b, c, d := minSize, maxSize, maxRatio, maxMembers
-	t.Cleanup(func() { minSize, maxSize, maxRatio, maxMembers = a, b, c, d })
-	minSize, maxSize, maxRatio, maxMembers = size, size, ratio, members
+	a, b, c, d := baseSizeLimit, largeSizeLimit, maxCompressionRatio, maxMembers
+	t.Cleanup(func() { baseSizeLimit, largeSizeLimit, maxCompressionRatio, maxMembers = a, b, c, d })
+	baseSizeLimit, largeSizeLimit, maxCompressionRatio, maxMembers = size, size, ratio, members
 }
 
-func TestBombsStopAtTheLimit(t *testing.T) {
-	const most = 1 << 20
-	zeros := packable(300) + strings.Repeat("\x00", 16<<20)
-	limits(t, most, 50, 1000)
-	first := files{"1": "fine", "2": zeros, "3": "behind"}
-	large := errLarge.Error()
+func TestFS_StopsDecompressionBombAtLimit(t *testing.T) {
+	const sizeLimit = 1 << 20
+	zeros := compressibleText(300) + strings.Repeat("\x00", 16<<20)
+	setLimits(t, sizeLimit, 50, 1000)
+	first := fileMap{"1": "fine", "2": zeros, "3": "behind"}
+	large := errSizeLimit.Error()
 	for name, test := range map[string]struct {
-		packed []byte
-		good   bool // what stands before is there
-		says   string
+		packed        []byte
+		firstReadable bool // the member before the bomb is readable
+		want          string
 	}{
-		"gz":      {gzipOf(t, []byte(zeros)), false, "x: " + large},
-		"tar.gz":  {gzipOf(t, tarOf(t, first)), true, "bytes can be read: " + large},
-		"zip":     {zipOf(t, zip.Deflate, first), true, "bytes can be read: " + large},
-		"zst zip": {zipOf(t, zstd.ZipMethodWinZip, first), true, "bytes can be read: " + large},
-		"in zip":  {zipOf(t, zip.Store, files{"1": "fine", "y.gz": string(gzipOf(t, []byte(zeros)))}), true, "x/y: " + large},
+		"gz":      {makeGzip(t, []byte(zeros)), false, "x: " + large},
+		"tar.gz":  {makeGzip(t, makeTar(t, first)), true, "bytes can be read: " + large},
+		"zip":     {makeZip(t, zip.Deflate, first), true, "bytes can be read: " + large},
+		"zst zip": {makeZip(t, zstd.ZipMethodWinZip, first), true, "bytes can be read: " + large},
+		"in zip":  {makeZip(t, zip.Store, fileMap{"1": "fine", "y.gz": string(makeGzip(t, []byte(zeros)))}), true, "x/y: " + large},
 	} {
-		tree := treeOf(map[string][]byte{"x": test.packed})
-		got := contents(t, tree)
+		tree := newTestFS(map[string][]byte{"x": test.packed})
+		got := readAllFiles(t, tree)
 		total := 0
 		for _, text := range got {
 			total += len(text)
 		}
-		if total > most+len(test.packed)*50 || test.good != (got["x/1"] == "fine") {
+		if total > sizeLimit+len(test.packed)*50 || test.firstReadable != (got["x/1"] == "fine") {
 			t.Errorf("%s: %d bytes in %d files", name, total, len(got))
 		}
-		if !strings.Contains(problems(tree), test.says) {
-			t.Errorf("%s: problems: %s, want %s", name, problems(tree), test.says)
+		if !strings.Contains(formatProblems(tree), test.want) {
+			t.Errorf("%s: problems: %s, want %s", name, formatProblems(tree), test.want)
 		}
 	}
 }
 
-func TestSizesAreCountedOverAllThatIsUnpacked(t *testing.T) {
-	limits(t, 300_000, 1, 1000)
+func TestFS_SizeLimitCoversAllMembers(t *testing.T) {
+	setLimits(t, 300_000, 1, 1000)
 	text := strings.Repeat("some text ", 7_000)
-	each := files{"1": text, "2": text, "3": text, "4": text, "5": text}
-	nested := make(files)
+	each := fileMap{"1": text, "2": text, "3": text, "4": text, "5": text}
+	nested := make(fileMap)
 	for name := range each {
-		nested[name+".gz"] = string(gzipOf(t, []byte(text)))
+		nested[name+".gz"] = string(makeGzip(t, []byte(text)))
 	}
 	for name, packed := range map[string][]byte{
-		"tar.gz": gzipOf(t, tarOf(t, each)), "zip": zipOf(t, zip.Deflate, each), "gz in tar": tarOf(t, nested), "gz in zip": zipOf(t, zip.Store, nested),
+		"tar.gz": makeGzip(t, makeTar(t, each)), "zip": makeZip(t, zip.Deflate, each), "gz in tar": makeTar(t, nested),
+		"gz in zip": makeZip(t, zip.Store, nested),
 	} {
-		tree := treeOf(map[string][]byte{"x": packed})
+		tree := newTestFS(map[string][]byte{"x": packed})
 		whole, total := 0, 0
-		for _, got := range contents(t, tree) {
+		for _, got := range readAllFiles(t, tree) {
 			total += len(got)
 			if got == text {
 				whole++
 			}
 		}
-		if whole < 3 || whole == 5 || total > 350_000 || !strings.Contains(problems(tree), errLarge.Error()) {
-			t.Errorf("%s: %d whole files, %d bytes; %s", name, whole, total, problems(tree))
+		if whole < 3 || whole == 5 || total > 350_000 || !strings.Contains(formatProblems(tree), errSizeLimit.Error()) {
+			t.Errorf("%s: %d whole files, %d bytes; %s", name, whole, total, formatProblems(tree))
 		}
 	}
 }
 
-func TestMembersAreCounted(t *testing.T) {
-	limits(t, 1<<30, 50, 20)
-	many := make(files)
+func TestFS_LimitsMemberCount(t *testing.T) {
+	setLimits(t, 1<<30, 50, 20)
+	many := make(fileMap)
 	for i := range 30 {
 		many[fmt.Sprintf("%02d", i)] = "x"
 	}
 	for name, packed := range map[string][]byte{
-		"tar": tarOf(t, many), "tar.gz": gzipOf(t, tarOf(t, many)), "zip": zipOf(t, zip.Store, many), "directories": tarOf(t, files{strings.Repeat("d/", 30) + "x": ""}),
+		"tar": makeTar(t, many), "tar.gz": makeGzip(t, makeTar(t, many)), "zip": makeZip(t, zip.Store, many),
+		"directories": makeTar(t, fileMap{strings.Repeat("d/", 30) + "x": ""}),
 	} {
-		tree := treeOf(map[string][]byte{"x": packed})
-		if got := len(contents(t, tree)); got > 20 || problems(tree) != "x: it holds more than 100,000 files: the rest is not read" {
-			t.Errorf("%s: %d files; %s", name, got, problems(tree))
+		tree := newTestFS(map[string][]byte{"x": packed})
+		if got := len(readAllFiles(t, tree)); got > 20 ||
+			formatProblems(tree) != "x: it holds more than 100,000 files: the rest is not read" {
+			t.Errorf("%s: %d files; %s", name, got, formatProblems(tree))
 		}
 	}
 }
 
-// sparseArchives were written by GNU tar 1.34: a file with a hole and the text "end" behind it, in each form it knows.
+// sparseArchives returns the archives in testdata by file name. GNU tar 1.34 wrote them, one in
+// each sparse format that it supports. Each contains a file with a hole followed by the text "end".
 func sparseArchives(t testing.TB) map[string][]byte {
 	t.Helper()
 	found := make(map[string][]byte)
@@ -200,22 +214,22 @@ func sparseArchives(t testing.TB) map[string][]byte {
 	return found
 }
 
-func TestFilesWithHoles(t *testing.T) {
-	limits(t, 2<<20, maxRatio, maxMembers)
+func TestFS_ReadsSparseFiles(t *testing.T) {
+	setLimits(t, 2<<20, maxCompressionRatio, maxMembers)
 	whole := strings.Repeat("\x00", 1<<20) + "end\n"
 	for name, packed := range sparseArchives(t) {
-		for _, tree := range []*FS{treeOf(map[string][]byte{"x": packed}), treeOf(map[string][]byte{"x": unpack(t, packed)})} {
-			got := contents(t, tree)
+		for _, tree := range []*FS{newTestFS(map[string][]byte{"x": packed}), newTestFS(map[string][]byte{"x": gunzip(t, packed)})} {
+			got := readAllFiles(t, tree)
 			if strings.HasPrefix(name, "hole") {
-				same(t, got, files{"x/hole": whole})
-			} else if want := " of 10737418244 bytes can be read: " + errLarge.Error(); len(got["x/huge"]) > 3<<20 || !strings.Contains(problems(tree), want) {
-				t.Errorf("%s: %d bytes; %s", name, len(got["x/huge"]), problems(tree))
+				checkFiles(t, got, fileMap{"x/hole": whole})
+			} else if want := " of 10737418244 bytes can be read: " + errSizeLimit.Error(); len(got["x/huge"]) > 3<<20 || !strings.Contains(formatProblems(tree), want) {
+				t.Errorf("%s: %d bytes; %s", name, len(got["x/huge"]), formatProblems(tree))
 			}
 		}
 	}
 }
 
-func unpack(t *testing.T, packed []byte) []byte {
+func gunzip(t *testing.T, packed []byte) []byte {
 	t.Helper()
 	r, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {
@@ -228,23 +242,25 @@ func unpack(t *testing.T, packed []byte) []byte {
 	return text
 }
 
-// What a few bytes ask for is not allocated.
-func TestSmallArchivesNeedLittleMemory(t *testing.T) {
+// Sizes that a tiny archive declares must not be allocated.
+func TestFS_SmallArchiveAllocatesLittle(t *testing.T) {
 	var bound uint64 = 1 << 20
-	window := zstandardOf(t, []byte(short["c/d/third"]), zstd.WithWindowSize(128<<20), zstd.WithSingleSegment(false))
+	window := makeZstd(t, []byte(smallFiles["c/d/third"]), zstd.WithWindowSize(128<<20), zstd.WithSingleSegment(false))
 	for name, packed := range map[string][]byte{
-		"gz": gzipOf(t, bytes.Repeat([]byte{0}, 50_000)), "tar": tarOf(t, short), "zip": zipOf(t, zip.Deflate, short), "large window": window,
-		"zip that claims much": func() []byte {
-			text := zipOf(t, zip.Deflate, files{"a": "b"})
+		"gz": makeGzip(t, bytes.Repeat([]byte{0}, 50_000)), "tar": makeTar(t, smallFiles),
+		"zip": makeZip(t, zip.Deflate, smallFiles), "large window": window,
+		"zip with a huge declared directory": func() []byte {
+			text := makeZip(t, zip.Deflate, fileMap{"a": "b"})
 			end := bytes.LastIndex(text, []byte("PK\x05\x06"))
-			copy(text[end+8:], "\xff\xfe\xff\xfe\xff\xff\xff\x0f") // members and bytes of the directory
+			// member count and size of the central directory
+			copy(text[end+8:], "\xff\xfe\xff\xfe\xff\xff\xff\x0f")
 			return text
 		}(),
 	} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		tree := treeOf(map[string][]byte{"x": packed})
-		contents(t, tree)
+		tree := newTestFS(map[string][]byte{"x": packed})
+		readAllFiles(t, tree)
 		runtime.ReadMemStats(&after)
 		if got := after.TotalAlloc - before.TotalAlloc; got > bound {
 			t.Errorf("%s: %d bytes allocated %d", name, len(packed), got)
@@ -252,39 +268,40 @@ func TestSmallArchivesNeedLittleMemory(t *testing.T) {
 	}
 }
 
-func FuzzTree(f *testing.F) {
-	for _, packed := range containers(f, short) {
+func FuzzFS(f *testing.F) {
+	for _, packed := range archivesInAllFormats(f, smallFiles) {
 		f.Add(packed)
 		f.Add(packed[:len(packed)/2])
 	}
-	f.Add(gzipOf(f, []byte("x")))
-	f.Add(zstandardOf(f, []byte("x")))
-	f.Add(zipOf(f, zip.Store, files{"a.gz": string(gzipOf(f, tarOf(f, short)))}))
+	f.Add(makeGzip(f, []byte("x")))
+	f.Add(makeZstd(f, []byte("x")))
+	f.Add(makeZip(f, zip.Store, fileMap{"a.gz": string(makeGzip(f, makeTar(f, smallFiles)))}))
 	for _, sparse := range sparseArchives(f) {
 		f.Add(sparse)
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		limits(t, 8<<20, 50, 1000)
-		tree := treeOf(map[string][]byte{"x": text})
-		first := contents(t, tree)
+		setLimits(t, 8<<20, 50, 1000)
+		tree := newTestFS(map[string][]byte{"x": text})
+		first := readAllFiles(t, tree)
 		total := 0
 		for name, content := range first {
 			total += len(content)
-			if again := contents(t, tree)[name]; again != content {
+			if again := readAllFiles(t, tree)[name]; again != content {
 				t.Fatalf("%q differs when it is read again", name)
 			}
 			break
 		}
-		if int64(total) > 2*maxSize {
+		if int64(total) > 2*largeSizeLimit {
 			t.Fatalf("%d bytes", total)
 		}
 	})
 }
 
-// A database is mostly zeros at first, and there are windows larger than all that is packed. Both are read; what takes far
-// more memory than there are bytes is named.
-func TestWhatPacksWellIsRead(t *testing.T) {
-	database := packable(4000) + strings.Repeat("\x00", 16<<20)
+// A new database is mostly zeros, and a Zstandard window may be larger than the whole content. Both
+// must be readable. An input that needs far more memory than its size justifies is reported as a
+// problem.
+func TestFS_ReadsHighlyCompressedData(t *testing.T) {
+	database := compressibleText(4000) + strings.Repeat("\x00", 16<<20)
 	type options = []zstd.EOption
 	for name, test := range map[string]struct {
 		text    string
@@ -292,33 +309,36 @@ func TestWhatPacksWellIsRead(t *testing.T) {
 	}{
 		"default":      {database, nil},
 		"best":         {database, options{zstd.WithEncoderLevel(zstd.SpeedBestCompression)}},
-		"large window": {packable(300), options{zstd.WithWindowSize(64 << 20), zstd.WithSingleSegment(false)}},
-		"two frames":   {packable(3000), options{zstd.WithWindowSize(64 << 20)}},
+		"large window": {compressibleText(300), options{zstd.WithWindowSize(64 << 20), zstd.WithSingleSegment(false)}},
+		"two frames":   {compressibleText(3000), options{zstd.WithWindowSize(64 << 20)}},
 	} {
-		packed := zstandardOf(t, []byte(test.text), test.options...)
+		packed := makeZstd(t, []byte(test.text), test.options...)
 		if name == "two frames" {
 			packed = append(packed, packed...)
 			test.text += test.text
 		}
-		tree := treeOf(map[string][]byte{"x": packed})
-		if got := contents(t, tree)["x"]; got != test.text || problems(tree) != "" {
-			t.Errorf("%s: %d bytes of %d packed, %s", name, len(got), len(packed), problems(tree))
+		tree := newTestFS(map[string][]byte{"x": packed})
+		if got := readAllFiles(t, tree)["x"]; got != test.text || formatProblems(tree) != "" {
+			t.Errorf("%s: %d bytes of %d packed, %s", name, len(got), len(packed), formatProblems(tree))
 		}
 	}
-	// What a program for files makes says its size and no window.
+	// A compressor that knows the input size declares that size instead of a window.
 	single, _ := zstd.NewWriter(nil, zstd.WithSingleSegment(true))
-	database = packable(30000) + packable(20000)
-	for name, text := range map[string]string{"small pack": database + strings.Repeat("\x00", 16<<20), "large pack": packable(300_000)} {
+	database = compressibleText(30000) + compressibleText(20000)
+	for name, text := range map[string]string{
+		"small pack": database + strings.Repeat("\x00", 16<<20),
+		"large pack": compressibleText(300_000),
+	} {
 		packed := single.EncodeAll([]byte(text), nil)
-		tree := treeOf(map[string][]byte{"x": packed})
-		if got := contents(t, tree)["x"]; got != text {
-			t.Errorf("%s: %d bytes of %d, %d packed: %s", name, len(got), len(text), len(packed), problems(tree))
+		tree := newTestFS(map[string][]byte{"x": packed})
+		if got := readAllFiles(t, tree)["x"]; got != text {
+			t.Errorf("%s: %d bytes of %d, %d packed: %s", name, len(got), len(text), len(packed), formatProblems(tree))
 		}
 	}
-	packed := zstandardOf(t, make([]byte, 4<<20), zstd.WithWindowSize(64<<20))
-	tree := treeOf(map[string][]byte{"x": packed})
-	const says = "x: unpacking it takes more memory than its size allows: unpack it first"
-	if got := contents(t, tree)["x"]; got != "" || problems(tree) != says {
-		t.Errorf("%d bytes of %d packed: %s", len(got), len(packed), problems(tree))
+	packed := makeZstd(t, make([]byte, 4<<20), zstd.WithWindowSize(64<<20))
+	tree := newTestFS(map[string][]byte{"x": packed})
+	const wantProblem = "x: unpacking it takes more memory than its size allows: unpack it first"
+	if got := readAllFiles(t, tree)["x"]; got != "" || formatProblems(tree) != wantProblem {
+		t.Errorf("%d bytes of %d packed: %s", len(got), len(packed), formatProblems(tree))
 	}
 }

@@ -15,87 +15,92 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// A format is how an archive is made. The zero value stands for what is no archive.
+// A format is the container and compression of a file. The zero value means that the file is
+// neither an archive nor compressed.
 type format struct {
 	container, compression string
-	foreign                string // the name of a format that is not read
+	unsupported            string // name of a recognized but unsupported format, such as "xz"
 }
 
 const (
-	noContainer  = "" // one file, without a name
-	tarContainer = "tar"
-	zipContainer = "zip"
-	gzipped      = "gzip"
-	zstandard    = "zstd"
+	noContainer     = "" // a single unnamed stream, as in a plain .gz file
+	tarContainer    = "tar"
+	zipContainer    = "zip"
+	gzipCompression = "gzip"
+	zstdCompression = "zstd"
 )
 
-// magic has formats by their first bytes.
-var magic = map[string]format{
-	"\x1f\x8b\x08": {compression: gzipped}, "\x28\xb5\x2f\xfd": {compression: zstandard},
+// formatByMagic maps the magic bytes at the start of a file to its format.
+var formatByMagic = map[string]format{
+	"\x1f\x8b\x08": {compression: gzipCompression}, "\x28\xb5\x2f\xfd": {compression: zstdCompression},
 	"PK\x03\x04": {container: zipContainer}, "PK\x05\x06": {container: zipContainer},
-	"\xfd7zXZ\x00": {foreign: "xz"}, "BZh": {foreign: "bzip2"}, "\x04\x22\x4d\x18": {foreign: "lz4"},
-	"7z\xbc\xaf\x27\x1c": {foreign: "7-Zip"}, "Rar!\x1a\x07": {foreign: "RAR"},
+	"\xfd7zXZ\x00": {unsupported: "xz"}, "BZh": {unsupported: "bzip2"}, "\x04\x22\x4d\x18": {unsupported: "lz4"},
+	"7z\xbc\xaf\x27\x1c": {unsupported: "7-Zip"}, "Rar!\x1a\x07": {unsupported: "RAR"},
 }
 
-// byMagic tells a format from the first bytes of a file.
-func byMagic(head []byte) (found format) {
+// matchMagic returns the format whose magic bytes begin head, or the zero format.
+func matchMagic(head []byte) (found format) {
 	for n := 3; n <= min(len(head), 6) && found == (format{}); n++ {
-		found = magic[string(head[:n])]
+		found = formatByMagic[string(head[:n])]
 	}
-	if len(head) > 3 && head[0]&0xf0 == 0x50 && string(head[1:4]) == "\x2a\x4d\x18" { // a frame to be skipped
-		found.compression = zstandard
+	// a Zstandard skippable frame
+	if len(head) > 3 && head[0]&0xf0 == 0x50 && string(head[1:4]) == "\x2a\x4d\x18" {
+		found.compression = zstdCompression
 	}
 	return found
 }
 
-const blockSize = 512 // of a tar
+const tarBlockSize = 512 // bytes
 
-// formatOf tells from the first bytes of a file what it is.
-func formatOf(fsys fs.FS, name string, budget *budget) (format, error) {
+// detectFormat determines the format of the file name from its first block. A compressed file is
+// partly decompressed, at the expense of budget, to see whether it contains a tar archive.
+func detectFormat(fsys fs.FS, name string, budget *extractionBudget) (format, error) {
 	f, err := fsys.Open(name)
 	if err != nil {
 		return format{}, err
 	}
 	defer f.Close()
-	head, err := io.ReadAll(io.LimitReader(f, blockSize))
+	head, err := io.ReadAll(io.LimitReader(f, tarBlockSize))
 	if err != nil {
 		return format{}, err
 	}
-	found := byMagic(head)
+	found := matchMagic(head)
 	if found.compression != "" {
 		unpacked, err := decompress(found.compression, io.MultiReader(bytes.NewReader(head), f), budget)
 		if err != nil {
-			return found, nil //nolint:nilerr // opening it says why
+			return found, nil //nolint:nilerr // openArchive reports the error
 		}
 		defer unpacked.Close()
-		head, _ = io.ReadAll(io.LimitReader(unpacked, blockSize))
+		head, _ = io.ReadAll(io.LimitReader(unpacked, tarBlockSize))
 	}
-	if found.container == noContainer && isTar(head) {
-		found.container, found.foreign = tarContainer, ""
+	if found.container == noContainer && isTarHeader(head) {
+		found.container, found.unsupported = tarContainer, ""
 	}
 	return found, nil
 }
 
-// IsPacked reports whether a file that starts like this is compressed.
-func IsPacked(head []byte) bool { return byMagic(head).compression != "" }
+// IsCompressed reports whether head, the first four or more bytes of a file, begins a gzip or
+// Zstandard stream.
+func IsPacked(head []byte) bool { return matchMagic(head).compression != "" }
 
-// isTar reports whether a block is the header of a tar: its checksum is right.
-func isTar(block []byte) bool {
-	if len(block) < blockSize || block[0] == 0 {
+// isTarHeader reports whether block begins with a tar header that has a valid checksum.
+func isTarHeader(block []byte) bool {
+	if len(block) < tarBlockSize || block[0] == 0 {
 		return false
 	}
 	_, err := tar.NewReader(bytes.NewReader(block)).Next()
 	return !errors.Is(err, tar.ErrHeader)
 }
 
-// decompress unpacks a stream within a budget.
-func decompress(how string, packed io.Reader, budget *budget) (io.ReadCloser, error) {
+// decompress returns a reader that decompresses a gzip or Zstandard stream and charges its output
+// to budget.
+func decompress(compression string, packed io.Reader, budget *extractionBudget) (io.ReadCloser, error) {
 	var unpacked io.ReadCloser
 	var err error
-	if how == gzipped {
+	if compression == gzipCompression {
 		unpacked, err = gzip.NewReader(packed)
 	} else {
-		unpacked, err = unpackFrames(packed, budget)
+		unpacked, err = newZstdReader(packed, budget)
 	}
 	if err != nil {
 		return nil, err
@@ -103,31 +108,36 @@ func decompress(how string, packed io.Reader, budget *budget) (io.ReadCloser, er
 	return struct {
 		io.Reader
 		io.Closer
-	}{&metered{unpacked, budget}, unpacked}, nil
+	}{&meteredReader{unpacked, budget}, unpacked}, nil
 }
 
 const (
-	// smallFrames is the size up to which Zstandard is unpacked as a whole if possible: its window may be much larger than
-	// everything there is.
-	smallFrames = 8 << 10
-	// usualWindow is what zstd uses at most without being told to, and maxWindow what it unpacks without being told to.
-	usualWindow, maxWindow = 8 << 20, 128 << 20
+	// maxOneShotZstdSize is the compressed size in bytes below which Zstandard data is decoded in
+	// one call if possible. A streaming decoder would allocate the declared window, which may be
+	// much larger than the whole content.
+	maxOneShotZstdSize = 8 << 10
+	// defaultZstdWindow is the largest window in bytes that the zstd tool uses by default when
+	// compressing. maxZstdWindow is the largest that it accepts by default when decompressing.
+	defaultZstdWindow, maxZstdWindow = 8 << 20, 128 << 20
 )
 
-// wholeDecoder is one decoder for everybody: it is larger than what it decodes.
-var wholeDecoder = sync.OnceValue(func() *zstd.Decoder {
-	decoder, _ := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecodeAllCapLimit(true)) // no option can be wrong
+// oneShotDecoder returns the shared decoder for small Zstandard inputs. It is shared because a
+// decoder takes more memory than such an input.
+var oneShotDecoder = sync.OnceValue(func() *zstd.Decoder {
+	// the options are constant and valid
+	decoder, _ := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecodeAllCapLimit(true))
 	return decoder
 })
 
-// unpackFrames unpacks Zstandard. The window that the first frame asks for counts as unpacked bytes.
-func unpackFrames(packed io.Reader, budget *budget) (io.ReadCloser, error) {
-	head, err := io.ReadAll(io.LimitReader(packed, smallFrames))
+// newZstdReader returns a reader that decompresses Zstandard data. The window that the first frame
+// declares is charged to budget like decompressed bytes.
+func newZstdReader(packed io.Reader, budget *extractionBudget) (io.ReadCloser, error) {
+	head, err := io.ReadAll(io.LimitReader(packed, maxOneShotZstdSize))
 	if err != nil {
 		return nil, err
 	}
-	if len(head) < smallFrames {
-		text, err := wholeDecoder().DecodeAll(head, make([]byte, 0, 64*len(head)))
+	if len(head) < maxOneShotZstdSize {
+		text, err := oneShotDecoder().DecodeAll(head, make([]byte, 0, 64*len(head)))
 		switch {
 		case err == nil:
 			return io.NopCloser(bytes.NewReader(text)), nil
@@ -136,42 +146,45 @@ func unpackFrames(packed io.Reader, budget *budget) (io.ReadCloser, error) {
 		}
 	}
 	var header zstd.Header
-	_ = header.Decode(head) // the decoder says what is wrong with it
-	window := max(header.WindowSize, usualWindow)
+	_ = header.Decode(head) // the decoder reports an invalid header
+	window := max(header.WindowSize, defaultZstdWindow)
 	if header.SingleSegment {
-		window = max(header.FrameContentSize, usualWindow)
+		window = max(header.FrameContentSize, defaultZstdWindow)
 	}
-	if window > maxWindow || budget.take(int64(window)) != nil {
+	if window > maxZstdWindow || budget.chargeBytes(int64(window)) != nil {
 		return nil, zstd.ErrWindowSizeExceeded
 	}
-	decoder, err := zstd.NewReader(io.MultiReader(bytes.NewReader(head), packed), zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(window))
+	decoder, err := zstd.NewReader(io.MultiReader(bytes.NewReader(head), packed), zstd.WithDecoderConcurrency(1),
+		zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(window))
 	if err != nil {
 		return nil, err
 	}
 	return decoder.IOReadCloser(), nil
 }
 
-// compressedExtensions are what compression adds to the name of a file.
+// compressedExtensions are the file name extensions that gzip and zstd append.
 var compressedExtensions = []string{".gz", ".gzip", ".zst", ".zstd"}
 
-// unpackedName is the name of the file that a compressed one holds.
-func unpackedName(name string) string {
+// trimCompressionExt removes a compression extension from name: "a.json.gz" becomes "a.json".
+func trimCompressionExt(name string) string {
 	if extension := path.Ext(name); extension != name && slices.Contains(compressedExtensions, strings.ToLower(extension)) {
 		return strings.TrimSuffix(name, extension)
 	}
 	return name
 }
 
-// Stem is the name of an archive without what says that it is one: "metadata" of "metadata.tar.gz".
+// TrimExtensions removes the compression and archive extensions from name: "metadata.tar.gz"
+// becomes "metadata".
 func Stem(name string) string {
-	name = unpackedName(name)
+	name = trimCompressionExt(name)
 	if NamesArchive(name) {
 		return strings.TrimSuffix(name, path.Ext(name))
 	}
 	return name
 }
 
-// NamesArchive reports whether a file is called like an archive.
+// HasArchiveExtension reports whether name ends in .tar, .zip, .tgz or .tzst, optionally followed
+// by a compression extension. Case is ignored.
 func NamesArchive(name string) bool {
-	return slices.Contains([]string{".tar", ".zip", ".tgz", ".tzst"}, strings.ToLower(path.Ext(unpackedName(name))))
+	return slices.Contains([]string{".tar", ".zip", ".tgz", ".tzst"}, strings.ToLower(path.Ext(trimCompressionExt(name))))
 }

@@ -14,101 +14,111 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// maxDepth is how many archives lie in one another at most.
-const maxDepth = 2
+// maxNestingDepth is the number of nested archives that are opened, counting the outermost.
+const maxNestingDepth = 2
 
-// A FS is a file system in which archives look like directories of the same name, and compressed files like files that
-// are called without what their compression adds to a name: "a.json" for "a.json.gz", unless there is one. Archives are
-// opened when they are asked for.
+// An FS wraps a file system so that each archive appears as a directory of the same name, and each
+// compressed file as its content under the name without the compression extension: "a.json.gz"
+// becomes "a.json", unless that name exists. Archives are opened on first access.
 type FS struct {
 	base   fs.FS
-	depth  int     // in how many archives it lies
-	budget *budget // of the outermost of them; nil if it lies in none
-	memory *Cache
+	depth  int               // number of enclosing archives
+	budget *extractionBudget // of the outermost enclosing archive; nil at depth 0
+	cache  *Cache
 
-	mu       sync.Mutex
-	known    map[string]*mount // by their names in the base
-	mounts   map[string]*mount // those that are archives, by their names in the tree
-	listed   map[string]bool   // the directories of the base whose files are known; true if they have no link, pipe or device
-	problems []Problem
+	mu     sync.Mutex
+	probed map[string]*mount // files whose format was detected, keyed by path in base
+	mounts map[string]*mount // archives and compressed files, keyed by path in this FS
+	// directories of base that were scanned; true if free of links, pipes and devices
+	scannedDirs map[string]bool
+	problems    []Problem
 }
 
-// A mount is a file of the base that was looked into.
+// A mount is a file of the base file system whose format has been detected. If it is an archive,
+// contents is set on first access.
 type mount struct {
-	name   string // in the base
-	format format
-	budget *budget
-	once   sync.Once
-	inside *FS
+	name     string // path in the base file system
+	format   format
+	budget   *extractionBudget
+	once     sync.Once
+	contents *FS
 }
 
-// NewTree returns the tree of a file system.
-func NewTree(base fs.FS, memory *Cache) *FS {
-	return &FS{base: base, memory: memory, known: make(map[string]*mount), mounts: make(map[string]*mount), listed: make(map[string]bool)}
+// NewFS returns an FS that wraps base and keeps small archive members in cache, which must not be
+// nil.
+func NewTree(base fs.FS, cache *Cache) *FS {
+	return &FS{
+		base:        base,
+		cache:       cache,
+		probed:      make(map[string]*mount),
+		mounts:      make(map[string]*mount),
+		scannedDirs: make(map[string]bool),
+	}
 }
 
-// open opens an archive, the first time that somebody wants what is in it.
-func (t *FS) open(m *mount) *FS {
+// openMount returns the contents of the archive m, indexing it on the first call.
+func (t *FS) openMount(m *mount) *FS {
 	m.once.Do(func() {
-		inside := NewTree(openArchive(t.base, m.name, m.format, m.budget, t.memory), t.memory)
-		inside.depth, inside.budget = t.depth+1, m.budget
+		contents := NewTree(openArchive(t.base, m.name, m.format, m.budget, t.cache), t.cache)
+		contents.depth, contents.budget = t.depth+1, m.budget
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		m.inside = inside
+		m.contents = contents
 	})
-	return m.inside
+	return m.contents
 }
 
-// look finds out what a file of the base is.
-func (t *FS) look(name string) (*mount, error) {
+// probe detects the format of the file name in the base file system, and remembers the result.
+func (t *FS) probe(name string) (*mount, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if m := t.known[name]; m != nil {
+	if m := t.probed[name]; m != nil {
 		return m, nil
 	}
 	m := &mount{name: name, budget: t.budget}
-	size, err := text.RegularSize(fs.Stat(t.base, name)) // opening a pipe may take for ever
+	size, err := text.RegularSize(fs.Stat(t.base, name)) // opening a named pipe could block forever
 	if m.budget == nil {
 		m.budget = newBudget(size)
 	}
 	if size > 0 {
-		m.format, err = formatOf(t.base, name, m.budget)
+		m.format, err = detectFormat(t.base, name, m.budget)
 	}
 	if err != nil {
 		return nil, err
 	}
-	t.known[name] = m
-	if m.isArchive() && t.depth == maxDepth {
-		t.problems = append(t.problems, Problem{name, errDepth.Error()})
+	t.probed[name] = m
+	if m.isArchive() && t.depth == maxNestingDepth {
+		t.problems = append(t.problems, Problem{name, errNestedTooDeep.Error()})
 		m.format = format{}
 	}
 	return m, nil
 }
 
-func (m *mount) isArchive() bool { return m.format != format{} && m.format.foreign == "" }
+func (m *mount) isArchive() bool { return m.format != format{} && m.format.unsupported == "" }
 
-// isFile is true for a compressed file.
-func (m *mount) isFile() bool { return m.format.container == noContainer }
+// isSingleFile reports whether the mount has no container, such as a plain .gz file.
+func (m *mount) isSingleFile() bool { return m.format.container == noContainer }
 
-// IsArchive reports whether a directory is an archive.
+// IsArchive reports whether the directory name is a tar or zip archive.
 func (t *FS) IsArchive(name string) bool {
-	m, rest := t.enter(name)
-	return m != nil && !m.isFile() && (rest == "." || t.open(m).IsArchive(rest))
+	m, rest := t.resolve(name)
+	return m != nil && !m.isSingleFile() && (rest == "." || t.openMount(m).IsArchive(rest))
 }
 
-// enter returns the archive that a name leads into, and what the name is there; nil if it leads into none.
-func (t *FS) enter(name string) (m *mount, rest string) {
+// resolve returns the outermost archive or compressed file on the path name, and the rest of the
+// path within it. If there is none, it returns nil and name.
+func (t *FS) resolve(name string) (m *mount, rest string) {
 	dir, end := ".", -1
-	for step := range strings.SplitSeq(name, "/") {
+	for element := range strings.SplitSeq(name, "/") {
 		t.mu.Lock()
-		_, listed := t.listed[dir]
+		_, listed := t.scannedDirs[dir]
 		t.mu.Unlock()
 		if !listed {
-			if _, err := t.list(dir); err != nil {
+			if _, err := t.scanDir(dir); err != nil {
 				break
 			}
 		}
-		end += 1 + len(step)
+		end += 1 + len(element)
 		dir = name[:end]
 		t.mu.Lock()
 		m := t.mounts[dir]
@@ -120,26 +130,27 @@ func (t *FS) enter(name string) (m *mount, rest string) {
 	return nil, name
 }
 
-// in does something where a name leads to.
-func in[T any](t *FS, operation, name string, do func(fsys fs.FS, name string) (T, error)) (result T, err error) {
+// withResolvedPath resolves name and calls do with the file system that contains it and the path in
+// that file system. operation is the Op of any fs.PathError.
+func withResolvedPath[T any](t *FS, operation, name string, do func(fsys fs.FS, name string) (T, error)) (result T, err error) {
 	if !fs.ValidPath(name) {
 		return result, &fs.PathError{Op: operation, Path: name, Err: fs.ErrInvalid}
 	}
-	m, rest := t.enter(name)
+	m, rest := t.resolve(name)
 	switch {
 	case m == nil:
 		return do(t.base, name)
-	case !m.isFile():
-		return do(t.open(m), rest)
+	case !m.isSingleFile():
+		return do(t.openMount(m), rest)
 	}
-	base := t.open(m).base
-	if only, err := fs.ReadDir(base, "."); err == nil && len(only) == 1 && rest == "." {
-		return do(base, only[0].Name())
+	base := t.openMount(m).base
+	if entries, err := fs.ReadDir(base, "."); err == nil && len(entries) == 1 && rest == "." {
+		return do(base, entries[0].Name())
 	}
 	return result, &fs.PathError{Op: operation, Path: name, Err: fs.ErrNotExist}
 }
 
-// Open opens a regular file or a directory.
+// Open implements fs.FS. It opens only regular files and directories.
 func (t *FS) Open(name string) (fs.File, error) {
 	f, _, err := t.OpenRegular(name)
 	if err == nil {
@@ -147,19 +158,20 @@ func (t *FS) Open(name string) (fs.File, error) {
 	}
 	if info, _ := t.Stat(name); info != nil && info.IsDir() {
 		entries, err := t.ReadDir(name)
-		return &directory{Held(name, nil), info, entries}, err
+		return &openDir{Held(name, nil), info, entries}, err
 	}
 	return nil, err
 }
 
-// OpenRegular opens a regular file; see text.OpenRegular. Where the listing has nothing that must not be opened, it asks the open file what it is: that
-// is much quicker than asking by name.
+// OpenRegular opens a regular file and returns its size in bytes; see text.OpenRegular. If the
+// file's directory has no links, pipes or devices, it opens the file first and then calls Stat on
+// the handle, which is much faster than Stat by name.
 func (t *FS) OpenRegular(name string) (f fs.File, size int64, err error) {
-	f, err = in(t, "open", name, func(fsys fs.FS, inner string) (f fs.File, err error) {
+	f, err = withResolvedPath(t, "open", name, func(fsys fs.FS, inner string) (f fs.File, err error) {
 		t.mu.Lock()
-		plain := t.listed[path.Dir(name)]
+		onlyRegular := t.scannedDirs[path.Dir(name)]
 		t.mu.Unlock()
-		if !plain {
+		if !onlyRegular {
 			f, size, err = text.OpenRegular(fsys, inner)
 			return f, err
 		}
@@ -173,28 +185,29 @@ func (t *FS) OpenRegular(name string) (f fs.File, size int64, err error) {
 			return nil, err
 		}
 		if size, err = text.RegularSize(f.Stat()); err != nil {
-			_ = f.Close() // nothing was read
+			_ = f.Close() // nothing was read, so the error does not matter
 		}
 		return f, err
 	})
-	if err == nil && size == 0 { // it is never read: a link may lead to a file such as /proc/kmsg, which has no size and no end
+	// never read such a file: a link may point to /proc/kmsg, which has size 0 but never ends
+	if err == nil && size == 0 {
 		return Held(name, []byte{}), 0, f.Close()
 	}
 	return f, size, err
 }
 
-// A directory is an open one. It reads what the tree lists.
-type directory struct {
+// An openDir is an open directory of an FS. It implements fs.ReadDirFile.
+type openDir struct {
 	fs.File
 	info    fs.FileInfo
 	entries []fs.DirEntry
 }
 
-// Stat describes the directory.
-func (d *directory) Stat() (fs.FileInfo, error) { return d.info, nil }
+// Stat implements fs.File.
+func (d *openDir) Stat() (fs.FileInfo, error) { return d.info, nil }
 
-// ReadDir returns the next entries, as fs.ReadDirFile wants it.
-func (d *directory) ReadDir(n int) ([]fs.DirEntry, error) {
+// ReadDir implements fs.ReadDirFile.
+func (d *openDir) ReadDir(n int) ([]fs.DirEntry, error) {
 	if n <= 0 {
 		n = len(d.entries)
 	} else if len(d.entries) == 0 {
@@ -205,104 +218,108 @@ func (d *directory) ReadDir(n int) ([]fs.DirEntry, error) {
 	return next, nil
 }
 
-// Stat describes a file or a directory. An archive is opened for it.
+// Stat implements fs.StatFS. If name is an archive or lies in one, the archive is opened.
 func (t *FS) Stat(name string) (fs.FileInfo, error) {
-	info, err := in(t, "stat", name, fs.Stat)
+	info, err := withResolvedPath(t, "stat", name, fs.Stat)
 	if err != nil {
 		return nil, err
 	}
-	return named{info, path.Base(name)}, nil
+	return renamedInfo{info, path.Base(name)}, nil
 }
 
-// A named file is called differently in the file system beneath.
-type named struct {
+// A renamedInfo is an fs.FileInfo whose name differs from that in the underlying file system.
+type renamedInfo struct {
 	fs.FileInfo
 	name string
 }
 
-func (n named) Name() string { return n.name }
+func (n renamedInfo) Name() string { return n.name }
 
-// textExtensions are those of files that are not looked into: there are many of them, and looking costs more than all else
-// that it takes to find a snapshot. Whoever reads one can tell from its head that it is packed nevertheless: see IsPacked.
+// textExtensions are the extensions of files whose format is not probed. Captures have many such
+// files, and probing them would cost more than all other work of finding a capture. A reader can
+// still notice from the first bytes that one is compressed; see IsCompressed.
 var textExtensions = []string{".json", ".jsonl", ".toml", ".txt", ".md", ".stderr", ".yaml", ".yml", ".sst", ".log", ".cluster-marker"}
 
-// ReadDir lists a directory or an archive. It looks into every regular file that is not called like a text.
+// ReadDir lists a directory or an archive. It probes the format of every regular file that does not
+// have one of the usual extensions of text files.
 func (t *FS) ReadDir(name string) ([]fs.DirEntry, error) {
-	m, rest := t.enter(name)
+	m, rest := t.resolve(name)
 	if m == nil {
-		return t.list(name)
+		return t.scanDir(name)
 	}
-	if m.isFile() {
+	if m.isSingleFile() {
 		return nil, &fs.PathError{Op: "readdir", Path: name, Err: errors.New("not a directory")}
 	}
-	return t.open(m).ReadDir(rest)
+	return t.openMount(m).ReadDir(rest)
 }
 
-// list lists a directory of the base.
-func (t *FS) list(name string) ([]fs.DirEntry, error) {
+// scanDir lists a directory of the base file system, and registers its archives and compressed
+// files as mounts.
+func (t *FS) scanDir(name string) ([]fs.DirEntry, error) {
 	entries, err := fs.ReadDir(t.base, name)
 	if err != nil && len(entries) == 0 {
 		return nil, err
 	}
-	taken, plain := make(map[string]bool, len(entries)), true
+	taken, onlyRegular := make(map[string]bool, len(entries)), true
 	for _, e := range entries {
-		plain = plain && (e.IsDir() || e.Type().IsRegular())
+		onlyRegular = onlyRegular && (e.IsDir() || e.Type().IsRegular())
 		taken[e.Name()] = true
 	}
 	for i, e := range entries {
 		if e.IsDir() || slices.Contains(textExtensions, path.Ext(e.Name())) {
 			continue
 		}
-		m, err := t.look(path.Join(name, e.Name()))
+		m, err := t.probe(path.Join(name, e.Name()))
 		if err != nil || !m.isArchive() {
 			continue
 		}
-		shown := entry{t, name, e.Name(), fs.ModeDir}
-		if m.isFile() {
-			shown.mode = 0
-			if unpacked := unpackedName(e.Name()); !taken[unpacked] {
-				shown.name, taken[unpacked] = unpacked, true
+		mounted := mountEntry{t, name, e.Name(), fs.ModeDir}
+		if m.isSingleFile() {
+			mounted.mode = 0
+			if unpacked := trimCompressionExt(e.Name()); !taken[unpacked] {
+				mounted.name, taken[unpacked] = unpacked, true
 			}
 		}
-		entries[i] = shown
+		entries[i] = mounted
 		t.mu.Lock()
-		t.mounts[path.Join(name, shown.name)] = m
+		t.mounts[path.Join(name, mounted.name)] = m
 		t.mu.Unlock()
 	}
 	t.mu.Lock()
-	t.listed[name] = plain
+	t.scannedDirs[name] = onlyRegular
 	t.mu.Unlock()
 	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) })
 	return entries, err
 }
 
-// An entry of a directory that is another one in the file system beneath.
-type entry struct {
-	t         *FS
+// A mountEntry is the directory entry of an archive or compressed file. Its name and type are those
+// that the FS shows, not those in the base file system.
+type mountEntry struct {
+	fsys      *FS
 	dir, name string
 	mode      fs.FileMode
 }
 
-func (e entry) Name() string               { return e.name }
-func (e entry) Type() fs.FileMode          { return e.mode }
-func (e entry) IsDir() bool                { return e.mode.IsDir() }
-func (e entry) Info() (fs.FileInfo, error) { return e.t.Stat(path.Join(e.dir, e.name)) }
+func (e mountEntry) Name() string               { return e.name }
+func (e mountEntry) Type() fs.FileMode          { return e.mode }
+func (e mountEntry) IsDir() bool                { return e.mode.IsDir() }
+func (e mountEntry) Info() (fs.FileInfo, error) { return e.fsys.Stat(path.Join(e.dir, e.name)) }
 
-// Problems are those of the archives that were opened so far, sorted by path.
+// Problems returns the problems of all archives that have been opened so far, sorted by path.
 func (t *FS) Problems() []Problem {
 	t.mu.Lock()
 	problems := slices.Clone(t.problems)
 	opened := make(map[string]*mount)
 	for name, m := range t.mounts {
-		if m.inside != nil {
+		if m.contents != nil {
 			opened[name] = m
 		}
 	}
 	t.mu.Unlock()
 	for name, m := range opened {
-		for _, p := range m.inside.Problems() {
-			if m.isFile() {
-				p.Path = "." // it is its only file
+		for _, p := range m.contents.Problems() {
+			if m.isSingleFile() {
+				p.Path = "." // report the content under the name of the compressed file
 			}
 			problems = append(problems, Problem{path.Join(name, p.Path), p.Reason})
 		}
@@ -314,20 +331,23 @@ func (t *FS) Problems() []Problem {
 	return problems
 }
 
-// Enter returns the tree of what an archive holds, which may be a compressed file: it holds one file, and single is true.
-// The error of what is no archive is ErrNotArchive; others say why it cannot be opened.
-func (t *FS) Enter(name string) (inside *FS, single bool, err error) {
-	m, err := t.look(name)
+// OpenArchive returns the contents of the archive name in the base file system, whatever its
+// extension. For a compressed file, contents has one file and single is true.
+//
+// The error is ErrNotArchive if the file is neither an archive nor compressed. Any other error
+// means that it is unreadable or in an unsupported format.
+func (t *FS) Enter(name string) (contents *FS, single bool, err error) {
+	m, err := t.probe(name)
 	switch {
 	case err != nil:
 		return nil, false, err
-	case m.format.foreign != "":
-		return nil, false, fmt.Errorf("packed with %s, which is not read: unpack it first", m.format.foreign)
+	case m.format.unsupported != "":
+		return nil, false, fmt.Errorf("packed with %s, which is not read: unpack it first", m.format.unsupported)
 	case !m.isArchive():
 		return nil, false, ErrNotArchive
 	}
-	return t.open(m), m.isFile(), nil
+	return t.openMount(m), m.isSingleFile(), nil
 }
 
-// ErrNotArchive says that a file is no archive.
+// ErrNotArchive is returned by OpenArchive for a file that is neither an archive nor compressed.
 var ErrNotArchive = errors.New("not an archive")

@@ -19,18 +19,18 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// files are what the archives of these tests hold: by name, directories aside.
-type files map[string]string
+// A fileMap maps the paths of regular files to their content.
+type fileMap map[string]string
 
-var sample = files{
+var sampleFiles = fileMap{
 	"capture/metadata/nodes_config.json": `{"version":1}`,
 	"capture/metadata/empty":             "",
-	"capture/notes.txt":                  packable(4000),
+	"capture/notes.txt":                  compressibleText(4000),
 	"other":                              "\x00\x01\x02",
 }
 
-// packable is a text that can be packed as well as metadata can.
-func packable(lines uint32) string {
+// compressibleText returns a text that compresses about as well as metadata does.
+func compressibleText(lines uint32) string {
 	var text strings.Builder
 	for i := range lines {
 		fmt.Fprintf(&text, "some text that can be packed: %d\n", i*2654435761)
@@ -38,16 +38,16 @@ func packable(lines uint32) string {
 	return text.String()
 }
 
-func tarOf(t testing.TB, content files) []byte {
+func makeTar(t testing.TB, content fileMap) []byte {
 	t.Helper()
 	var headers []*tar.Header
 	for _, name := range slices.Sorted(maps.Keys(content)) {
 		headers = append(headers, &tar.Header{Name: name, Mode: 0o644, Typeflag: tar.TypeReg, Size: int64(len(content[name]))})
 	}
-	return tarWith(t, content, headers...)
+	return makeTarWithHeaders(t, content, headers...)
 }
 
-func tarWith(t testing.TB, content files, headers ...*tar.Header) []byte {
+func makeTarWithHeaders(t testing.TB, content fileMap, headers ...*tar.Header) []byte {
 	t.Helper()
 	var text bytes.Buffer
 	w := tar.NewWriter(&text)
@@ -67,7 +67,7 @@ func tarWith(t testing.TB, content files, headers ...*tar.Header) []byte {
 	return text.Bytes()
 }
 
-func zipOf(t testing.TB, method uint16, content files) []byte {
+func makeZip(t testing.TB, method uint16, content fileMap) []byte {
 	t.Helper()
 	var text bytes.Buffer
 	w := zip.NewWriter(&text)
@@ -87,7 +87,7 @@ func zipOf(t testing.TB, method uint16, content files) []byte {
 	return text.Bytes()
 }
 
-func gzipOf(t testing.TB, text []byte) []byte {
+func makeGzip(t testing.TB, text []byte) []byte {
 	t.Helper()
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
@@ -100,7 +100,7 @@ func gzipOf(t testing.TB, text []byte) []byte {
 	return packed.Bytes()
 }
 
-func zstandardOf(t testing.TB, text []byte, options ...zstd.EOption) []byte {
+func makeZstd(t testing.TB, text []byte, options ...zstd.EOption) []byte {
 	t.Helper()
 	var packed bytes.Buffer
 	w, err := zstd.NewWriter(&packed, options...)
@@ -116,8 +116,8 @@ func zstandardOf(t testing.TB, text []byte, options ...zstd.EOption) []byte {
 	return packed.Bytes()
 }
 
-// treeOf is the tree of a directory that holds the given files.
-func treeOf(content map[string][]byte) *FS {
+// newTestFS returns an FS over an in-memory directory with the given files.
+func newTestFS(content map[string][]byte) *FS {
 	base := make(fstest.MapFS)
 	for name, text := range content {
 		base[name] = &fstest.MapFile{Data: text, Mode: 0o644}
@@ -125,10 +125,10 @@ func treeOf(content map[string][]byte) *FS {
 	return NewTree(base, new(Cache))
 }
 
-// contents reads every file of a tree that can be read.
-func contents(t testing.TB, tree *FS) files {
+// readAllFiles returns the content of every regular file in tree.
+func readAllFiles(t testing.TB, tree *FS) fileMap {
 	t.Helper()
-	found := make(files)
+	found := make(fileMap)
 	err := fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -148,15 +148,15 @@ func contents(t testing.TB, tree *FS) files {
 	return found
 }
 
-func below(dir string, content files) files {
-	moved := make(files)
+func withDirPrefix(dir string, content fileMap) fileMap {
+	moved := make(fileMap)
 	for name, text := range content {
 		moved[dir+"/"+name] = text
 	}
 	return moved
 }
 
-func problems(tree *FS) string {
+func formatProblems(tree *FS) string {
 	var lines []string
 	for _, p := range tree.Problems() {
 		lines = append(lines, p.Path+": "+p.Reason)
@@ -164,7 +164,7 @@ func problems(tree *FS) string {
 	return strings.Join(lines, "\n")
 }
 
-func same(t *testing.T, got, want files) {
+func checkFiles(t *testing.T, got, want fileMap) {
 	t.Helper()
 	for name := range want {
 		if _, ok := got[name]; !ok {
@@ -180,27 +180,28 @@ func same(t *testing.T, got, want files) {
 	}
 }
 
-// containers are all the ways to pack files that are read; each is called like something else.
-func containers(t testing.TB, content files) map[string][]byte {
-	plain := tarOf(t, content)
+// archivesInAllFormats packs content in every supported archive format. The keys are file names
+// whose extensions do not reveal the format.
+func archivesInAllFormats(t testing.TB, content fileMap) map[string][]byte {
+	plain := makeTar(t, content)
 	return map[string][]byte{
 		"a-tar":        plain,
-		"a-tar.gz.png": gzipOf(t, plain),
-		"a-tar-zst":    zstandardOf(t, plain),
-		"a-zip":        zipOf(t, zip.Deflate, content),
-		"a-stored-zip": zipOf(t, zip.Store, content),
-		"a-zst-zip":    zipOf(t, zstd.ZipMethodWinZip, content),
+		"a-tar.gz.png": makeGzip(t, plain),
+		"a-tar-zst":    makeZstd(t, plain),
+		"a-zip":        makeZip(t, zip.Deflate, content),
+		"a-stored-zip": makeZip(t, zip.Store, content),
+		"a-zst-zip":    makeZip(t, zstd.ZipMethodWinZip, content),
 	}
 }
 
-func TestArchivesLookLikeDirectories(t *testing.T) {
-	for name, text := range containers(t, sample) {
+func TestFS_ShowsArchivesAsDirectories(t *testing.T) {
+	for name, text := range archivesInAllFormats(t, sampleFiles) {
 		t.Run(name, func(t *testing.T) {
-			tree := treeOf(map[string][]byte{"in/" + name: text, "in/file": []byte("x")})
-			want := below("in/"+name, sample)
+			tree := newTestFS(map[string][]byte{"in/" + name: text, "in/file": []byte("x")})
+			want := withDirPrefix("in/"+name, sampleFiles)
 			want["in/file"] = "x"
-			same(t, contents(t, tree), want)
-			if got := problems(tree); got != "" {
+			checkFiles(t, readAllFiles(t, tree), want)
+			if got := formatProblems(tree); got != "" {
 				t.Errorf("problems: %s", got)
 			}
 			if err := fstest.TestFS(tree, slices.Collect(maps.Keys(want))...); err != nil {
@@ -210,18 +211,34 @@ func TestArchivesLookLikeDirectories(t *testing.T) {
 	}
 }
 
-// Where nothing was listed before, names lead into archives as well.
-func TestNamesLeadIntoArchives(t *testing.T) {
-	inner := gzipOf(t, tarOf(t, files{"deep": "x"}))
-	packed := zipOf(t, zip.Deflate, files{"dir/inner.tar.gz": string(inner), "dir/a.json.gz": string(gzipOf(t, []byte("{}")))})
-	for name, want := range map[string]string{"z/outer.zip/dir/inner.tar.gz/deep": "x", "z/outer.zip/dir/a.json": "{}", "b.json": "[]", "c.json.zst": "c"} {
-		tree := treeOf(map[string][]byte{"z/outer.zip": packed, "b.json.zst": zstandardOf(t, []byte("[]")), "c.json": []byte("c"), "c.json.zst": zstandardOf(t, []byte("c"))})
+// A path into an archive resolves even if no directory was listed before.
+func TestFS_ResolvesPathsIntoArchives(t *testing.T) {
+	inner := makeGzip(t, makeTar(t, fileMap{"deep": "x"}))
+	packed := makeZip(t, zip.Deflate, fileMap{"dir/inner.tar.gz": string(inner), "dir/a.json.gz": string(makeGzip(t, []byte("{}")))})
+	for name, want := range map[string]string{
+		"z/outer.zip/dir/inner.tar.gz/deep": "x",
+		"z/outer.zip/dir/a.json":            "{}",
+		"b.json":                            "[]",
+		"c.json.zst":                        "c",
+	} {
+		tree := newTestFS(map[string][]byte{
+			"z/outer.zip": packed,
+			"b.json.zst":  makeZstd(t, []byte("[]")),
+			"c.json":      []byte("c"),
+			"c.json.zst":  makeZstd(t, []byte("c")),
+		})
 		if _, err := fs.Stat(tree, name); err != nil {
 			t.Error(err)
 		}
-		tree = treeOf(map[string][]byte{"z/outer.zip": packed, "b.json.zst": zstandardOf(t, []byte("[]")), "c.json": []byte("c"), "c.json.zst": zstandardOf(t, []byte("c"))})
+		tree = newTestFS(map[string][]byte{
+			"z/outer.zip": packed,
+			"b.json.zst":  makeZstd(t, []byte("[]")),
+			"c.json":      []byte("c"),
+			"c.json.zst":  makeZstd(t, []byte("c")),
+		})
 		if name == "c.json.zst" {
-			if _, err := tree.ReadDir("."); err != nil { // a name that is taken is known only then
+			// listing detects that the name c.json is taken
+			if _, err := tree.ReadDir("."); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -229,58 +246,65 @@ func TestNamesLeadIntoArchives(t *testing.T) {
 			t.Errorf("%s: %q, %v", name, text, err)
 		}
 	}
-	tree := treeOf(map[string][]byte{"z/outer.zip": packed})
+	tree := newTestFS(map[string][]byte{"z/outer.zip": packed})
 	for _, name := range []string{"z/none", "z/outer.zip/none", "z/outer.zip/dir/a.json/x", "../z"} {
 		if _, err := fs.Stat(tree, name); err == nil {
-			t.Errorf("%s is there", name)
+			t.Errorf("%s exists, want an error", name)
 		}
 	}
 }
 
-func TestArchivesInArchives(t *testing.T) {
-	small := files{"x": "1", "d/y": "2"}
-	for outerName, outer := range containers(t, func() files {
-		content := files{"plain": "p", "one.json.gz": string(gzipOf(t, []byte("one")))}
-		for name, text := range containers(t, small) {
+func TestFS_ReadsNestedArchives(t *testing.T) {
+	small := fileMap{"x": "1", "d/y": "2"}
+	for outerName, outer := range archivesInAllFormats(t, func() fileMap {
+		content := fileMap{"plain": "p", "one.json.gz": string(makeGzip(t, []byte("one")))}
+		for name, text := range archivesInAllFormats(t, small) {
 			content["in/"+name] = string(text)
 		}
 		return content
 	}()) {
-		tree := treeOf(map[string][]byte{outerName: outer})
-		want := files{outerName + "/plain": "p", outerName + "/one.json": "one"}
-		for name := range containers(t, small) {
-			maps.Copy(want, below(outerName+"/in/"+name, small))
+		tree := newTestFS(map[string][]byte{outerName: outer})
+		want := fileMap{outerName + "/plain": "p", outerName + "/one.json": "one"}
+		for name := range archivesInAllFormats(t, small) {
+			maps.Copy(want, withDirPrefix(outerName+"/in/"+name, small))
 		}
-		same(t, contents(t, tree), want)
-		if got := problems(tree); got != "" {
+		checkFiles(t, readAllFiles(t, tree), want)
+		if got := formatProblems(tree); got != "" {
 			t.Errorf("%s: %s", outerName, got)
 		}
 	}
 }
 
-func TestWhatIsNestedDeeperIsNotOpened(t *testing.T) {
-	third := gzipOf(t, []byte("deep"))
-	second := zipOf(t, zip.Store, files{"third.gz": string(third), "a": "1"})
-	tree := treeOf(map[string][]byte{"first.tar": tarOf(t, files{"second.zip": string(second)}), "g.gz.gz.gz": gzipOf(t, gzipOf(t, third))})
-	same(t, contents(t, tree), files{"first.tar/second.zip/a": "1", "first.tar/second.zip/third.gz": string(third), "g.gz.gz": string(gzipOf(t, third))})
+func TestFS_LimitsNestingDepth(t *testing.T) {
+	third := makeGzip(t, []byte("deep"))
+	second := makeZip(t, zip.Store, fileMap{"third.gz": string(third), "a": "1"})
+	tree := newTestFS(map[string][]byte{
+		"first.tar":  makeTar(t, fileMap{"second.zip": string(second)}),
+		"g.gz.gz.gz": makeGzip(t, makeGzip(t, third)),
+	})
+	checkFiles(t, readAllFiles(t, tree), fileMap{
+		"first.tar/second.zip/a":        "1",
+		"first.tar/second.zip/third.gz": string(third),
+		"g.gz.gz":                       string(makeGzip(t, third)),
+	})
 	want := "first.tar/second.zip/third.gz: an archive in an archive in an archive is not opened"
-	if got := problems(tree); got != want {
+	if got := formatProblems(tree); got != want {
 		t.Errorf("problems:\n%s\nwant\n%s", got, want)
 	}
 }
 
-// Reading at a place, going back and going on give the same bytes as reading it all, whether or not a member is held.
-func TestReadingAnywhere(t *testing.T) {
-	defer func(m int64) { maxHeld = m }(maxHeld)
-	text := sample["capture/notes.txt"]
-	for _, maxHeld = range []int64{400_000, 1 << 30} {
-		for name, packed := range containers(t, sample) {
+// Seek, ReadAt and sequential reads return the same bytes, whether or not the member is cached.
+func TestFS_SupportsRandomAccess(t *testing.T) {
+	defer func(m int64) { maxCacheBytes = m }(maxCacheBytes)
+	text := sampleFiles["capture/notes.txt"]
+	for _, maxCacheBytes = range []int64{400_000, 1 << 30} {
+		for name, packed := range archivesInAllFormats(t, sampleFiles) {
 			for i, tree := range []*FS{
-				treeOf(map[string][]byte{name: packed}),
-				treeOf(map[string][]byte{name: tarOf(t, files{"in": string(packed)})}),
-				treeOf(map[string][]byte{name: gzipOf(t, tarOf(t, files{"in": string(packed)}))}),
+				newTestFS(map[string][]byte{name: packed}),
+				newTestFS(map[string][]byte{name: makeTar(t, fileMap{"in": string(packed)})}),
+				newTestFS(map[string][]byte{name: makeGzip(t, makeTar(t, fileMap{"in": string(packed)}))}),
 			} {
-				if i > 0 && maxHeld < 1<<30 {
+				if i > 0 && maxCacheBytes < 1<<30 {
 					continue
 				}
 				file := name + "/capture/notes.txt"
@@ -292,8 +316,8 @@ func TestReadingAnywhere(t *testing.T) {
 					t.Fatal(name, err)
 				}
 				f, ok := opened.(io.ReadSeeker)
-				if !ok { // it is unpacked again each time
-					if err := iotest.TestReader(opened, []byte(text)); err != nil || maxHeld == 1<<30 {
+				if !ok { // a streamed member
+					if err := iotest.TestReader(opened, []byte(text)); err != nil || maxCacheBytes == 1<<30 {
 						t.Errorf("%s: %v", file, err)
 					}
 					_ = opened.Close()
@@ -334,7 +358,7 @@ func TestReadingAnywhere(t *testing.T) {
 	}
 }
 
-func TestNamesOfMembersAreOnlyLabels(t *testing.T) {
+func TestFS_SanitizesMemberNames(t *testing.T) {
 	regular := func(name string) *tar.Header {
 		return &tar.Header{Name: name, Typeflag: tar.TypeReg, Size: 1, Format: tar.FormatPAX}
 	}
@@ -353,7 +377,7 @@ func TestNamesOfMembersAreOnlyLabels(t *testing.T) {
 		strings.Repeat("d/", 64) + "x": strings.Repeat("d/", 64) + "x",
 	}
 	var headers []*tar.Header
-	content, want, zipped := files{}, files{}, files{}
+	content, want, zipped := fileMap{}, fileMap{}, fileMap{}
 	for label, name := range labels {
 		headers = append(headers, regular(label))
 		content[label], want["t/"+name], want["z/"+name] = "1", "1", "1"
@@ -366,25 +390,25 @@ func TestNamesOfMembersAreOnlyLabels(t *testing.T) {
 			zipped[label] = "1"
 		}
 	}
-	// The writer of tars refuses a name that is no UTF-8; PAX is not asked for it then.
+	// tar.Writer rejects invalid UTF-8 in a PAX name, so that member uses the GNU format.
 	for _, header := range headers {
 		if header.Name == "bad\xff" {
 			header.Format = tar.FormatGNU
 		}
 	}
-	tree := treeOf(map[string][]byte{"t": tarWith(t, content, headers...), "z": zipOf(t, zip.Deflate, zipped)})
-	same(t, contents(t, tree), want)
+	tree := newTestFS(map[string][]byte{"t": makeTarWithHeaders(t, content, headers...), "z": makeZip(t, zip.Deflate, zipped)})
+	checkFiles(t, readAllFiles(t, tree), want)
 	for _, dir := range []string{"t", "z"} {
 		for _, reason := range []string{"a member has a name of more than 1024 bytes", "a member has no name"} {
-			if got := problems(tree); !strings.Contains(got, dir+": "+reason+", and is left out") {
-				t.Errorf("no problem says %q of %s:\n%.300s", reason, dir, got)
+			if got := formatProblems(tree); !strings.Contains(got, dir+": "+reason+", and is left out") {
+				t.Errorf("problem %q is not reported for %s:\n%.300s", reason, dir, got)
 			}
 		}
 	}
 }
 
-func TestMembersThatAreNoFiles(t *testing.T) {
-	content := files{"real": "content", "later": "2", "dir/x": "3", "twice": "old", "a": "file"}
+func TestFS_HandlesLinksDevicesAndDuplicates(t *testing.T) {
+	content := fileMap{"real": "content", "later": "2", "dir/x": "3", "twice": "old", "a": "file"}
 	headers := []*tar.Header{
 		{Name: "real", Typeflag: tar.TypeReg, Size: 7},
 		{Name: "hard", Typeflag: tar.TypeLink, Linkname: "./real"},
@@ -405,9 +429,20 @@ func TestMembersThatAreNoFiles(t *testing.T) {
 		{Name: "a", Typeflag: tar.TypeReg, Size: 4},
 		{Name: "twice", Typeflag: tar.TypeReg, Size: 3},
 	}
-	for name, text := range map[string][]byte{"t": tarWith(t, content, headers...), "g": gzipOf(t, tarWith(t, content, headers...))} {
-		tree := treeOf(map[string][]byte{name: text})
-		same(t, contents(t, tree), below(name, files{"real": "content", "hard": "content", "harder": "content", "later": "2", "dir/x": "3", "twice": "old"}))
+	for name, text := range map[string][]byte{
+		"t": makeTarWithHeaders(t, content, headers...),
+		"g": makeGzip(t, makeTarWithHeaders(t, content, headers...)),
+	} {
+		tree := newTestFS(map[string][]byte{name: text})
+		checkFiles(t, readAllFiles(t, tree),
+			withDirPrefix(name, fileMap{
+				"real":   "content",
+				"hard":   "content",
+				"harder": "content",
+				"later":  "2",
+				"dir/x":  "3",
+				"twice":  "old",
+			}))
 		for _, file := range []string{"soft", "softly", "null", "disk", "pipe"} {
 			if _, err := tree.Open(name + "/" + file); err == nil || err.Error() != "not a regular file" {
 				t.Errorf("%s: %v", file, err)
@@ -418,36 +453,37 @@ X: "outward" is a link to "/etc/passwd", which is not in the archive before it
 X/a: it is a file and a directory: the file is left out
 X/a: it is a file and a directory: the file is left out
 X/twice: it stands in the archive more than once: the last one counts`, "X", name)
-		if got := problems(tree); got != want {
+		if got := formatProblems(tree); got != want {
 			t.Errorf("problems:\n%s\nwant\n%s", got, want)
 		}
 	}
 }
 
-func TestForeignArchives(t *testing.T) {
-	tree := treeOf(map[string][]byte{"x": []byte("\xfd7zXZ\x00..."), "y": []byte("BZh91AY&SY"), "text": []byte("hello")})
+func TestOpenArchive_RejectsUnsupportedFormats(t *testing.T) {
+	tree := newTestFS(map[string][]byte{"x": []byte("\xfd7zXZ\x00..."), "y": []byte("BZh91AY&SY"), "text": []byte("hello")})
 	for name, want := range map[string]string{
-		"x": "packed with xz, which is not read: unpack it first", "y": "packed with bzip2, which is not read: unpack it first", "text": "not an archive",
+		"x": "packed with xz, which is not read: unpack it first",
+		"y": "packed with bzip2, which is not read: unpack it first", "text": "not an archive",
 	} {
 		if _, _, err := tree.Enter(name); err == nil || err.Error() != want {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	same(t, contents(t, tree), files{"x": "\xfd7zXZ\x00...", "y": "BZh91AY&SY", "text": "hello"})
+	checkFiles(t, readAllFiles(t, tree), fileMap{"x": "\xfd7zXZ\x00...", "y": "BZh91AY&SY", "text": "hello"})
 }
 
-// Thousands of small members cost one pass each time that the memory had to let go of them, not one pass each.
-func TestSmallMembersAreReadInOnePass(t *testing.T) {
-	defer func(m int64) { maxHeld = m }(maxHeld)
-	content := make(files)
+// Reading thousands of small members takes one pass per cache eviction, not one pass per member.
+func TestCache_ReadsSmallMembersInOnePass(t *testing.T) {
+	defer func(m int64) { maxCacheBytes = m }(maxCacheBytes)
+	content := make(fileMap)
 	for i := range 3000 {
 		content[fmt.Sprintf("f%04d", i)] = fmt.Sprintf("content of %d", i)
 	}
-	base := &counting{FS: fstest.MapFS{
-		"a": {Data: gzipOf(t, tarOf(t, content))}, "b": {Data: zstandardOf(t, tarOf(t, content))},
+	base := &countingFS{FS: fstest.MapFS{
+		"a": {Data: makeGzip(t, makeTar(t, content))}, "b": {Data: makeZstd(t, makeTar(t, content))},
 	}}
 	for _, test := range []struct{ held, passes int64 }{{1 << 20, 1}, {60_000, 3}} {
-		maxHeld = test.held
+		maxCacheBytes = test.held
 		tree := NewTree(base, new(Cache))
 		for range 2 {
 			for _, name := range []string{"a", "b"} {
@@ -470,18 +506,19 @@ func TestSmallMembersAreReadInOnePass(t *testing.T) {
 	}
 }
 
-// An archive of a fleet does not fit into the memory. Its captures are read in the order of their names, wherever they stand in it.
-func TestLargeArchivesAreReadInFewPasses(t *testing.T) {
-	defer func(m int64) { maxHeld = m }(maxHeld)
-	maxHeld = 10_000
-	content := make(files)
+// The archive of a fleet does not fit into the cache. Reading its captures in name order takes few
+// passes, whatever their order in the archive.
+func TestCache_PrefetchesInNameOrder(t *testing.T) {
+	defer func(m int64) { maxCacheBytes = m }(maxCacheBytes)
+	maxCacheBytes = 10_000
+	content := make(fileMap)
 	var headers []*tar.Header
 	for i := range 2000 {
 		name := fmt.Sprintf("%04d/nodes_config.json", i*997%2000)
 		content[name] = fmt.Sprintf("%050d", i)
 		headers = append(headers, &tar.Header{Name: name, Mode: 0o644, Typeflag: tar.TypeReg, Size: 50})
 	}
-	base := &counting{FS: fstest.MapFS{"fleet.tgz": {Data: gzipOf(t, tarWith(t, content, headers...))}}}
+	base := &countingFS{FS: fstest.MapFS{"fleet.tgz": {Data: makeGzip(t, makeTarWithHeaders(t, content, headers...))}}}
 	tree := NewTree(base, new(Cache))
 	for _, name := range slices.Sorted(maps.Keys(content)) {
 		if got, err := fs.ReadFile(tree, "fleet.tgz/"+name); err != nil || string(got) != content[name] {
@@ -489,58 +526,60 @@ func TestLargeArchivesAreReadInFewPasses(t *testing.T) {
 		}
 	}
 	if base.opened > 15 {
-		t.Errorf("100 kB were unpacked %d times, into a memory of 10 kB", base.opened)
+		t.Errorf("100 kB were unpacked %d times, with a cache of 10 kB", base.opened)
 	}
 }
 
-// counting counts how often files are opened.
-type counting struct {
+// A countingFS counts the calls of Open.
+type countingFS struct {
 	fs.FS
 	opened int64
 }
 
-func (c *counting) Open(name string) (fs.File, error) {
+func (c *countingFS) Open(name string) (fs.File, error) {
 	c.opened++
 	return c.FS.Open(name)
 }
 
-// There are many texts in a capture, and looking into each takes longer than all else that is done to find it.
-func TestTextsAreTakenAtTheirWord(t *testing.T) {
-	packed := gzipOf(t, []byte("{}"))
-	base := &counting{FS: fstest.MapFS{"a.json": {Data: packed}, "b.toml": {Data: packed}, "c": {Data: packed}}}
+// Files with the extension of a text file are not probed: a capture has many, and probing them
+// would dominate the time to find it.
+func TestReadDir_DoesNotProbeTextFiles(t *testing.T) {
+	packed := makeGzip(t, []byte("{}"))
+	base := &countingFS{FS: fstest.MapFS{"a.json": {Data: packed}, "b.toml": {Data: packed}, "c": {Data: packed}}}
 	tree := NewTree(base, new(Cache))
 	if _, err := tree.ReadDir("."); err != nil {
 		t.Fatal(err)
 	}
-	if base.opened > 5 { // the directory, and c: to see what it is, how large, what it holds, and what that is
+	// the directory, and c for its format, size, content and the format of the content
+	if base.opened > 5 {
 		t.Errorf("%d files were opened", base.opened)
 	}
-	same(t, contents(t, tree), files{"a.json": string(packed), "b.toml": string(packed), "c": "{}"})
+	checkFiles(t, readAllFiles(t, tree), fileMap{"a.json": string(packed), "b.toml": string(packed), "c": "{}"})
 	inside, single, err := tree.Enter("a.json")
 	if err != nil || !single {
 		t.Fatal(single, err)
 	}
-	same(t, contents(t, inside), files{"a.json": "{}"})
+	checkFiles(t, readAllFiles(t, inside), fileMap{"a.json": "{}"})
 	if !IsPacked(packed) || IsPacked([]byte("{}")) || IsPacked(nil) {
-		t.Error("IsPacked is wrong")
+		t.Error("compressed data is not distinguished from text")
 	}
 }
 
-// A locked file system lets nobody in.
-type locked struct{}
+// A deniedFS fails every Open with fs.ErrPermission.
+type deniedFS struct{}
 
-func (locked) Open(name string) (fs.File, error) {
+func (deniedFS) Open(name string) (fs.File, error) {
 	return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrPermission}
 }
 
-func TestDirectoriesThatMayNotBeRead(t *testing.T) {
-	tree := NewTree(locked{}, new(Cache))
+func TestFS_ReturnsPermissionErrors(t *testing.T) {
+	tree := NewTree(deniedFS{}, new(Cache))
 	for _, name := range []string{".", "a", "a/b.tar/c"} {
 		if _, err := tree.ReadDir(name); !errors.Is(err, fs.ErrPermission) {
 			t.Errorf("reading the directory %s: %v", name, err)
 		}
 		if _, err := tree.Stat(name); !errors.Is(err, fs.ErrPermission) {
-			t.Errorf("asking for %s: %v", name, err)
+			t.Errorf("stat %s: %v", name, err)
 		}
 	}
 }

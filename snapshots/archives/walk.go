@@ -13,20 +13,23 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// A header is what an archive says of a member.
-type header struct {
-	name   string
-	mode   fs.FileMode // its type
-	size   int64       // -1 where nothing is said
-	sure   bool        // the file has as many bytes, and nothing is unpacked
-	target string      // of a hard link
+// A memberHeader describes a member of an archive, independently of the archive's format.
+type memberHeader struct {
+	name string
+	mode fs.FileMode // type bits only
+	size int64       // declared bytes; -1 if the format declares no size
+	// the member is stored uncompressed, and the archive file is large enough for size
+	sizeTrusted bool
+	linkTarget  string // empty unless the member is a hard link
 }
 
-// A visitor takes a member of an archive. The content can be read until it returns; its error ends the walk.
-type visitor func(h header, content io.Reader) error
+// A memberVisitor is called for each member of an archive. content is valid until the call returns.
+// A non-nil error ends the walk.
+type memberVisitor func(h memberHeader, content io.Reader) error
 
-// walk calls visit for each member of an archive. What is unpacked is taken from the budget.
-func walk(fsys fs.FS, name string, f format, budget *budget, visit visitor) error {
+// walkMembers calls visit for each member of the archive name in fsys, in stored order.
+// Decompressed bytes are charged to budget.
+func walkMembers(fsys fs.FS, name string, f format, budget *extractionBudget, visit memberVisitor) error {
 	file, err := fsys.Open(name)
 	if err != nil {
 		return err
@@ -35,61 +38,72 @@ func walk(fsys fs.FS, name string, f format, budget *budget, visit visitor) erro
 	if f.compression != "" {
 		unpacked, err := decompress(f.compression, file, budget)
 		if err != nil {
-			unpacked = failing{err}
+			unpacked = errReader{err}
 		}
 		defer unpacked.Close()
 		if f.container == tarContainer {
 			return walkTar(unpacked, 0, budget, visit)
 		}
-		return visit(header{name: unpackedName(path.Base(name)), size: -1}, unpacked)
+		return visit(memberHeader{name: trimCompressionExt(path.Base(name)), size: -1}, unpacked)
 	}
 	info, err := file.Stat()
-	at, ok := file.(io.ReaderAt)
+	readerAt, ok := file.(io.ReaderAt)
 	switch {
 	case err != nil:
 		return err
 	case !ok:
 		return errors.New("it can only be read from its beginning on")
 	case f.container == zipContainer:
-		return walkZip(at, info.Size(), budget, visit)
+		return walkZip(readerAt, info.Size(), budget, visit)
 	}
 	if err := walkTar(file, info.Size(), budget, visit); err != nil {
 		return err
 	}
-	last := make([]byte, blockSize)
-	if _, err := at.ReadAt(last, info.Size()-blockSize); err != nil || !bytes.Equal(last, make([]byte, blockSize)) {
+	last := make([]byte, tarBlockSize)
+	if _, err := readerAt.ReadAt(last, info.Size()-tarBlockSize); err != nil || !bytes.Equal(last, make([]byte, tarBlockSize)) {
 		return errors.New("it has no end mark: it may have been cut off")
 	}
 	return nil
 }
 
-// tarModes has the kinds of members. Others are labels, or of their maker's own.
+// tarModes maps the supported tar type flags to file modes. Members of other types, such as volume
+// labels and vendor extensions, are skipped.
 var tarModes = map[byte]fs.FileMode{
 	tar.TypeReg: 0, tar.TypeCont: 0, tar.TypeGNUSparse: 0, tar.TypeLink: 0,
-	tar.TypeDir: fs.ModeDir, tar.TypeSymlink: fs.ModeSymlink, tar.TypeChar: fs.ModeDevice, tar.TypeBlock: fs.ModeDevice, tar.TypeFifo: fs.ModeNamedPipe,
+	tar.TypeDir: fs.ModeDir, tar.TypeSymlink: fs.ModeSymlink, tar.TypeChar: fs.ModeDevice,
+	tar.TypeBlock: fs.ModeDevice, tar.TypeFifo: fs.ModeNamedPipe,
 }
 
-// walkTar visits the members of an archive. The size is that of a plain one, which no member exceeds: its header is sure then.
-func walkTar(stream io.Reader, size int64, budget *budget, visit visitor) error {
+// walkTar calls visit for each member of a tar stream. size is the length in bytes of an
+// uncompressed archive, or 0 for a compressed one. A declared member size up to that length is
+// trusted.
+func walkTar(stream io.Reader, size int64, budget *extractionBudget, visit memberVisitor) error {
 	members := tar.NewReader(stream)
 	for {
-		found, err := members.Next()
+		tarHeader, err := members.Next()
 		switch {
 		case errors.Is(err, io.EOF):
-			_, err := io.Copy(io.Discard, stream) // a checksum may follow
+			// read to the end, so that the decompressor verifies its checksum
+			_, err := io.Copy(io.Discard, stream)
 			return err
-		case err != nil && !errors.Is(err, tar.ErrInsecurePath): // every name is only a label
+		// member names are never used as paths on disk
+		case err != nil && !errors.Is(err, tar.ErrInsecurePath):
 			return err
 		}
-		mode, known := tarModes[found.Typeflag]
+		mode, known := tarModes[tarHeader.Typeflag]
 		if !known {
 			continue
 		}
-		h, content := header{name: found.Name, mode: mode, size: found.Size, sure: size > 0 && found.Size <= size}, io.Reader(members)
-		if found.Typeflag == tar.TypeLink {
-			h.target = found.Linkname
-		} else if isSparse(found) { // it is larger than what is packed
-			h.sure, content = false, &metered{members, budget}
+		h, content := memberHeader{
+			name:        tarHeader.Name,
+			mode:        mode,
+			size:        tarHeader.Size,
+			sizeTrusted: size > 0 && tarHeader.Size <= size,
+		}, io.Reader(members)
+		if tarHeader.Typeflag == tar.TypeLink {
+			h.linkTarget = tarHeader.Linkname
+		} else if isSparse(tarHeader) { // holes expand like compressed data
+			h.sizeTrusted, content = false, &meteredReader{members, budget}
 		}
 		if err := visit(h, content); err != nil {
 			return err
@@ -106,20 +120,21 @@ func isSparse(h *tar.Header) bool {
 	return h.Typeflag == tar.TypeGNUSparse
 }
 
-func walkZip(at io.ReaderAt, size int64, budget *budget, visit visitor) error {
-	reader, err := zip.NewReader(at, size)
-	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // every name is only a label
+func walkZip(readerAt io.ReaderAt, size int64, budget *extractionBudget, visit memberVisitor) error {
+	reader, err := zip.NewReader(readerAt, size)
+	// member names are never used as paths on disk
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
 		return err
 	}
 	reader.RegisterDecompressor(zstd.ZipMethodWinZip, func(r io.Reader) io.ReadCloser {
-		unpacked, err := unpackFrames(r, budget)
+		unpacked, err := newZstdReader(r, budget)
 		if err != nil {
-			return failing{err}
+			return errReader{err}
 		}
 		return unpacked
 	})
 	for _, file := range reader.File {
-		h := header{name: file.Name, mode: file.Mode().Type(), size: int64(min(file.UncompressedSize64, 1<<62))}
+		h := memberHeader{name: file.Name, mode: file.Mode().Type(), size: int64(min(file.UncompressedSize64, 1<<62))}
 		if strings.HasSuffix(file.Name, `\`) {
 			h.mode = fs.ModeDir
 		}
@@ -128,10 +143,10 @@ func walkZip(at io.ReaderAt, size int64, budget *budget, visit visitor) error {
 			err = errors.New("it is encrypted")
 		}
 		if err != nil {
-			content = failing{err}
+			content = errReader{err}
 		}
-		err = visit(h, &metered{content, budget})
-		_ = content.Close() // it was only read
+		err = visit(h, &meteredReader{content, budget})
+		_ = content.Close() // read-only, so the error does not matter
 		if err != nil {
 			return err
 		}
@@ -139,8 +154,8 @@ func walkZip(at io.ReaderAt, size int64, budget *budget, visit visitor) error {
 	return nil
 }
 
-// failing is what cannot be read.
-type failing struct{ error }
+// An errReader is an io.ReadCloser whose Read always returns the wrapped error.
+type errReader struct{ error }
 
-func (f failing) Read([]byte) (int, error) { return 0, f.error }
-func (f failing) Close() error             { return nil }
+func (f errReader) Read([]byte) (int, error) { return 0, f.error }
+func (f errReader) Close() error             { return nil }
