@@ -8,13 +8,14 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// compose reads the services of a compose file.
-func compose(root *value) (found []workload) {
+// parseCompose returns the services of a compose file that run restate-server. It expands variable
+// defaults in root in place.
+func parseCompose(root *yamlValue) (found []workload) {
 	services := root.mapping("services")
 	if len(services) == 0 {
 		return nil
 	}
-	root.fillIn()
+	root.expandDefaults()
 	var hosts []string
 	for _, service := range services {
 		hosts = append(hosts, service.name, service.str("container_name"), service.str("hostname"))
@@ -29,44 +30,47 @@ func compose(root *value) (found []workload) {
 		}
 	}
 	for _, service := range services {
-		w := workload{at: service.at, image: service.str("image"), hosts: hosts}
+		w := workload{offset: service.keyOffset, image: service.str("image"), hosts: hosts}
 		w.Name = text.Untrusted(service.name)
 		w.Renamed = service.str("hostname") == ""
 		if service.str("network_mode") != "" || service.str("uts") != "" {
 			w.Renamed, w.hosts = false, nil
 		}
-		w.environment(service.get("environment"))
+		w.addComposeEnvironment(service.get("environment"))
 		w.Open = service.get("extends") != nil
 		for _, file := range append(service.list("env_file"), service.get("env_file")) {
-			w.mount(file.str() + file.str("path"))
+			w.addMountedFile(file.str() + file.str("path"))
 		}
-		w.run(service.get("entrypoint"), true)
-		w.run(service.get("command"), true)
+		w.addCommandLine(service.get("entrypoint"), true)
+		w.addCommandLine(service.get("command"), true)
 		for _, volume := range service.list("volumes") {
 			from, to, _ := strings.Cut(volume.str(), ":")
 			to, _, _ = strings.Cut(to, ":")
 			from, to = from+volume.str("source"), to+volume.str("target")
-			w.keep(to, from)
+			w.addVolume(to, from)
 			if path.Ext(from) == ".toml" {
-				w.mount(from)
+				w.addMountedFile(from)
 			}
 		}
-		w.ask(append(service.list("healthcheck", "test"), service.get("healthcheck", "test")))
+		w.addProbes(append(service.list("healthcheck", "test"), service.get("healthcheck", "test")))
 		for _, profile := range service.list("profiles") {
 			w.Scope += profile.str() + " "
 		}
 		for _, config := range service.list("configs") {
 			declared := root.get("configs", config.str()+config.str("source"))
 			if content := declared.get("content"); content != nil {
-				w.files = append(w.files, field{name: path.Base(cmp.Or(config.str("target"), config.str("source"), config.str())), value: content})
+				w.inlineFiles = append(w.inlineFiles, yamlField{
+					name:      path.Base(cmp.Or(config.str("target"), config.str("source"), config.str())),
+					yamlValue: content,
+				})
 			} else {
-				w.mount(declared.str("file"))
+				w.addMountedFile(declared.str("file"))
 				w.Open = w.Open || declared.str("file") == ""
 			}
 		}
-		w.Nodes = nodes(cmp.Or(service.str("deploy", "replicas"), service.str("scale")))
+		w.Nodes = parseReplicas(cmp.Or(service.str("deploy", "replicas"), service.str("scale")))
 		for _, limit := range []string{service.str("mem_limit"), service.str("deploy", "resources", "limits", "memory")} {
-			if bytes, ok := parseSize(limit, 1024); ok {
+			if bytes, ok := parseSizeWithBase(limit, 1024); ok {
 				w.Memory = bytes
 			}
 		}
@@ -77,37 +81,40 @@ func compose(root *value) (found []workload) {
 	return found
 }
 
-// withDefault matches a variable of the shell that has a default.
-var withDefault = text.LazyRegexp(`\$\{\w+:?-([^{}]*)\}`)
+// shellDefaultPattern matches ${NAME:-default} and ${NAME-default}, and captures the default.
+var shellDefaultPattern = text.LazyRegexp(`\$\{\w+:?-([^{}]*)\}`)
 
-// fillIn puts defaults where compose does.
-func (v *value) fillIn() {
+// expandDefaults replaces shell variables by their defaults throughout v, as Docker Compose does
+// for unset variables.
+func (v *yamlValue) expandDefaults() {
 	if v == nil {
 		return
 	}
 	for depth := 0; depth < 3 && strings.Contains(v.text, "${"); depth++ {
-		v.text = withDefault().ReplaceAllString(v.text, "$1")
+		v.text = shellDefaultPattern().ReplaceAllString(v.text, "$1")
 	}
 	for _, field := range v.fields {
-		field.fillIn()
+		field.expandDefaults()
 	}
 	for _, item := range v.items {
-		item.fillIn()
+		item.expandDefaults()
 	}
 }
 
-// environment takes over variables, which are a mapping or a list of NAME=VALUE. One without a value comes from the shell. Compose fills in those
-// of the shell, and Swarm those of the task.
-func (w *workload) environment(v *value) {
-	add := func(name, value string, given bool, at int64) {
+// addComposeEnvironment adds the variables of a service's environment, which is a mapping or a list
+// of NAME=VALUE. A value is unknown if it is omitted (it then comes from the shell), or contains a
+// Compose variable or a Swarm template.
+func (w *workload) addComposeEnvironment(v *yamlValue) {
+	add := func(name, value string, given bool, offset int64) {
 		value = strings.ReplaceAll(value, "$$", "")
-		w.variables = append(w.variables, variable{name, value, !given || strings.Contains(value, "$") || strings.Contains(value, "{{"), at})
+		w.variables = append(w.variables, variable{name, value,
+			!given || strings.Contains(value, "$") || strings.Contains(value, "{{"), offset})
 	}
 	for _, variable := range v.mapping() {
-		add(variable.name, variable.str(), variable.value != nil && !variable.null, variable.at)
+		add(variable.name, variable.str(), variable.yamlValue != nil && !variable.null, variable.keyOffset)
 	}
 	for _, variable := range v.list() {
 		name, value, given := strings.Cut(variable.str(), "=")
-		add(name, value, given, variable.start())
+		add(name, value, given, variable.offset())
 	}
 }

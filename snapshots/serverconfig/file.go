@@ -13,27 +13,31 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// maxNames bounds the names in a configuration, and how deep it nests, by counting the signs that they need. The decoder compares each name
-// with all before it.
-const maxNames = 1 << 13
+// maxKeyTokens bounds the number of keys and the nesting depth of a TOML file, counted as the
+// characters = . [ and {. The TOML decoder takes quadratic time, because it compares each key with
+// all earlier ones.
+const maxKeyTokens = 1 << 13
 
-// usualName is what the documentation calls a configuration file.
-const usualName = "restate.toml"
+// defaultFileName is the name of the configuration file in Restate's documentation.
+const defaultFileName = "restate.toml"
 
-// ReadFile reads the configuration file of a server; nil for any other text. What has the usual name needs no known setting to be one.
+// ParseFile parses content as the TOML configuration file of a server. It returns nil if content is
+// invalid TOML or has too few known settings. A file called restate.toml needs no known setting.
 func ReadFile(source *text.Source, content []byte) *Server {
-	if !tomlBegins(content) { // which is much quicker than the decoder
+	if !looksLikeTOML(content) { // much faster than running the decoder
 		return nil
 	}
-	table, err := decode(content)
-	if err != nil || !ofServer(table) && path.Base(string(source.Name)) != usualName {
+	table, err := decodeTOML(content)
+	if err != nil || !isServerConfig(table) && path.Base(string(source.Name)) != defaultFileName {
 		return nil
 	}
-	return readFile(source, content, table)
+	return newServerFromFile(source, content, table)
 }
 
-// tomlBegins reports whether the first line that is no comment may be a table or a setting, if there is one.
-func tomlBegins(content []byte) bool {
+// looksLikeTOML reports whether the first line that is not blank or a comment could be a table
+// header or a key/value pair. If there is no such line, it reports whether a comment could contain
+// one.
+func looksLikeTOML(content []byte) bool {
 	for line := range bytes.Lines(bytes.TrimPrefix(content, []byte("\ufeff"))) {
 		if line := bytes.TrimSpace(line); len(line) > 0 && line[0] != '#' {
 			return line[0] == '[' || bytes.IndexByte(line, '=') > 0
@@ -42,16 +46,18 @@ func tomlBegins(content []byte) bool {
 	return bytes.ContainsAny(content, "[=")
 }
 
-// readFile reads a file that is known to be the configuration of a server. The table is nil unless it was decoded before.
-func readFile(source *text.Source, content []byte, table map[string]any) *Server {
+// newServerFromFile returns the Server for a file that is known to be a server configuration. table
+// is the decoded content, or nil if it has not been decoded yet.
+func newServerFromFile(source *text.Source, content []byte, table map[string]any) *Server {
 	s := newServer(source, 0)
-	s.read(bytes.Clone(content), table, func(offset int64) text.Position { return source.At(offset, "") })
-	s.name()
+	s.addTOML(bytes.Clone(content), table, func(offset int64) text.Position { return source.At(offset, "") })
+	s.updateNames()
 	return s
 }
 
-// ofServer reports whether a file is for a server of Restate: half of what it sets or more is known, though it may be misplaced or have underscores.
-func ofServer(file map[string]any) bool {
+// isServerConfig reports whether a decoded TOML file configures a Restate server: at least half of
+// its keys are known settings, allowing for wrong tables and for underscores instead of dashes.
+func isServerConfig(file map[string]any) bool {
 	known, all := 0, 0
 	for name, value := range file {
 		inner, isTable := value.(map[string]any)
@@ -72,22 +78,23 @@ func ofServer(file map[string]any) bool {
 	return known > 0 && 2*known >= all
 }
 
-// decode reads TOML, unless it has more names than any configuration.
-func decode(content []byte) (table map[string]any, err error) {
-	names := 0
-	for _, sign := range []string{"=", ".", "[", "{"} {
-		names += bytes.Count(content, []byte(sign))
+// decodeTOML decodes content, ignoring a byte order mark. It returns an error without decoding if
+// content exceeds maxKeyTokens.
+func decodeTOML(content []byte) (table map[string]any, err error) {
+	tokens := 0
+	for _, symbol := range []string{"=", ".", "[", "{"} {
+		tokens += bytes.Count(content, []byte(symbol))
 	}
-	if names > maxNames {
+	if tokens > maxKeyTokens {
 		return nil, errors.New("more settings than a server has")
 	}
 	err = toml.Unmarshal(bytes.TrimPrefix(content, []byte("\xef\xbb\xbf")), &table)
 	return table, err
 }
 
-// Problem says why a TOML file is no configuration of a server.
+// RejectionReason returns a message that explains why ParseFile rejected content.
 func Problem(content []byte) string {
-	_, err := decode(content)
+	_, err := decodeTOML(content)
 	if problem, ok := errors.AsType[*toml.DecodeError](err); ok {
 		line, _ := problem.Position()
 		return fmt.Sprintf("line %d: %s", line, strings.TrimPrefix(problem.Error(), "toml: "))
@@ -97,67 +104,71 @@ func Problem(content []byte) string {
 	return "not the configuration of a Restate server"
 }
 
-// read adds the settings of a file. The place of an offset in its text is looked for when somebody asks for it.
-func (s *Server) read(content []byte, table map[string]any, at func(offset int64) text.Position) {
+// addTOML adds the settings of a TOML file. table is the decoded content, or nil if it has not been
+// decoded yet. posOf maps a byte offset in content to a source position, and is called lazily.
+func (s *Server) addTOML(content []byte, table map[string]any, posOf func(offset int64) text.Position) {
 	var err error
 	if table == nil {
-		table, err = decode(content)
+		table, err = decodeTOML(content)
 	}
-	s.hasFile, s.unread = true, s.unread || err != nil
-	if problem, ok := errors.AsType[*toml.DecodeError](err); ok && !Placeholder.Match(content) { // a template need not be TOML yet
+	s.hasFile, s.fileInvalid = true, s.fileInvalid || err != nil
+	// a template with placeholders need not be valid TOML yet
+	if problem, ok := errors.AsType[*toml.DecodeError](err); ok && !Placeholder.Match(content) {
 		line, _ := problem.Position()
 		rest := bytes.SplitAfterN(content, []byte("\n"), max(line, 1))
-		s.NoTOML = at(int64(len(content) - len(rest[len(rest)-1])))
+		s.NoTOML = posOf(int64(len(content) - len(rest[len(rest)-1])))
 	}
-	places := sync.OnceValue(func() map[string]int64 { return tomlLines(content) })
-	s.add("", table, entry{at: func(setting string) text.Position { return at(places()[setting]) }})
+	offsets := sync.OnceValue(func() map[string]int64 { return tomlKeyOffsets(content) })
+	s.addTable("", table, settingEntry{pos: func(setting string) text.Position { return posOf(offsets()[setting]) }})
 }
 
-// Redacted is what servers and captures have instead of a value that may be secret.
+// Redacted is the text that servers and captures show in place of a value that may be secret.
 const Redacted = "<REDACTED>"
 
-// add takes over the settings of a table, which all come from one place. Tables that no server has are one entry each: their names can be long.
-func (s *Server) add(prefix string, table map[string]any, from entry) {
+// addTable adds the settings of table under prefix, each with the spelling and position of origin.
+// An unknown table becomes a single entry, because the names inside it could be arbitrarily long.
+func (s *Server) addTable(prefix string, table map[string]any, origin settingEntry) {
 	for name, value := range table {
 		name = prefix + text.Shorten(name, 100)
 		inner, _ := value.(map[string]any)
 		if known := Find(name); len(inner) > 0 && known != nil && known.isTable() {
-			s.add(name+".", inner, from)
+			s.addTable(name+".", inner, origin)
 		} else {
-			from.value = value
+			origin.value = value
 			if value == Redacted {
-				from.value = nil
+				origin.value = nil
 			}
-			s.entries[name] = from
+			s.entries[name] = origin
 		}
 	}
 }
 
 var (
-	tomlTable = text.LazyRegexp(`^[ \t]*\[{1,2}[ \t]*([A-Za-z0-9_.-]+)[ \t]*\]`)
-	tomlKey   = text.LazyRegexp(`^[ \t]*([A-Za-z0-9_.-]+)[ \t]*=`)
+	tomlTablePattern = text.LazyRegexp(`^[ \t]*\[{1,2}[ \t]*([A-Za-z0-9_.-]+)[ \t]*\]`)
+	tomlKeyPattern   = text.LazyRegexp(`^[ \t]*([A-Za-z0-9_.-]+)[ \t]*=`)
 )
 
-// tomlLines finds the lines where settings and tables stand first. It may be wrong within texts of several lines; only positions depend on it.
-func tomlLines(content []byte) map[string]int64 {
-	places := make(map[string]int64)
+// tomlKeyOffsets returns the byte offset of the line on which each setting and table first appears,
+// keyed by full name. Multi-line strings can mislead it, which affects only reported positions.
+func tomlKeyOffsets(content []byte) map[string]int64 {
+	offsets := make(map[string]int64)
 	table, offset := "", int64(0)
 	for line := range bytes.Lines(content) {
 		setting := ""
-		if match := tomlTable().FindSubmatch(line); match != nil {
+		if match := tomlTablePattern().FindSubmatch(line); match != nil {
 			setting = string(match[1])
 			table = setting + "."
-		} else if match := tomlKey().FindSubmatch(line); match != nil {
+		} else if match := tomlKeyPattern().FindSubmatch(line); match != nil {
 			setting = table + string(match[1])
 		}
 		for setting != "" {
-			if _, known := places[setting]; known {
-				break // and so are its tables
+			if _, known := offsets[setting]; known {
+				break // its parent tables are recorded too
 			}
-			places[setting] = offset
+			offsets[setting] = offset
 			setting = setting[:max(strings.LastIndexByte(setting, '.'), 0)]
 		}
 		offset += int64(len(line))
 	}
-	return places
+	return offsets
 }

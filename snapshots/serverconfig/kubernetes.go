@@ -9,19 +9,20 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// kubernetes reads the objects of manifests. Configuration that no container uses is there by itself, in a server without an image.
-func kubernetes(objects []*value) (found []workload) {
-	configs := &configMaps{named: make(map[string]*value)}
+// parseKubernetes returns the Restate workloads among Kubernetes objects. A ConfigMap with a server
+// configuration that no container mounts becomes a workload of its own, without an image.
+func parseKubernetes(objects []*yamlValue) (found []workload) {
+	configs := &configMapIndex{byName: make(map[string]*yamlValue)}
 	var services []string
 	for _, object := range objects {
 		switch name := object.str("metadata", "name"); object.str("kind") {
 		case "ConfigMap":
-			configs.named[name] = object
+			configs.byName[name] = object
 		case "Service":
 			services = append(services, name)
 		}
 	}
-	used := make(map[*value]bool)
+	used := make(map[*yamlValue]bool)
 	for _, object := range objects {
 		name := object.str("metadata", "name")
 		spec := object.get("spec")
@@ -29,49 +30,49 @@ func kubernetes(objects []*value) (found []workload) {
 		pod := spec.get("template", "spec")
 		switch kind {
 		case "RestateCluster":
-			w := containerOf(spec.get("compute"), ofOperator, configs)
-			w.Name, w.Nodes = text.Untrusted(name), nodes(spec.str("compute", "replicas"))
-			w.cluster, w.Provisioned = cmp.Or(spec.str("clusterName"), name), spec.str("cluster", "autoProvision") == "true"
+			w := parseContainer(spec.get("compute"), operatorVariables, configs)
+			w.Name, w.Nodes = text.Untrusted(name), parseReplicas(spec.str("compute", "replicas"))
+			w.clusterName, w.Provisioned = cmp.Or(spec.str("clusterName"), name), spec.str("cluster", "autoProvision") == "true"
 			if config := spec.get("config"); config != nil {
-				w.files = append(w.files, field{value: config})
+				w.inlineFiles = append(w.inlineFiles, yamlField{yamlValue: config})
 			}
-			w.at = object.get("kind").start()
+			w.offset = object.get("kind").offset()
 			found = append(found, w)
 			continue
 		case "Pod":
 			pod = spec
 		}
 		for _, container := range pod.list("containers") {
-			w := containerOf(container, nil, configs)
+			w := parseContainer(container, nil, configs)
 			if !w.isServer() {
 				continue
 			}
 			w.Name = text.Untrusted(name)
-			w.Nodes = nodes(spec.str("replicas"))
-			w.at = object.get("kind").start()
+			w.Nodes = parseReplicas(spec.str("replicas"))
+			w.offset = object.get("kind").offset()
 			w.Scope = object.str("metadata", "namespace")
-			w.isSet, w.Renamed = kind == "StatefulSet", kind == "Deployment" && pod.str("hostname") == ""
-			w.service = spec.str("serviceName")
+			w.isStatefulSet, w.Renamed = kind == "StatefulSet", kind == "Deployment" && pod.str("hostname") == ""
+			w.serviceName = spec.str("serviceName")
 			if len(services) > 0 {
-				w.hosts = slices.Concat(services, []string{w.service})
+				w.hosts = slices.Concat(services, []string{w.serviceName})
 			}
 			for _, volume := range pod.list("volumes") {
 				w.Open = w.Open || volume.get("secret") != nil || volume.get("projected") != nil
 				if volume.get("configMap") != nil {
-					config := configs.use(volume.str("configMap", "name"))
-					w.files = append(w.files, config.mapping("data")...)
+					config := configs.lookup(volume.str("configMap", "name"))
+					w.inlineFiles = append(w.inlineFiles, config.mapping("data")...)
 					used[config] = true
 					w.Open = w.Open || config == nil
 				}
 			}
 			for _, mount := range container.list("volumeMounts") {
-				kept := name + " " + mount.str("name")
+				volumeName := name + " " + mount.str("name")
 				for _, volume := range pod.list("volumes") {
 					if volume.str("name") == mount.str("name") {
-						kept = volume.str("persistentVolumeClaim", "claimName") + volume.str("hostPath", "path")
+						volumeName = volume.str("persistentVolumeClaim", "claimName") + volume.str("hostPath", "path")
 					}
 				}
-				w.keep(mount.str("mountPath"), kept)
+				w.addVolume(mount.str("mountPath"), volumeName)
 			}
 			found = append(found, w)
 		}
@@ -80,39 +81,44 @@ func kubernetes(objects []*value) (found []workload) {
 		if object.str("kind") != "ConfigMap" || used[object] {
 			continue
 		}
-		if files := configurations(object.mapping("data")); len(files) > 0 {
-			alone := Container{Name: text.Untrusted(object.str("metadata", "name")), Nodes: 1, Open: true}
-			found = append(found, workload{Container: alone, at: object.get("kind").start(), files: files})
+		if files := filterServerConfigs(object.mapping("data")); len(files) > 0 {
+			standalone := Container{Name: text.Untrusted(object.str("metadata", "name")), Nodes: 1, Open: true}
+			found = append(found, workload{Container: standalone, offset: object.get("kind").offset(), inlineFiles: files})
 		}
 	}
 	return found
 }
 
-// configMaps are those of a manifest, and the weight of what containers took from them.
-type configMaps struct {
-	named  map[string]*value
-	weight int
+// A configMapIndex holds the ConfigMaps of a manifest by name, and the total weight of the parts
+// that containers have used.
+type configMapIndex struct {
+	byName     map[string]*yamlValue
+	usedWeight int
 }
 
-// use returns a ConfigMap, or a part of it. It is nil if there is none, and after more uses than any cluster has.
-func (c *configMaps) use(name string, path ...string) *value {
-	found := c.named[name].get(path...)
-	if found == nil || c.weight > mostWeight {
+// lookup returns the ConfigMap name, or the value at path within it. It returns nil if there is
+// none, or once the total weight of all lookups exceeds maxWeight.
+func (c *configMapIndex) lookup(name string, path ...string) *yamlValue {
+	found := c.byName[name].get(path...)
+	if found == nil || c.usedWeight > maxWeight {
 		return nil
 	}
-	c.weight += found.weight()
+	c.usedWeight += found.weight()
 	return found
 }
 
-// ofOperator are the variables that the operator and the Helm chart declare.
-var ofOperator = []string{"POD_NAME", "POD_ZONE", "POD_REGION", "SERVICE_NAME"}
+// operatorVariables are the environment variables that the Restate operator and the Helm chart
+// declare.
+var operatorVariables = []string{"POD_NAME", "POD_ZONE", "POD_REGION", "SERVICE_NAME"}
 
-// reference matches what Kubernetes replaces with a variable. It leaves it as it is if nothing above declares the variable.
-var reference = text.LazyRegexp(`\$\(([^()]*)\)`)
+// envReferencePattern matches a Kubernetes variable reference, $(NAME). Kubernetes leaves a
+// reference unexpanded unless the variable is declared earlier.
+var envReferencePattern = text.LazyRegexp(`\$\(([^()]*)\)`)
 
-// containerOf reads what containers and a RestateCluster have alike. The variables named in declared stand above its own. Those of a ConfigMap stand
-// above them as well, and nothing is filled in there.
-func containerOf(v *value, declared []string, configs *configMaps) workload {
+// parseContainer parses the fields that a Kubernetes container and a RestateCluster have in common.
+// The variables named in declared count as declared before the container's own. So do variables
+// from a ConfigMap, in whose values references are not expanded.
+func parseContainer(v *yamlValue, declared []string, configs *configMapIndex) workload {
 	limit, _ := ParseSize(v.str("resources", "limits", "memory"))
 	w := workload{Container: Container{Memory: limit}, image: v.str("image")}
 	known := make(map[string]bool)
@@ -120,37 +126,39 @@ func containerOf(v *value, declared []string, configs *configMaps) workload {
 		known[name] = true
 	}
 	for _, from := range v.list("envFrom") {
-		config := configs.use(from.str("configMapRef", "name"))
+		config := configs.lookup(from.str("configMapRef", "name"))
 		for _, entry := range config.mapping("data") {
 			name := from.str("prefix") + entry.name
 			known[name] = true
-			w.variables = append(w.variables, variable{name, entry.str(), false, entry.at})
+			w.variables = append(w.variables, variable{name, entry.str(), false, entry.keyOffset})
 		}
 		w.Open = w.Open || config == nil
 	}
-	elsewhere := w.Open || w.image == "" && declared == nil // in a secret, or in what is patched, there may be others
+	// a secret or a patch may declare more variables
+	mayDeclareMore := w.Open || w.image == "" && declared == nil
 	for _, entry := range v.list("env") {
 		name := entry.str("name")
 		value := entry.str("value")
-		at := entry.get("name").start()
-		filled := entry.get("valueFrom") != nil
-		for _, match := range reference().FindAllStringSubmatch(value, -1) {
-			ofService := strings.Contains(match[1], "_SERVICE_") // Kubernetes declares these
-			filled = filled || known[match[1]] || ofService || elsewhere
+		offset := entry.get("name").offset()
+		setAtRuntime := entry.get("valueFrom") != nil
+		for _, match := range envReferencePattern().FindAllStringSubmatch(value, -1) {
+			// Kubernetes declares these for each Service
+			isServiceVariable := strings.Contains(match[1], "_SERVICE_")
+			setAtRuntime = setAtRuntime || known[match[1]] || isServiceVariable || mayDeclareMore
 		}
 		from := entry.get("valueFrom", "configMapKeyRef")
-		if config := configs.use(from.str("name"), "data", from.str("key")); config != nil {
-			value, filled = config.str(), false
+		if config := configs.lookup(from.str("name"), "data", from.str("key")); config != nil {
+			value, setAtRuntime = config.str(), false
 		}
 		resource := entry.get("valueFrom", "resourceFieldRef")
 		if limit > 0 && resource.str("resource") == "limits.memory" && resource.get("divisor") == nil {
-			value, filled = strconv.FormatUint(limit, 10), false
+			value, setAtRuntime = strconv.FormatUint(limit, 10), false
 		}
 		known[name] = true
-		w.variables = append(w.variables, variable{name, value, filled, at})
+		w.variables = append(w.variables, variable{name, value, setAtRuntime, offset})
 	}
-	w.run(v.get("command"), true)
-	w.run(v.get("args"), false)
+	w.addCommandLine(v.get("command"), true)
+	w.addCommandLine(v.get("args"), false)
 	for _, name := range []string{"livenessProbe", "readinessProbe", "startupProbe"} {
 		port := v.str(name, "httpGet", "port")
 		for _, declared := range v.list("ports") {
@@ -159,21 +167,22 @@ func containerOf(v *value, declared []string, configs *configMaps) workload {
 			}
 		}
 		if path := v.get(name, "httpGet", "path"); path != nil {
-			w.Probes = append(w.Probes, Probe{port, path.str(), path.start()})
+			w.Probes = append(w.Probes, Probe{port, path.str(), path.offset()})
 		}
-		w.ask(v.list(name, "exec", "command"))
+		w.addProbes(v.list(name, "exec", "command"))
 	}
 	return w
 }
 
-// chart reads the values of the Helm chart of Restate, in which the image can be left out.
-func chart(root *value) []workload {
-	w := containerOf(root, ofOperator, &configMaps{})
+// parseHelmValues returns the workload that root describes if it is a values file of Restate's Helm
+// chart, and nil otherwise. The image may be omitted.
+func parseHelmValues(root *yamlValue) []workload {
+	w := parseContainer(root, operatorVariables, &configMapIndex{})
 	w.image = root.str("image", "repository")
 	if root.get("kind") != nil || root.get("services") != nil || !w.isServer() {
 		return nil
 	}
 	w.image += ":" + root.str("image", "tag")
-	w.Name, w.Nodes = text.Untrusted(cmp.Or(root.str("nameOverride"), "restate")), nodes(root.str("replicaCount"))
+	w.Name, w.Nodes = text.Untrusted(cmp.Or(root.str("nameOverride"), "restate")), parseReplicas(root.str("replicaCount"))
 	return []workload{w}
 }

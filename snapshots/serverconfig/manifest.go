@@ -12,35 +12,39 @@ import (
 )
 
 var (
-	manifest = text.LazyRegexp(`(?m)^["{ ]*(apiVersion|kind|services|volumes|networks|configs|image|replicaCount)"?:`)
-	divider  = []byte("\n---")
-	// empty matches a document that has nothing but comments.
-	empty = text.LazyRegexp(`\A(?:\s|---|\.\.\.|#[^\n]*(?:\n|\z))*\z`)
+	manifestKeyPattern = text.LazyRegexp(`(?m)^["{ ]*(apiVersion|kind|services|volumes|networks|configs|image|replicaCount)"?:`)
+	documentSeparator  = []byte("\n---")
+	// emptyDocumentPattern matches a YAML document that has only comments and document markers.
+	emptyDocumentPattern = text.LazyRegexp(`\A(?:\s|---|\.\.\.|#[^\n]*(?:\n|\z))*\z`)
 )
 
-// ErrOther says that a file is neither a compose file nor a manifest, nor the values of a Helm chart.
+// ErrNotManifest means that a file is not a compose file, a Kubernetes manifest or a Helm values
+// file, or is larger than 1 MiB.
 var ErrOther = errors.New("no manifest")
 
-// ReadManifest returns the servers that a compose file or manifests start. Without an error, there may be none.
+// ParseManifest returns the Restate servers that a compose file, Kubernetes manifests or Helm
+// values start, which may be none. It returns ErrNotManifest for other files, and another error for
+// an unrendered template and for YAML that is invalid or too large.
 func ReadManifest(source *text.Source, file []byte) (servers []*Server, err error) {
-	if len(file) > mostBytes || !manifest().Match(file) {
+	if len(file) > maxFileSize || !manifestKeyPattern().Match(file) {
 		return nil, ErrOther
 	}
-	var objects []*value
+	var objects []*yamlValue
 	var keys, weight int
 	offset := int64(0)
 	for len(file) > 0 {
-		end := cmp.Or(bytes.Index(file, divider)+1, len(file))
+		end := cmp.Or(bytes.Index(file, documentSeparator)+1, len(file))
 		document := file[:end]
 		lower := bytes.ToLower(document)
-		if (bytes.Contains(lower, []byte("restate")) || bytes.Contains(lower, []byte("configmap")) || bytes.Contains(lower, []byte("kind: service"))) && !empty().Match(document) {
+		if (bytes.Contains(lower, []byte("restate")) || bytes.Contains(lower, []byte("configmap")) ||
+			bytes.Contains(lower, []byte("kind: service"))) && !emptyDocumentPattern().Match(document) {
 			keys += bytes.Count(document, []byte(":"))
 			root := parseYAML(document, offset)
 			weight += root.weight()
 			switch {
 			case bytes.Contains(document, []byte("{{")) && root == nil:
 				return nil, errors.New("a template: render it first, such as with helm template, and check the result")
-			case root == nil || keys > 2*mostKeys || weight > mostWeight:
+			case root == nil || keys > 2*maxKeys || weight > maxWeight:
 				return nil, errors.New("no YAML, or too much of it: check the part with the Restate servers alone")
 			case root.get("items") != nil:
 				objects = append(objects, root.list("items")...)
@@ -53,53 +57,60 @@ func ReadManifest(source *text.Source, file []byte) (servers []*Server, err erro
 	}
 	var found []workload
 	for _, object := range objects {
-		found = append(append(found, compose(object)...), chart(object)...)
+		found = append(append(found, parseCompose(object)...), parseHelmValues(object)...)
 	}
-	for _, w := range append(found, kubernetes(objects)...) {
-		servers = append(servers, w.server(source))
+	for _, w := range append(found, parseKubernetes(objects)...) {
+		servers = append(servers, w.buildServer(source))
 	}
 	return servers, nil
 }
 
-// ManifestJSON returns the documents of a YAML file as JSON, with all scalars as texts. Aliases are resolved, and comments left out.
+// ManifestJSON converts each document of a YAML file to JSON, with every non-null scalar as a
+// string. It resolves aliases and drops comments. It returns an error if the YAML is invalid or too
+// large.
 func ManifestJSON(file []byte) (documents [][]byte, err error) {
-	if len(file) > mostBytes {
+	if len(file) > maxFileSize {
 		return nil, ErrOther
 	}
 	weight := 0
-	for _, document := range bytes.Split(file, divider) {
-		if empty().Match(document) {
+	for _, document := range bytes.Split(file, documentSeparator) {
+		if emptyDocumentPattern().Match(document) {
 			continue
 		}
 		root := parseYAML(document, 0)
 		weight += root.weight()
-		if root == nil || weight > 8*mostWeight {
+		if root == nil || weight > 8*maxWeight {
 			return nil, errors.New("no YAML, or too much of it")
 		}
-		documents = append(documents, root.print(nil))
+		documents = append(documents, root.appendJSON(nil))
 	}
 	return documents, nil
 }
 
-// name matches the variables that count for a server.
-const name = `((?:RESTATE|AWS|AZURE|MEMORY)_[A-Z0-9_]+)`
+// envNameGroup is the regexp group for the names of environment variables that affect a server.
+const envNameGroup = `((?:RESTATE|AWS|AZURE|MEMORY)_[A-Z0-9_]+)`
 
-// assignment matches what a shell or a file sets. Quotes can stand around the whole of it, around the value, and within the value.
-var assignment = text.LazyRegexp(`'` + name + `=([^'\n]*)'|"` + name + `=((?:[^"\\\n]|\\.)*)"|` +
-	`\b` + name + `=((?:"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|\\.|[^\s"'\\])*)`)
+// assignmentPattern matches NAME=VALUE in a shell script or an env file. Quotes may surround the
+// whole assignment, the value, or parts of the value.
+var assignmentPattern = text.LazyRegexp(`'` + envNameGroup + `=([^'\n]*)'|"` + envNameGroup + `=((?:[^"\\\n]|\\.)*)"|` +
+	`\b` + envNameGroup + `=((?:"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|\\.|[^\s"'\\])*)`)
 
-// imageInText matches the image in a script or a Dockerfile.
-var imageInText = text.LazyRegexp(`restatedev/restate:v?\d[\w.-]*`)
+// imageReferencePattern matches a tagged Restate image in a script or a Dockerfile.
+var imageReferencePattern = text.LazyRegexp(`restatedev/restate:v?\d[\w.-]*`)
 
-// ReadVariables returns the server that the variables in any text are for, such as a file of the environment, a unit of systemd or a script, if there
-// is one. A file that a container of Restate uses counts whatever it holds.
+// ParseEnvironment returns the server that the variable assignments in any text configure, such as
+// an env file, a systemd unit or a script. The result has one element, or none if no variable is a
+// Restate setting.
+//
+// mounted means that a Restate container uses the file. Such a file always yields a server, and is
+// parsed as TOML if its name ends in .toml.
 func ReadVariables(source *text.Source, content []byte, mounted bool) []*Server {
 	if mounted && path.Ext(string(source.Name)) == ".toml" {
-		return []*Server{readFile(source, content, nil)}
+		return []*Server{newServerFromFile(source, content, nil)}
 	}
 	w := workload{Container: Container{Nodes: 1, Open: true}}
-	content = content[:min(len(content), mostBytes)]
-	for _, match := range assignment().FindAllSubmatchIndex(content, mostKeys) {
+	content = content[:min(len(content), maxFileSize)]
+	for _, match := range assignmentPattern().FindAllSubmatchIndex(content, maxKeys) {
 		groups := slices.DeleteFunc(match[2:], func(at int) bool { return at < 0 })
 		name, value := string(content[groups[0]:groups[1]]), string(content[groups[2]:groups[3]])
 		for _, quote := range []string{`"`, `'`} {
@@ -115,6 +126,6 @@ func ReadVariables(source *text.Source, content []byte, mounted bool) []*Server 
 	if !mounted && !w.isServer() {
 		return nil
 	}
-	w.image = string(imageInText().Find(content))
-	return []*Server{w.server(source)}
+	w.image = string(imageReferencePattern().Find(content))
+	return []*Server{w.buildServer(source)}
 }

@@ -11,12 +11,14 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// summary has a line for each server, with its settings by the lines of the manifest that they stand in.
-func summary(file string, servers []*Server) string {
+// summarizeServers renders each server's container, followed by its settings with their line
+// numbers in file.
+func summarizeServers(file string, servers []*Server) string {
 	var summary strings.Builder
 	for _, s := range servers {
 		c := s.Container
-		fmt.Fprintf(&summary, "%s: %d of %v, %d bytes, open %v, lost %q, renamed %v, nowhere %q\n", c.Name, c.Nodes, c.Release, c.Memory, c.Open, c.Lost, c.Renamed, c.Nowhere)
+		fmt.Fprintf(&summary, "%s: %d of %v, %d bytes, open %v, lost %q, renamed %v, nowhere %q\n", c.Name, c.Nodes,
+			c.Release, c.Memory, c.Open, c.Lost, c.Renamed, c.Nowhere)
 		for name, value := range s.All() {
 			fmt.Fprintf(&summary, "  %d: %s = %v\n", strings.Count(file[:s.At(name).Offset], "\n")+1, s.Spelt(name, name), value)
 		}
@@ -24,7 +26,7 @@ func summary(file string, servers []*Server) string {
 	return summary.String()
 }
 
-func TestServersOfComposeFilesAndManifests(t *testing.T) {
+func TestParseManifest(t *testing.T) {
 	for name, want := range map[string]string{
 		"compose.yml": `a: 1 of 1.8.1, 536870912 bytes, open false, lost "", renamed true, nowhere ""
   15: auto-provision = true
@@ -58,14 +60,14 @@ b: 2 of 1.8.1, 0 bytes, open true, lost "", renamed true, nowhere ""
 			t.Fatal(err)
 		}
 		servers, err := ReadManifest(text.FromBytes(name, file), file)
-		if got := summary(string(file), servers); err != nil || got != want {
+		if got := summarizeServers(string(file), servers); err != nil || got != want {
 			t.Errorf("%s: %v\n%s\nwant\n%s", name, err, got, want)
 		}
 	}
 }
 
-// Shells, files of variables and units of systemd quote in different ways.
-func TestVariablesAreReadWithoutTheirQuotes(t *testing.T) {
+// Shell scripts, env files and systemd units each quote assignments differently.
+func TestParseEnvironment_StripsQuotes(t *testing.T) {
 	const want = "map[cluster-name:a b metadata-client.addresses:[http://n1:5122 http://n2:5122] node-name:n1 roles:[worker admin]]"
 	for _, file := range []string{
 		`docker run -e RESTATE_NODE_NAME=n1 -e RESTATE_CLUSTER_NAME="a b" -e 'RESTATE_ROLES=["worker","admin"]' \
@@ -84,8 +86,8 @@ func TestVariablesAreReadWithoutTheirQuotes(t *testing.T) {
 	}
 }
 
-// A capture may have the names of all variables. A file with their values is something else.
-func TestNamesOfVariablesHaveNoValues(t *testing.T) {
+// A capture may list the names of a server's variables. A file with values is not such a list.
+func TestParseVariableNames_RejectsAssignments(t *testing.T) {
 	for file, want := range map[string]int{"RESTATE_NODE_NAME RESTATE_ROLES\n": 2, "RESTATE_NODE_NAME=n1\nRESTATE_ROLES=[worker]\n": 0} {
 		if got := len(ReadNames([]byte(file))); got != want {
 			t.Errorf("%s%d names, want %d", file, got, want)
@@ -93,13 +95,14 @@ func TestNamesOfVariablesHaveNoValues(t *testing.T) {
 	}
 }
 
-func TestExpensiveManifestsAreNone(t *testing.T) {
+func TestParseManifest_RejectsExpensiveYAML(t *testing.T) {
 	const begins = "services:\n  restate: "
 	for name, file := range map[string]string{
-		"deep":    begins + strings.Repeat("[", 100_000),
-		"dashes":  begins + "\n    " + strings.Repeat("- ", 100_000),
-		"keys":    begins + "\n" + strings.Repeat("    a: b\n", 100_000),
-		"aliases": begins + "&a [x]\nb: &b [" + strings.Repeat("*a,", 30) + "]\nc: &c [" + strings.Repeat("*b,", 30) + "]\nd: [" + strings.Repeat("*c,", 30) + "]\n",
+		"deep":   begins + strings.Repeat("[", 100_000),
+		"dashes": begins + "\n    " + strings.Repeat("- ", 100_000),
+		"keys":   begins + "\n" + strings.Repeat("    a: b\n", 100_000),
+		"aliases": begins + "&a [x]\nb: &b [" + strings.Repeat("*a,", 30) + "]\nc: &c [" + strings.Repeat("*b,", 30) +
+			"]\nd: [" + strings.Repeat("*c,", 30) + "]\n",
 	} {
 		if servers, _ := ReadManifest(text.FromBytes(name, nil), []byte(file)); len(servers) > 0 {
 			t.Errorf("%s: %d servers", name, len(servers))
@@ -107,15 +110,16 @@ func TestExpensiveManifestsAreNone(t *testing.T) {
 	}
 }
 
-// Aliases and ConfigMaps can be used again and again. The work must not grow with the product.
-func TestUsesOfTheSameAreBounded(t *testing.T) {
+// An alias or a ConfigMap can be referenced many times. The work must not grow with its size times
+// the number of references.
+func TestParseManifest_BoundsRepeatedReferences(t *testing.T) {
 	pod := func(containers, volumes int) []byte {
 		return []byte("kind: ConfigMap\nmetadata: {name: c}\ndata:\n  restate.toml: |\n    roles = []\n    #" + strings.Repeat("x", 1<<18) +
 			"\n---\nkind: Pod\nspec:\n  containers:\n  - &c {image: restate}\n" + strings.Repeat("  - *c\n", containers) +
 			"  volumes:\n  - &v {configMap: {name: c}}\n" + strings.Repeat("  - *v\n", volumes))
 	}
 	if _, err := ReadManifest(text.FromBytes("pod", nil), pod(6000, 6000)); err == nil {
-		t.Error("aliases stand for any amount")
+		t.Error("alias expansion is not bounded")
 	}
 	servers, err := ReadManifest(text.FromBytes("pod", nil), pod(100, 100))
 	if err != nil || !servers[0].Has("roles") || servers[100].Has("roles") || !servers[100].Container.Open {
@@ -123,14 +127,14 @@ func TestUsesOfTheSameAreBounded(t *testing.T) {
 	}
 }
 
-// Brackets count over all lines, unless they stand in comments and texts.
-func TestDeepBracketsAreNotParsed(t *testing.T) {
+// Bracket depth is counted across lines, but not inside comments and strings.
+func TestParseYAML_RejectsDeepBrackets(t *testing.T) {
 	for file, want := range map[string]bool{
-		"a: " + strings.Repeat("[\n", mostNested+1) + strings.Repeat("]\n", mostNested+1):         false,
-		"a: " + strings.Repeat("[ # ]\n", mostNested+1) + strings.Repeat("]\n", mostNested+1):     false,
-		"a: " + strings.Repeat("[']',\n", mostNested+1) + strings.Repeat("]\n", mostNested+1):     false,
-		"a: [\n" + strings.Repeat("[x],\n", 10*mostNested) + "]\n":                                true,
-		"a: |\n" + strings.Repeat("  \\033[1m {\n", 10*mostNested) + strings.Repeat("# [\n", 200): true,
+		"a: " + strings.Repeat("[\n", maxNesting+1) + strings.Repeat("]\n", maxNesting+1):         false,
+		"a: " + strings.Repeat("[ # ]\n", maxNesting+1) + strings.Repeat("]\n", maxNesting+1):     false,
+		"a: " + strings.Repeat("[']',\n", maxNesting+1) + strings.Repeat("]\n", maxNesting+1):     false,
+		"a: [\n" + strings.Repeat("[x],\n", 10*maxNesting) + "]\n":                                true,
+		"a: |\n" + strings.Repeat("  \\033[1m {\n", 10*maxNesting) + strings.Repeat("# [\n", 200): true,
 	} {
 		if got := parseYAML([]byte(file), 0) != nil; got != want {
 			t.Errorf("%.20q: parsed %v, want %v", file, got, want)
@@ -164,9 +168,9 @@ func FuzzManifest(f *testing.F) {
 	})
 }
 
-func TestImpossibleNumbersOfServersCountAsOne(t *testing.T) {
+func TestParseReplicas_DefaultsToOne(t *testing.T) {
 	for replicas, want := range map[string]int{"0": 0, "3": 3, "-5": 1, "999999999999": 1, "": 1} {
-		if got := nodes(replicas); got != want {
+		if got := parseReplicas(replicas); got != want {
 			t.Errorf("%q: got %d, want %d", replicas, got, want)
 		}
 	}

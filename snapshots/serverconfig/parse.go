@@ -5,52 +5,53 @@ import (
 	"strings"
 )
 
-// parse reads a value as a server reads those of its environment: a number, a truth value, a list in brackets, a table in braces, or a text.
-// What is none of these as a whole is a text.
-func parse(written string) any {
+// parseEnvValue parses the value of an environment variable as restate-server does: as a number, a
+// boolean, a list in brackets, a table in braces or a quoted string. Any other input is returned
+// unchanged, as a string.
+func parseEnvValue(written string) any {
 	p := valueParser{rest: written}
-	if value, ok := p.value(0); ok && strings.TrimSpace(p.rest) == "" {
+	if value, ok := p.parseValue(0); ok && strings.TrimSpace(p.rest) == "" {
 		return value
 	}
 	return written
 }
 
-// A valueParser has what is not read yet of a variable's value.
+// A valueParser holds the unparsed remainder of an environment variable's value.
 type valueParser struct{ rest string }
 
-// deepestValue is more than any setting needs.
-const deepestValue = 10
+// maxValueDepth bounds the nesting of lists and tables in a variable. No setting nests that deeply.
+const maxValueDepth = 10
 
-// skip passes over a sign, and reports whether it was there.
-func (p *valueParser) skip(sign string) (found bool) {
-	p.rest, found = strings.CutPrefix(strings.TrimSpace(p.rest), sign)
+// consume skips white space and token, and reports whether token was present.
+func (p *valueParser) consume(symbol string) (found bool) {
+	p.rest, found = strings.CutPrefix(strings.TrimSpace(p.rest), symbol)
 	return found
 }
 
-func (p *valueParser) value(depth int) (any, bool) {
+func (p *valueParser) parseValue(depth int) (any, bool) {
 	switch {
-	case depth > deepestValue:
+	case depth > maxValueDepth:
 		return nil, false
-	case p.skip("["):
+	case p.consume("["):
 		list := []any{}
-		ok := p.each("]", func() bool {
-			item, ok := p.value(depth + 1)
+		ok := p.parseElements("]", func() bool {
+			item, ok := p.parseValue(depth + 1)
 			list = append(list, item)
 			return ok
 		})
 		return list, ok
-	case p.skip("{"):
+	case p.consume("{"):
 		table := make(map[string]any)
-		ok := p.each("}", func() (ok bool) {
-			name, _ := p.word("=")
-			if p.skip("=") {
-				table[name], ok = p.value(depth + 1)
+		ok := p.parseElements("}", func() (ok bool) {
+			name, _ := p.parseWord("=")
+			if p.consume("=") {
+				table[name], ok = p.parseValue(depth + 1)
 			}
 			return ok
 		})
 		return table, ok
 	}
-	word, quoted := p.word("")
+	word, quoted := p.parseWord("")
 	if quoted {
 		return word, true
 	}
@@ -66,27 +67,29 @@ func (p *valueParser) value(depth int) (any, bool) {
 	return word, true
 }
 
-// each reads the parts of a list or a table up to its end. A comma may stand after the last one.
-func (p *valueParser) each(end string, read func() bool) bool {
-	for !p.skip(end) {
-		if !read() {
+// parseElements calls parseOne for each comma-separated element up to the closing token end, and
+// reports whether all were valid. A trailing comma is allowed.
+func (p *valueParser) parseElements(end string, parseOne func() bool) bool {
+	for !p.consume(end) {
+		if !parseOne() {
 			return false
 		}
-		if !p.skip(",") {
-			return p.skip(end)
+		if !p.consume(",") {
+			return p.consume(end)
 		}
 	}
 	return true
 }
 
-// word reads a text in quotes, or up to a comma, a bracket or one of the given signs.
-func (p *valueParser) word(ends string) (word string, quoted bool) {
+// parseWord consumes a quoted string, or else the text up to the next comma, bracket, brace or
+// character in delimiters.
+func (p *valueParser) parseWord(delimiters string) (word string, quoted bool) {
 	if literal, err := strconv.QuotedPrefix(p.rest); err == nil && literal[0] == '"' {
 		p.rest = p.rest[len(literal):]
 		word, err = strconv.Unquote(literal)
 		return word, err == nil
 	}
-	end := strings.IndexAny(p.rest, ",[]{}"+ends)
+	end := strings.IndexAny(p.rest, ",[]{}"+delimiters)
 	if end < 0 {
 		end = len(p.rest)
 	}

@@ -8,23 +8,28 @@ import (
 )
 
 var (
-	// Placeholder finds what nobody filled in: <host>, ${HOST}, $(POD_NAME), REPLACE_ME.
-	Placeholder = placeholder{regexp.MustCompile(`<[^<>]*>|\$?\{[^{}]*\}+|\$\([^()]*\)|\$[A-Za-z_]+|(?i:replace[-_]?(?:me|this)|change[-_]?me|placeholder)|\b(?:(?:YOUR|UNIQUE|ADVERTISED)_[A-Z_]+|(?:NODE|CLUSTER)_NAME)\b`)}
-	// Searchable are placeholders that do no harm in a shell: variables, and names that no command has.
+	// PlaceholderPattern matches a placeholder that was not filled in, such as <host>, ${HOST},
+	// $(POD_NAME) or REPLACE_ME.
+	Placeholder = placeholderMatcher{regexp.MustCompile(`<[^<>]*>|\$?\{[^{}]*\}+|\$\([^()]*\)|\$[A-Za-z_]+|(?i:replace[-_]?(?:me|this)|change[-_]?me|placeholder)|\b(?:(?:YOUR|UNIQUE|ADVERTISED)_[A-Z_]+|(?:NODE|CLUSTER)_NAME)\b`)}
+	// ShellSafePlaceholderPattern matches the placeholders that are harmless if pasted into a
+	// shell: variables, and $(NAME) with a name that no command has.
 	Searchable = regexp.MustCompile(`^\$(?:\w{1,50}|\{\w{1,50}\}|\([A-Z]{1,20}(?:_[A-Z]{1,20}){1,3}\))$`)
 )
 
-type placeholder struct{ *regexp.Regexp }
+type placeholderMatcher struct{ *regexp.Regexp }
 
-// FindString looks for a part of each alternative first: the pattern is slow, and few texts have one.
-func (p placeholder) FindString(text string) string {
-	if lower := strings.ToLower(text); !strings.ContainsAny(text, "<{$_") && !strings.Contains(lower, "place") && !strings.Contains(lower, "change") {
+// FindString returns the first placeholder in text, or "". It first checks for a substring that
+// every match needs, because the regexp is slow and few texts match.
+func (p placeholderMatcher) FindString(text string) string {
+	if lower := strings.ToLower(text); !strings.ContainsAny(text, "<{$_") && !strings.Contains(lower, "place") &&
+		!strings.Contains(lower, "change") {
 		return ""
 	}
 	return p.Regexp.FindString(text)
 }
 
-// ShownPlaceholder is a placeholder as people can search for it, if that is safe.
+// FormatPlaceholder returns a placeholder for display: verbatim if that is safe, so that the user
+// can search for it, and escaped otherwise.
 func ShownPlaceholder(found string) string {
 	if Searchable.MatchString(found) {
 		return found

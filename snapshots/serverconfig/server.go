@@ -13,85 +13,101 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Server is what a file sets for a server: its restate.toml, a compose file, a manifest or a script. It holds secrets.
+// A Server is the configuration of one Restate server, or of identical replicas, from a
+// restate.toml, a compose file, a Kubernetes manifest or a script. Its values may be secrets.
 type Server struct {
 	Source *text.Source
-	// NodeName and ClusterName are empty where nothing sets them: a file may be that of all nodes.
+	// NodeName and ClusterName are empty if they are not set. One file may be shared by all nodes.
 	NodeName, ClusterName text.Untrusted
-	// Container is what the server runs in; nil for a configuration file, which does not tell what the environment sets.
+	// Container describes the server's runtime environment. It is nil for a plain configuration
+	// file, in which case the environment variables are unknown.
 	Container *Container
-	// Mounted is true for a file that a container uses: it is then no server of its own.
+	// Mounted is true for a configuration file that a container uses. Such a file is not a server
+	// of its own.
 	Mounted bool
-	// NoTOML is where the file that a container uses stops being TOML; the zero value if all is well.
+	// SyntaxErrorPos is the position of the TOML syntax error in the file that the container uses.
+	// It is zero if there is no error.
 	NoTOML text.Position
 
-	entries map[string]entry
-	start   int64 // in the source
-	hasFile bool  // for settings, beside variables
-	unread  bool  // the file
+	entries     map[string]settingEntry
+	offset      int64 // byte offset of the server's definition in Source
+	hasFile     bool  // some settings come from a TOML file
+	fileInvalid bool  // the TOML file could not be decoded
 }
 
-// A Container is what a compose file or a manifest says of the container that a server runs in.
+// A Container describes the container that runs a server, as declared in a compose file or a
+// Kubernetes manifest.
 type Container struct {
-	// Name is that of the service or the workload.
+	// Name is the name of the compose service or Kubernetes workload.
 	Name text.Untrusted
-	// Nodes is how many nodes run with the same settings.
+	// Replicas is the number of nodes that run with these settings.
 	Nodes int
-	// Memory is the limit of the container, in bytes; 0 without one.
+	// MemoryLimit is the container's memory limit in bytes, or 0 if it has none.
 	Memory uint64
-	// Release is the zero Release if the image does not tell it.
+	// Release is the Restate release that the image tag names, or zero if it names none.
 	Release cluster.Release
-	// Volume is what the data directory is kept on; empty if that is not known. Lost says where the data is if it is deleted with the container.
+	// DataVolume identifies the volume that holds the data directory; it is empty if unknown.
+	// EphemeralStorage describes where the data lives if it is deleted with the container, such as
+	// "an emptyDir"; it is empty otherwise.
 	Volume, Lost string
-	// Renamed is true if each new container has another host name, which is the name of the node by default.
+	// UnstableHostname is true if every recreated container gets a new host name, which is the
+	// default node name.
 	Renamed bool
-	// Nowhere is the host of the advertised address if nothing has this name.
+	// UnresolvableHost is the host of the advertised address if the file defines no such host, and
+	// empty otherwise.
 	Nowhere text.Untrusted
-	// Probes are what the container is asked to tell whether it is healthy.
+	// Probes are the container's HTTP health checks.
 	Probes []Probe
-	// Scope is the namespace, or the profiles that start the container. Servers of different ones do not run together.
+	// Scope is the Kubernetes namespace, or the compose profiles that start the container. Servers
+	// in different scopes do not run together.
 	Scope string
-	// Open is true if more can be set elsewhere, such as in a secret or by a script: what is missing need not have its default then.
+	// HasExternalSettings is true if settings may also come from a source that was not read, such
+	// as a secret or a script. An absent setting then need not have its default value.
 	Open bool
-	// Provisioned is true if an operator makes the cluster, and not a node.
+	// OperatorProvisions is true if the Kubernetes operator provisions the cluster, rather than a
+	// node.
 	Provisioned bool
 
-	mounts []string // files beside the manifest that may hold settings
-	names  []string // of all variables
+	mountedFiles  []string // paths, relative to the manifest, of files that may hold settings
+	variableNames []string // names of all environment variables
 }
 
-// A Probe is a request by HTTP to the container itself.
+// A Probe is an HTTP health check against the container itself.
 type Probe struct {
 	Port, Path string
-	// Start is where the path stands in the source.
+	// Offset is the byte offset of the probe's path in the source.
 	Start int64
 }
 
-// An entry is what somebody wrote for a setting.
-type entry struct {
-	value   any    // nil if it comes from elsewhere
-	written string // the variable or the flag; empty in a file
-	at      func(setting string) text.Position
+// A settingEntry is the value of one setting, and how and where it was set.
+type settingEntry struct {
+	value    any    // nil if unknown, such as a reference to a secret
+	spelling string // name of the variable or flag; empty for a TOML file
+	pos      func(setting string) text.Position
 }
 
 func newServer(source *text.Source, start int64) *Server {
-	return &Server{Source: source, entries: make(map[string]entry), start: start}
+	return &Server{Source: source, entries: make(map[string]settingEntry), offset: start}
 }
 
-func (s *Server) name() {
+// updateNames copies the settings node-name and cluster-name into NodeName and ClusterName.
+func (s *Server) updateNames() {
 	node, _ := s.Get("node-name").(string)
 	cluster, _ := s.Get("cluster-name").(string)
 	s.NodeName, s.ClusterName = text.Untrusted(node), text.Untrusted(cluster)
 }
 
-// Get returns a setting by its whole name, such as "worker.snapshots.destination": a text, an int64, a float64, a truth value, a list or a table;
-// nil if nobody set it, or if its value comes from elsewhere. It may be a secret.
+// Get returns the value of a setting by its full name, such as "worker.snapshots.destination". The
+// value is a string, int64, float64, bool, []any or map[string]any, and may be a secret. It is nil
+// if the setting is absent or its value is unknown.
 func (s *Server) Get(setting string) any { return s.entries[setting].value }
 
-// Has reports whether somebody set the setting, or something in the table of this name.
-func (s *Server) Has(setting string) bool { return s.find(setting) != nil }
+// Has reports whether the setting, or any setting in the table of that name, is set.
+func (s *Server) Has(setting string) bool { return s.findEntry(setting) != nil }
 
-func (s *Server) find(setting string) *entry {
+// findEntry returns the entry of setting, or of the alphabetically first setting in the table of
+// that name. It returns nil if there is neither.
+func (s *Server) findEntry(setting string) *settingEntry {
 	if e, ok := s.entries[setting]; ok {
 		return &e
 	}
@@ -107,7 +123,7 @@ func (s *Server) find(setting string) *entry {
 	return nil
 }
 
-// All yields every setting with its whole name, in ascending order.
+// All yields the full name and value of every setting that is set, in name order.
 func (s *Server) All() iter.Seq2[string, any] {
 	return func(yield func(string, any) bool) {
 		for _, name := range slices.Sorted(maps.Keys(s.entries)) {
@@ -118,13 +134,14 @@ func (s *Server) All() iter.Seq2[string, any] {
 	}
 }
 
-// Refused reports whether servers refuse the value of a setting.
+// HasInvalidValue reports whether setting has a value that restate-server rejects.
 func (s *Server) Refused(setting string) bool {
 	known := Find(setting)
 	return known != nil && s.Get(setting) != nil && known.Refuses(s.Get(setting))
 }
 
-// Texts is a setting that is a text, or a list of them.
+// Strings returns the value of a setting that is a string or a list of strings. Elements of other
+// types are skipped.
 func (s *Server) Texts(setting string) (texts []string) {
 	list, ok := s.Get(setting).([]any)
 	if !ok {
@@ -138,54 +155,63 @@ func (s *Server) Texts(setting string) (texts []string) {
 	return texts
 }
 
-// Off reports whether a setting is the truth value false.
+// IsDisabled reports whether setting is explicitly set to false.
 func (s *Server) Off(setting string) bool { return s.Get(setting) == false }
 
-// Provisions reports whether a server with these settings may start a cluster of its own. By default it does, if nothing else sets it.
+// AutoProvisions reports whether the server may provision a new cluster by itself: auto-provision
+// is true, or it is known to be unset and so defaults to true.
 func (s *Server) Provisions() bool {
 	return s.Get("auto-provision") == true || !s.Has("auto-provision") && s.Container != nil && !s.Container.Open
 }
 
-// Reads reports whether the environment of the container has a variable, be it a setting or not.
+// HasVariable reports whether the container's environment has the variable, whether or not it is a
+// Restate setting.
 func (s *Server) Reads(variable string) bool {
-	return s.Container != nil && slices.Contains(s.Container.names, variable)
+	return s.Container != nil && slices.Contains(s.Container.variableNames, variable)
 }
 
-// Value is a setting in a form that tells different values apart. It may be a secret.
+// FormatValue returns the value of a setting as a string, for comparing values. The result may be a
+// secret.
 func (s *Server) Value(setting string) string { return fmt.Sprint(s.Get(setting)) }
 
-// At is where something is set; the beginning of the file or of the container where that cannot be told.
+// Pos returns the position at which setting is set. If it is not set, Pos returns the start of the
+// file or of the container's definition.
 func (s *Server) At(setting string) text.Position {
-	if e := s.find(setting); e != nil {
-		return e.at(setting)
+	if e := s.findEntry(setting); e != nil {
+		return e.pos(setting)
 	}
-	return s.Source.At(s.start, "")
+	return s.Source.At(s.offset, "")
 }
 
-// InFile reports whether a setting stands in a file, and not in a variable or on the command line.
+// IsSetInFile reports whether setting is set in a TOML file rather than by a variable or a flag.
+// For an unset setting, it reports whether the server has a TOML file.
 func (s *Server) InFile(setting string) bool {
-	e := s.find(setting)
-	return e != nil && e.written == "" || e == nil && s.hasFile
+	e := s.findEntry(setting)
+	return e != nil && e.spelling == "" || e == nil && s.hasFile
 }
 
-// Written is how somebody wrote a setting, or would write it: as it is in a file, as a variable, or as a flag. Changing that has an effect.
+// Spelling returns the name under which the user set, or would set, the setting: its TOML key, its
+// environment variable or its flag. It names the form that takes precedence, so changing that form
+// has an effect.
 func (s *Server) Written(setting string) string {
-	if written := s.entries[setting].written; written != "" && !strings.HasPrefix(written, prefix) {
+	if written := s.entries[setting].spelling; written != "" && !strings.HasPrefix(written, envPrefix) {
 		return written
 	}
 	return s.Spelt(setting, setting)
 }
 
-// Spelt is how to write a setting where another one stands: as it is in a file, or as a variable.
-func (s *Server) Spelt(setting, here string) string {
-	e := s.find(here)
-	if s.InFile(here) || e != nil && !strings.HasPrefix(e.written, prefix) {
+// SpellingLike returns the name of setting in the form in which the setting neighbor is given: as
+// an environment variable, or else as a TOML key.
+func (s *Server) Spelt(setting, neighbor string) string {
+	e := s.findEntry(neighbor)
+	if s.InFile(neighbor) || e != nil && !strings.HasPrefix(e.spelling, envPrefix) {
 		return setting
 	}
 	return VariableOf(setting)
 }
 
-// Missing returns what must stand beside the settings that somebody set, by the setting or the table that needs it.
+// MissingRequired returns the required settings that are not set, keyed by the setting or table
+// that requires them.
 func (s *Server) Missing() map[string][]string {
 	missing := make(map[string][]string)
 	check := func(setting, table string, needs []string) {
@@ -205,14 +231,16 @@ func (s *Server) Missing() map[string][]string {
 			}
 		}
 		if word, ok := value.(string); ok && known != nil {
-			table, _ = split(name)
+			table, _ = splitName(name)
 			check(name, table, known.Needs[word])
 		}
 	}
 	return missing
 }
 
-// Mount adds to the containers what stands in the files that they use, if these were read as well. Files of variables are no servers of their own.
+// MergeMountedFiles adds to each container the settings of the files that it uses, if these are
+// among servers. The container's own settings take precedence. It modifies servers, and returns
+// them without the env files that were merged.
 func Mount(servers []*Server) []*Server {
 	for _, s := range servers {
 		for _, name := range s.Mounts() {
@@ -223,9 +251,9 @@ func Mount(servers []*Server) []*Server {
 			}
 			file := servers[i]
 			file.Mounted, s.hasFile = true, s.hasFile || file.hasFile
-			s.NoTOML, s.Container.Open = cmp.Or(s.NoTOML, file.NoTOML), s.Container.Open || file.unread
-			if file.Container != nil { // variables
-				s.Container.names = append(s.Container.names, file.Container.names...)
+			s.NoTOML, s.Container.Open = cmp.Or(s.NoTOML, file.NoTOML), s.Container.Open || file.fileInvalid
+			if file.Container != nil { // an env file
+				s.Container.variableNames = append(s.Container.variableNames, file.Container.variableNames...)
 			}
 			for setting, e := range file.entries {
 				if _, set := s.entries[setting]; !set {
@@ -233,22 +261,24 @@ func Mount(servers []*Server) []*Server {
 				}
 			}
 		}
-		s.name()
+		s.updateNames()
 	}
 	return slices.DeleteFunc(servers, func(s *Server) bool { return s.Mounted && s.Container != nil })
 }
 
-// Mounts are the paths of the files that the server's container uses, beside the file that says so.
+// MountedFiles returns the paths of the files that the server's container uses, in the same file
+// system as Source.
 func (s *Server) Mounts() (names []string) {
 	if s.Container != nil {
-		for _, name := range s.Container.mounts {
+		for _, name := range s.Container.mountedFiles {
 			names = append(names, path.Join(path.Dir(string(s.Source.Name)), name))
 		}
 	}
 	return names
 }
 
-// Release is the one that the container runs; the zero Release if that is not known.
+// Release returns the Restate release that the container runs, or the zero Release if it is
+// unknown.
 func (s *Server) Release() (release cluster.Release) {
 	if s.Container != nil {
 		release = s.Container.Release

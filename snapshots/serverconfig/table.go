@@ -1,5 +1,10 @@
-// Package settings knows the settings of Restate's servers, as the servers themselves answered. TestSettingsOfAllReleases in internal/testing/livecluster
-// adds a release to table.tsv.
+// Package serverconfig parses the configuration of Restate servers from restate.toml files,
+// environment variables, compose files, Kubernetes manifests and Helm values into a Server. Package
+// snapshots calls the parsers, and the configuration rules check the result.
+//
+// The package also has a catalog, table.tsv, of the settings that each Restate release reads and
+// the values that it accepts. The catalog was measured by running the releases.
+// TestSettingsOfAllReleases in internal/testing/livecluster adds a release to it.
 package serverconfig
 
 import (
@@ -15,108 +20,127 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Setting is one that some release reads.
+// A Setting is the catalog entry for a configuration option that at least one Restate release
+// reads.
 type Setting struct {
-	// Name is its whole name, such as "worker.storage.rocksdb-disable-wal". Names in a list of tables stand after "[]".
+	// Name is the full dotted name, such as "worker.storage.rocksdb-disable-wal". In a list of
+	// tables, "[]" precedes the names of the fields.
 	Name string
-	// Type is what it takes: see Refuses.
+	// Type describes the accepted values, such as "duration", an integer range "1..255" or choices
+	// "a|b". See Rejects.
 	Type string
-	// Since and Until are the first and the last release that read it, of those that were asked. The zero Until is none.
+	// Since and Until are the first and last tested releases that read the setting. Until is zero
+	// if the newest release still reads it.
 	Since, Until cluster.Release
-	// Now is its new name, if servers tell one.
+	// ReplacedBy is the setting's new name if servers report one, and empty otherwise.
 	Now string
-	// Flag is "flag" if the command line has the setting as well, and "flag and variable" if its variable is read like the flag.
+	// Flag is "flag" if the setting is also a command-line flag, "flag and variable" if its
+	// environment variable is parsed like that flag, and empty otherwise.
 	Flag string
-	// Needs are the settings that a table must have, under the name "table", and those that must stand beside a choice.
+	// Requires maps a choice of this setting to the sibling settings that it requires. The key
+	// "table" lists the required settings inside a table.
 	Needs map[string][]string
 
-	letters string // of its name, without the signs between the words
+	bareName string // Name without dots, dashes and underscores
 }
 
 //go:embed table.tsv
-var written string
+var catalogTSV string
 
-// A table has the settings by their names, and the releases that were asked, the oldest first.
-type table struct {
+// A catalog holds all known settings by full name, and the releases that were tested for them,
+// oldest first.
+type catalog struct {
 	settings map[string]*Setting
-	asked    []cluster.Release
+	releases []cluster.Release
 }
 
-var known = sync.OnceValue(func() table {
-	t := table{settings: make(map[string]*Setting)}
-	head, rows, _ := strings.Cut(written, "\n")
+var loadCatalog = sync.OnceValue(func() catalog {
+	t := catalog{settings: make(map[string]*Setting)}
+	head, rows, _ := strings.Cut(catalogTSV, "\n")
 	for name := range strings.FieldsSeq(head[strings.LastIndexByte(head, '\t'):]) {
-		t.asked = append(t.asked, release(name))
+		t.releases = append(t.releases, releaseOrZero(name))
 	}
 	for row := range strings.Lines(rows) {
 		fields := append(strings.Split(strings.TrimSuffix(row, "\n"), "\t"), "", "", "")
-		s := &Setting{Name: fields[0], Since: release(fields[2]), Until: release(fields[3]), Now: fields[4], Flag: fields[5], Needs: make(map[string][]string)}
-		for _, match := range needs().FindAllStringSubmatch(fields[1], -1) {
+		s := &Setting{
+			Name:  fields[0],
+			Since: releaseOrZero(fields[2]),
+			Until: releaseOrZero(fields[3]),
+			Now:   fields[4],
+			Flag:  fields[5],
+			Needs: make(map[string][]string),
+		}
+		for _, match := range requirementPattern().FindAllStringSubmatch(fields[1], -1) {
 			s.Needs[match[1]] = strings.Fields(match[2])
 		}
-		s.letters = plain.Replace(s.Name)
-		s.Type = needs().ReplaceAllString(fields[1], "$1")
+		s.bareName = separatorRemover.Replace(s.Name)
+		s.Type = requirementPattern().ReplaceAllString(fields[1], "$1")
 		t.settings[s.Name] = s
 	}
 	return t
 })
 
-var needs = text.LazyRegexp(`([\w-]+)\(([^)]*)\)`)
+var requirementPattern = text.LazyRegexp(`([\w-]+)\(([^)]*)\)`)
 
-func release(name string) cluster.Release {
+func releaseOrZero(name string) cluster.Release {
 	release, _ := cluster.ParseRelease(name)
 	return release
 }
 
 func (s *Setting) isTable() bool { return s.Type == "table" }
 
-// Find returns the setting of this name; nil if no release reads it.
-func Find(name string) *Setting { return known().settings[name] }
+// LookupSetting returns the catalog entry with the given full name, or nil if no release reads such
+// a setting.
+func Find(name string) *Setting { return loadCatalog().settings[name] }
 
-// parts are what dots divide in the names of all settings, without the signs between their words.
-var parts = sync.OnceValue(func() map[string]bool {
+// knownSegments returns the set of the dot-separated segments of all setting names, without dashes
+// and underscores.
+var knownSegments = sync.OnceValue(func() map[string]bool {
 	parts := make(map[string]bool)
-	for name := range known().settings {
+	for name := range loadCatalog().settings {
 		for part := range strings.SplitSeq(name, ".") {
-			parts[plain.Replace(part)] = true
+			parts[separatorRemover.Replace(part)] = true
 		}
 	}
 	return parts
 })
 
-// Names returns the whole names of all settings, sorted.
-func Names() []string { return slices.Sorted(maps.Keys(known().settings)) }
+// SettingNames returns the full names of all settings in the catalog, sorted.
+func Names() []string { return slices.Sorted(maps.Keys(loadCatalog().settings)) }
 
-// Known reports whether some setting, or the table of one, is called so.
-func Known(name string) bool { return parts()[plain.Replace(name)] }
+// IsKnownKey reports whether name is one dot-separated segment of the name of any setting, ignoring
+// dashes and underscores.
+func Known(name string) bool { return knownSegments()[separatorRemover.Replace(name)] }
 
-// Asked returns the releases that were asked for their settings, the oldest first.
-func Asked() []cluster.Release { return slices.Clone(known().asked) }
+// TestedReleases returns the releases whose settings were measured for the catalog, oldest first.
+func Asked() []cluster.Release { return slices.Clone(loadCatalog().releases) }
 
-// Releases returns the oldest and the newest release that was asked for its settings.
+// TestedRange returns the oldest and newest of TestedReleases.
 func Releases() (oldest, newest cluster.Release) {
-	asked := known().asked
-	return asked[0], asked[len(asked)-1]
+	tested := loadCatalog().releases
+	return tested[0], tested[len(tested)-1]
 }
 
-// ReadBy reports whether a release reads the setting. One that was not asked may do so if one of its neighbours does.
+// IsReadBy reports whether release reads the setting. An untested release is assumed to if the
+// nearest older or newer tested release does.
 func (s *Setting) ReadBy(release cluster.Release) bool {
-	asked := known().asked
-	i, found := slices.BinarySearchFunc(asked, release, cluster.Release.Compare)
-	before, after := asked[max(i-1, 0)], asked[min(i, len(asked)-1)]
+	tested := loadCatalog().releases
+	i, found := slices.BinarySearchFunc(tested, release, cluster.Release.Compare)
+	before, after := tested[max(i-1, 0)], tested[min(i, len(tested)-1)]
 	if found {
 		before = after
 	}
 	return s.Since.Compare(after) <= 0 && (s.Until.IsZero() || s.Until.Compare(before) >= 0)
 }
 
-// Unused reports whether a release knows the setting, and does nothing with it. Only release notes tell that.
+// HasNoEffectIn reports whether release accepts the setting but ignores it. This fact comes from
+// release notes, since servers do not report it.
 func (s *Setting) Unused(release cluster.Release) bool {
 	return s.Name == "networking.http2-adaptive-window" && release.AtLeast(1, 8, 0)
 }
 
-// Ignored returns the part of a setting's name that a release does not read: the setting itself, or a table that it is in. It is empty if the
-// release reads it.
+// IgnoredPrefix returns the shortest prefix of a setting's name that release does not read: the
+// setting itself or an enclosing table. It returns "" if the release reads the setting.
 func Ignored(name string, release cluster.Release) string {
 	for end := range len(name) + 1 {
 		if end < len(name) && name[end] != '.' {
@@ -128,14 +152,15 @@ func Ignored(name string, release cluster.Release) string {
 		case known == nil || !known.ReadBy(release) || known.Unused(release):
 			return part
 		case !known.isTable() || Find(part+".*") != nil:
-			return "" // what stands in it is free
+			return "" // the setting accepts arbitrary keys
 		}
 	}
 	return ""
 }
 
-// Renamed returns what a release calls the setting that has another name here: its new name, the same letters with other signs between them or one
-// slip, or the same name in a table of this one. It is empty if nothing is sure to mean the same.
+// SuggestName returns the setting of release that name most likely means: its new name, the same
+// name with other separators or with one typo, or the same key in a nested table. It returns ""
+// unless the match is unambiguous.
 func Renamed(name string, release cluster.Release) string {
 	if s := Find(name); s != nil {
 		if now := Find(s.Now); now != nil && now.ReadBy(release) {
@@ -143,25 +168,26 @@ func Renamed(name string, release cluster.Release) string {
 		}
 		return ""
 	}
-	parent, own := split(name)
-	letters := plain.Replace(name)
-	var same, near, inside []string
-	for other, s := range known().settings {
-		table, last := split(other)
+	parent, key := splitName(name)
+	letters := separatorRemover.Replace(name)
+	var sameLetters, typos, sameKey []string
+	for other, s := range loadCatalog().settings {
+		table, last := splitName(other)
 		switch {
-		case last == own:
-			inside = append(inside, other)
+		case last == key:
+			sameKey = append(sameKey, other)
 		case !s.ReadBy(release):
-		case s.letters == letters:
-			same = append(same, other)
-		case table == parent && misspelt(own, last):
-			near = append(near, other)
+		case s.bareName == letters:
+			sameLetters = append(sameLetters, other)
+		case table == parent && isTypoOf(key, last):
+			typos = append(typos, other)
 		}
 	}
-	if len(inside) == 1 && !(strings.HasPrefix(inside[0], parent) && Find(inside[0]).ReadBy(release) && Find(inside[0]).namesItself()) {
-		inside = nil
+	if len(sameKey) == 1 && !(strings.HasPrefix(sameKey[0], parent) && Find(sameKey[0]).ReadBy(release) &&
+		Find(sameKey[0]).hasDistinctiveKey()) {
+		sameKey = nil
 	}
-	for _, found := range [][]string{same, near, inside} {
+	for _, found := range [][]string{sameLetters, typos, sameKey} {
 		if len(found) == 1 {
 			return found[0]
 		}
@@ -169,30 +195,32 @@ func Renamed(name string, release cluster.Release) string {
 	return ""
 }
 
-// namesItself reports whether the last part of the name says what the setting is for. Names such as in-memory, path or mode could be for anything.
-func (s *Setting) namesItself() bool {
-	table, own := split(s.Name)
-	words := strings.Split(own, "-")
+// hasDistinctiveKey reports whether the last segment of the name identifies the setting on its own.
+// Generic keys such as in-memory, path or mode do not.
+func (s *Setting) hasDistinctiveKey() bool {
+	table, key := splitName(s.Name)
+	words := strings.Split(key, "-")
 	return s.isTable() || len(words) > 2 || strings.Contains(table, words[0])
 }
 
-var noDigits = text.LazyRegexp(`\D+`)
+var nonDigitPattern = text.LazyRegexp(`\D+`)
 
-// misspelt reports whether a name is another one with one slip, or with two letters in the wrong order. Two slips can turn min into max, and
-// another digit is another version.
-func misspelt(written, name string) bool {
+// isTypoOf reports whether written differs from name by one edit or by two swapped letters. Two
+// arbitrary edits could turn min into max, and a different digit means a different version, so
+// neither counts.
+func isTypoOf(written, name string) bool {
 	if len(written) < max(6, len(name)-1) || len(written) > len(name)+1 {
 		return false
 	}
-	slips := smetrics.WagnerFischer(written, name, 1, 1, 1)
-	swapped := slips == 2 && slices.Equal(slices.Sorted(slices.Values([]byte(written))), slices.Sorted(slices.Values([]byte(name))))
-	return (slips == 1 || swapped) && noDigits().ReplaceAllString(written, "") == noDigits().ReplaceAllString(name, "")
+	edits := smetrics.WagnerFischer(written, name, 1, 1, 1)
+	swapped := edits == 2 && slices.Equal(slices.Sorted(slices.Values([]byte(written))), slices.Sorted(slices.Values([]byte(name))))
+	return (edits == 1 || swapped) && nonDigitPattern().ReplaceAllString(written, "") == nonDigitPattern().ReplaceAllString(name, "")
 }
 
-var plain = strings.NewReplacer("_", "", "-", "", ".", "")
+var separatorRemover = strings.NewReplacer("_", "", "-", "", ".", "")
 
-// split separates a name from that of its table, which ends in a dot.
-func split(name string) (table, own string) {
+// splitName splits a full setting name into its table prefix, including the final dot, and its key.
+func splitName(name string) (table, key string) {
 	dot := strings.LastIndexByte(name, '.')
 	return name[:dot+1], name[dot+1:]
 }

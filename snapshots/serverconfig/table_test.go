@@ -11,21 +11,23 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-func TestNewNamesMeanTheSame(t *testing.T) {
+func TestSuggestName(t *testing.T) {
 	_, newest := Releases()
 	for name, want := range map[string]string{
-		"cluster_name":                               "cluster-name",
-		"worker-snapshots-destination":               "worker.snapshots.destination", // RESTATE_WORKER_SNAPSHOTS_DESTINATION
-		"worker.cleanup-intervall":                   "worker.cleanup-interval",
-		"rocksdb-total-memroy-size":                  "rocksdb-total-memory-size",
-		"log-server.rocksdb-blob-max-size":           "", // not the smallest
-		"worker.snapshot-interval":                   "worker.snapshots.snapshot-interval",
-		"rocksdb-bg-threads":                         "rocksdb-low-priority-threads", // as 1.6.2 says
+		"cluster_name": "cluster-name",
+		// from RESTATE_WORKER_SNAPSHOTS_DESTINATION
+		"worker-snapshots-destination":     "worker.snapshots.destination",
+		"worker.cleanup-intervall":         "worker.cleanup-interval",
+		"rocksdb-total-memroy-size":        "rocksdb-total-memory-size",
+		"log-server.rocksdb-blob-max-size": "", // must not suggest the min-size setting
+		"worker.snapshot-interval":         "worker.snapshots.snapshot-interval",
+		// the new name that Restate 1.6.2 reports
+		"rocksdb-bg-threads":                         "rocksdb-low-priority-threads",
 		"rocksdb-disable-wal":                        "",
 		"log-server.rocksdb-disable-wal":             "",
 		"worker.storage.rocksdb-max-background-jobs": "",
 		"invoker":                         "worker.invoker",
-		"in-memory":                       "", // the log server would keep nothing
+		"in-memory":                       "", // the log server's in-memory would discard all data
 		"path":                            "",
 		"worker.memory-limit":             "",
 		"experimental-enable-protocol-v6": "",
@@ -38,8 +40,9 @@ func TestNewNamesMeanTheSame(t *testing.T) {
 	}
 }
 
-// The file has what Restate 1.8.1 took and refused, for one setting of each type.
-func TestValuesAreJudgedAsTheServerDid(t *testing.T) {
+// testdata/answers.tsv lists the values that Restate 1.8.1 accepted and rejected, for one setting
+// of each type.
+func TestRejects_MatchesRealServer(t *testing.T) {
 	answers, err := os.ReadFile("testdata/answers.tsv")
 	if err != nil || len(answers) == 0 {
 		t.Fatal(err)
@@ -47,7 +50,7 @@ func TestValuesAreJudgedAsTheServerDid(t *testing.T) {
 	for line := range strings.Lines(string(answers)) {
 		fields := strings.Split(strings.TrimSpace(line), "\t")
 		for _, value := range fields[2:] {
-			file, err := decode([]byte("value = " + value))
+			file, err := decodeTOML([]byte("value = " + value))
 			if err != nil || Find(fields[0]).Refuses(file["value"]) != (fields[1] == "refuses") {
 				t.Errorf("%s: the server %s %s (%v)", fields[0], fields[1], value, err)
 			}
@@ -55,7 +58,7 @@ func TestValuesAreJudgedAsTheServerDid(t *testing.T) {
 	}
 }
 
-func TestVariablesAreReadAsTheServerDoes(t *testing.T) {
+func TestParseEnvValue(t *testing.T) {
 	deep := strings.Repeat("[", 1<<19) + strings.Repeat("]", 1<<19)
 	for written, want := range map[string]any{
 		"1": int64(1), `"1"`: "1", "1.5": 1.5, "1e5": "1e5", "true": true, "True": "True", "": "", "a,b": "a,b", "{node: 2}": "{node: 2}",
@@ -64,13 +67,13 @@ func TestVariablesAreReadAsTheServerDoes(t *testing.T) {
 		`[{name="c", brokers=[a:1,b:2]}]`: []any{map[string]any{"name": "c", "brokers": []any{"a:1", "b:2"}}},
 		`[{"name":"c"}]`:                  `[{"name":"c"}]`,
 	} {
-		if got := parse(written); !reflect.DeepEqual(got, want) {
+		if got := parseEnvValue(written); !reflect.DeepEqual(got, want) {
 			t.Errorf("%.50s: got %#.50v", written, got)
 		}
 	}
 }
 
-func TestFilesOfServersAreToldByTheirSettings(t *testing.T) {
+func TestParseFile_DetectsServerConfigBySettings(t *testing.T) {
 	for file, want := range map[string]bool{
 		`roles = "worker"`:                                    true,
 		"cluster_name = 'a'\ncolour = 'red'":                  true,
@@ -86,8 +89,8 @@ func TestFilesOfServersAreToldByTheirSettings(t *testing.T) {
 	}
 }
 
-func TestReleasesBetweenThoseAsked(t *testing.T) {
-	tls := Find("tls") // 1.7.2 does not know it, and 1.7.4 does
+func TestIsReadBy_UntestedReleases(t *testing.T) {
+	tls := Find("tls") // unknown to 1.7.2, known to 1.7.4
 	for patch, want := range map[int]bool{2: false, 3: true, 6: true, 11: true, 12: true} {
 		if got := tls.ReadBy(cluster.Release{Major: 1, Minor: 7, Patch: patch}); got != want {
 			t.Errorf("1.7.%d: got %v", patch, got)
@@ -95,15 +98,15 @@ func TestReleasesBetweenThoseAsked(t *testing.T) {
 	}
 }
 
-// Whatever is in the table can be judged and said.
-func TestEverySettingHasAKnownType(t *testing.T) {
-	for name, s := range known().settings {
+// Every type in the catalog has a validator and a description, and every required setting exists.
+func TestCatalog_EverySettingHasKnownType(t *testing.T) {
+	for name, s := range loadCatalog().settings {
 		wrong := []any{int64(-1), "§ §", []any{int64(1)}, map[string]any{}}
 		refused := slices.ContainsFunc(wrong, s.Refuses)
 		if s.Type != "any" && (s.Takes() == "" || !refused) {
 			t.Errorf("%s: takes %q, refuses a wrong value: %v", name, s.Takes(), refused)
 		}
-		table, _ := split(name)
+		table, _ := splitName(name)
 		for word, needs := range s.Needs {
 			for _, need := range needs {
 				if beside := table + need; word != "table" && Find(beside) == nil || word == "table" && Find(name+"."+need) == nil {

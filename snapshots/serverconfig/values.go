@@ -13,88 +13,100 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A kind is a sort of values.
-type kind struct {
-	// takes says what a setting of this kind takes.
-	takes string
-	fits  func(value any) bool
+// A valueType defines the values that the settings of one Setting.Type accept.
+type valueType struct {
+	// description names the accepted values in a message, such as "true or false".
+	description string
+	accepts     func(value any) bool
 }
 
-// kinds are those of settings by the names that the table has for them. Numbers and choices have none.
-var kinds = map[string]kind{
-	"bool":               {"true or false", is[bool]},
-	"text":               {"a text", is[string]},
-	"number":             {"a number", func(value any) bool { return is[int64](value) || is[float64](value) }},
-	"headers":            {`a table, such as { x-name = "value" }`, is[map[string]any]},
-	"table":              {"a table", is[map[string]any]},
-	"list":               {`a list, such as ["name"]`, lists(anyText)},
-	"list of tables":     {"tables with a name and a list of brokers", isClusters},
-	"text or list":       {"a text, or a list of them", func(value any) bool { return is[string](value) || lists(anyText)(value) }},
-	"duration":           {`a duration, such as "10s"`, texts(func(written string) bool { _, ok := ParseDuration(written); return ok })},
-	"duration above 0":   {`a duration, such as "10s"`, texts(func(written string) bool { duration, ok := ParseDuration(written); return ok && duration > 0 })},
-	"duration..duration": {`two durations, such as "250ms..1m"`, texts(isSpan)},
-	"bytes":              {`a size, such as "100MB"`, func(value any) bool { _, ok := sizeOf(value); return ok }},
-	"bytes above 0":      {`a size above 0, such as "100MB"`, func(value any) bool { size, ok := sizeOf(value); return ok && size > 0 }},
-	"address":            {`an address, such as "http://host:5122"`, texts(isAddress)},
-	"list of addresses":  {`a list of addresses, such as ["http://host:5122"]`, lists(isAddress)},
-	"ip":                 {`an IP address, such as "0.0.0.0"`, texts(func(written string) bool { _, err := netip.ParseAddr(written); return err == nil })},
-	"ip:port":            {`an IP address with a port, such as "0.0.0.0:5122"`, texts(isSocket)},
-	"rate":               {`a rate, such as "5/s"`, texts(func(written string) bool { return rate().MatchString(written) })},
-	"region.zone": {`a region, or "region.zone"`, texts(func(written string) bool {
+// valueTypes maps the type names in table.tsv to their definitions. Integer ranges and choices are
+// not listed, because Setting.Type spells them out.
+var valueTypes = map[string]valueType{
+	"bool":           {"true or false", hasType[bool]},
+	"text":           {"a text", hasType[string]},
+	"number":         {"a number", func(value any) bool { return hasType[int64](value) || hasType[float64](value) }},
+	"headers":        {`a table, such as { x-name = "value" }`, hasType[map[string]any]},
+	"table":          {"a table", hasType[map[string]any]},
+	"list":           {`a list, such as ["name"]`, listMatching(anyString)},
+	"list of tables": {"tables with a name and a list of brokers", isKafkaClusterList},
+	"text or list": {"a text, or a list of them",
+		func(value any) bool { return hasType[string](value) || listMatching(anyString)(value) }},
+	"duration": {`a duration, such as "10s"`,
+		stringMatching(func(written string) bool { _, ok := ParseDuration(written); return ok })},
+	"duration above 0": {`a duration, such as "10s"`,
+		stringMatching(func(written string) bool { duration, ok := ParseDuration(written); return ok && duration > 0 })},
+	"duration..duration": {`two durations, such as "250ms..1m"`, stringMatching(isDurationRange)},
+	"bytes":              {`a size, such as "100MB"`, func(value any) bool { _, ok := valueAsSize(value); return ok }},
+	"bytes above 0": {`a size above 0, such as "100MB"`,
+		func(value any) bool { size, ok := valueAsSize(value); return ok && size > 0 }},
+	"address":           {`an address, such as "http://host:5122"`, stringMatching(isAddress)},
+	"list of addresses": {`a list of addresses, such as ["http://host:5122"]`, listMatching(isAddress)},
+	"ip": {`an IP address, such as "0.0.0.0"`,
+		stringMatching(func(written string) bool { _, err := netip.ParseAddr(written); return err == nil })},
+	"ip:port": {`an IP address with a port, such as "0.0.0.0:5122"`, stringMatching(isSocketAddress)},
+	"rate": {`a rate, such as "5/s"`,
+		stringMatching(func(written string) bool { return ratePattern().MatchString(written) })},
+	"region.zone": {`a region, or "region.zone"`, stringMatching(func(written string) bool {
 		return strings.Count(written, ".") < 2 && !strings.ContainsAny(written, " :")
 	})},
 	"replication": {`a number of copies, or "{zone: 2, node: 3}"`, isReplication},
 }
 
-func is[T any](value any) bool {
+func hasType[T any](value any) bool {
 	_, ok := value.(T)
 	return ok
 }
 
-// texts are the values that are written as texts, and fit.
-func texts(fits func(string) bool) func(any) bool {
+// stringMatching returns a predicate that accepts the strings for which accepts is true, and no
+// other type.
+func stringMatching(accepts func(string) bool) func(any) bool {
 	return func(value any) bool {
 		written, ok := value.(string)
-		return ok && fits(written)
+		return ok && accepts(written)
 	}
 }
 
-func anyText(string) bool { return true }
+func anyString(string) bool { return true }
 
-// lists are lists of texts that fit.
-func lists(fits func(string) bool) func(any) bool {
+// listMatching returns a predicate that accepts a list if every element is a string for which
+// accepts is true.
+func listMatching(accepts func(string) bool) func(any) bool {
 	return func(value any) bool {
 		list, ok := value.([]any)
-		return ok && !slices.ContainsFunc(list, func(entry any) bool { return !texts(fits)(entry) })
+		return ok && !slices.ContainsFunc(list, func(entry any) bool { return !stringMatching(accepts)(entry) })
 	}
 }
 
-// isClusters judges the only list of tables that servers have. What else stands in them is free.
-func isClusters(value any) bool {
+// isKafkaClusterList validates kafka-clusters, the only list of tables among the settings. Each
+// table needs a name and brokers, and may have any other keys.
+func isKafkaClusterList(value any) bool {
 	list, ok := value.([]any)
 	return ok && !slices.ContainsFunc(list, func(entry any) bool {
 		cluster, ok := entry.(map[string]any)
-		return !ok || !is[string](cluster["name"]) || !is[[]any](cluster["brokers"])
+		return !ok || !hasType[string](cluster["name"]) || !hasType[[]any](cluster["brokers"])
 	})
 }
 
-func isSpan(written string) bool {
+func isDurationRange(written string) bool {
 	from, to, _ := strings.Cut(written, "..")
 	shortest, ok := ParseDuration(strings.TrimSpace(from))
 	longest, both := ParseDuration(strings.TrimSpace(to))
 	return ok && both && 0 < shortest && shortest <= longest
 }
 
-// isAddress leaves out what no address can have. Servers take more than they can reach.
+// isAddress reports whether written could be a network address. It is lenient, because servers
+// accept many addresses that they cannot connect to.
 func isAddress(written string) bool {
 	if strings.ContainsFunc(written, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune("<>{}\"\\^`|#%", r) }) {
 		return false
 	}
 	pathWithoutScheme := strings.Index(written, "/") > 0 && !strings.Contains(written, "://") && !strings.HasPrefix(written, "unix:")
-	return written != "" && written[0] != '\'' && !strings.HasPrefix(written, "::") && !strings.HasSuffix(written, "://") && !pathWithoutScheme
+	return written != "" && written[0] != '\'' && !strings.HasPrefix(written, "::") &&
+		!strings.HasSuffix(written, "://") && !pathWithoutScheme
 }
 
-func isSocket(written string) bool {
+func isSocketAddress(written string) bool {
 	_, err := netip.ParseAddrPort(written)
 	_, withoutPort := netip.ParseAddr(written)
 	return err == nil || withoutPort == nil
@@ -108,59 +120,61 @@ func isReplication(value any) bool {
 	return err == nil
 }
 
-// Takes says what values the setting takes, as the end of "want".
+// ExpectedValues describes the values that the setting accepts, such as "a number from 1 to 255",
+// to follow "want" in a message.
 func (s *Setting) Takes() string {
-	least, most, isNumber := s.limits()
+	lowest, highest, isNumber := s.intRange()
 	switch {
-	case isNumber && most == math.MaxInt64:
-		return fmt.Sprintf("a number from %d on", least)
+	case isNumber && highest == math.MaxInt64:
+		return fmt.Sprintf("a number from %d on", lowest)
 	case isNumber:
-		return fmt.Sprintf("a number from %d to %d", least, most)
+		return fmt.Sprintf("a number from %d to %d", lowest, highest)
 	case len(s.choices()) > 0:
 		quoted := `"` + strings.Join(s.choices(), `", "`) + `"`
-		if s.isList() {
+		if s.isChoiceList() {
 			return "a list of " + quoted
 		}
 		return "one of " + quoted
 	}
-	return kinds[s.Type].takes
+	return valueTypes[s.Type].description
 }
 
-// Refuses reports whether a server refuses a value: a text, an int64, a float64, a truth value, a list or a table. It is false for what only a
-// server can tell.
+// Rejects reports whether restate-server rejects value for the setting. value is a string, int64,
+// float64, bool, []any or map[string]any. The result is false if only a running server could
+// decide.
 func (s *Setting) Refuses(value any) bool {
-	least, most, isNumber := s.limits()
+	lowest, highest, isNumber := s.intRange()
 	if number, ok := value.(int64); isNumber {
-		return !(ok && least <= number && number <= most) && !(value == "unlimited" && strings.Contains(s.Type, "unlimited"))
+		return !(ok && lowest <= number && number <= highest) && !(value == "unlimited" && strings.Contains(s.Type, "unlimited"))
 	}
 	known := s.choices()
 	if len(known) == 0 {
-		kind, ok := kinds[s.Type]
-		return ok && !kind.fits(value)
+		kind, ok := valueTypes[s.Type]
+		return ok && !kind.accepts(value)
 	}
 	chosen := func(word string) bool { return slices.Contains(known, word) }
-	if s.isList() {
-		return !lists(chosen)(value)
+	if s.isChoiceList() {
+		return !listMatching(chosen)(value)
 	}
-	return !texts(chosen)(value)
+	return !stringMatching(chosen)(value)
 }
 
-// limits are those of a whole number.
-func (s *Setting) limits() (least, most int64, ok bool) {
+// intRange returns the inclusive bounds of an integer setting. ok is false for other types.
+func (s *Setting) intRange() (lowest, highest int64, ok bool) {
 	from, to, ok := strings.Cut(s.Type, "..")
 	if !ok {
 		return 0, 0, false
 	}
-	least, err := strconv.ParseInt(from, 10, 64)
+	lowest, err := strconv.ParseInt(from, 10, 64)
 	to, _, _ = strings.Cut(to, " ")
-	most = math.MaxInt64
+	highest = math.MaxInt64
 	if to != "" && err == nil {
-		most, err = strconv.ParseInt(to, 10, 64)
+		highest, err = strconv.ParseInt(to, 10, 64)
 	}
-	return least, most, err == nil
+	return lowest, highest, err == nil
 }
 
-// choices are the words that a setting takes, if it has them.
+// choices returns the allowed words of an enumerated setting, or nil for other types.
 func (s *Setting) choices() (words []string) {
 	if !strings.Contains(s.Type, "|") {
 		return nil
@@ -168,22 +182,24 @@ func (s *Setting) choices() (words []string) {
 	return strings.Split(strings.TrimPrefix(s.Type, "list of "), "|")
 }
 
-// isList is true for lists of choices.
-func (s *Setting) isList() bool {
+// isChoiceList reports whether the setting takes a list of enumerated words.
+func (s *Setting) isChoiceList() bool {
 	return strings.HasPrefix(s.Type, "list of ") && strings.Contains(s.Type, "|")
 }
 
-// Instead is how to write a value that a server refuses, if only its form is wrong; empty if something else is. It repeats no text: that may be a secret.
+// SuggestValue returns the correct notation for a rejected value if only its form is wrong, and ""
+// otherwise. inVariable means that the value comes from an environment variable. The result never
+// repeats a free-form string, which might be a secret.
 func (s *Setting) Instead(value any, inVariable bool) string {
 	written, isText := value.(string)
-	port := onlyPort().FindStringSubmatch(fmt.Sprint(value))
+	port := barePortPattern().FindStringSubmatch(fmt.Sprint(value))
 	switch {
 	case s.Type == "ip:port" && port != nil && port[1] == "":
 		return `"0.0.0.0:` + port[2] + `"`
 	case s.Type == "ip:port" && port != nil:
 		return `"127.0.0.1:` + port[2] + `"`
 	case isText:
-	case is[[]any](value) || is[map[string]any](value) || s.Refuses(fmt.Sprint(value)):
+	case hasType[[]any](value) || hasType[map[string]any](value) || s.Refuses(fmt.Sprint(value)):
 		return ""
 	case inVariable:
 		return `a text with quotes of its own, as in '"1"'`
@@ -191,45 +207,46 @@ func (s *Setting) Instead(value any, inVariable bool) string {
 		return "a text in quotes"
 	}
 	for _, word := range s.choices() {
-		if !s.isList() && plain.Replace(word) == plain.Replace(strings.ToLower(written)) {
+		if !s.isChoiceList() && separatorRemover.Replace(word) == separatorRemover.Replace(strings.ToLower(written)) {
 			return strconv.Quote(word)
 		}
 	}
-	if number := parse(written); !is[string](number) && !is[[]any](number) && !s.Refuses(number) {
+	if number := parseEnvValue(written); !hasType[string](number) && !hasType[[]any](number) && !s.Refuses(number) {
 		return fmt.Sprint(number, ", without quotes")
 	}
-	if list := parse("[" + written + "]"); s.isList() && !s.Refuses(list) {
+	if list := parseEnvValue("[" + written + "]"); s.isChoiceList() && !s.Refuses(list) {
 		return strings.ReplaceAll(fmt.Sprintf("%q", list), `" "`, `", "`)
 	}
 	return ""
 }
 
 var (
-	onlyPort   = text.LazyRegexp(`^(?:(localhost)?:)?([1-9]\d{0,3}|[1-5]\d{4})$`)
-	rate       = text.LazyRegexp(`(?i)^\s*0*[1-9]\d*(\s*/\s*(s|sec|second|m|min|minute|h|hour))?$`)
-	size       = text.LazyRegexp(`(?i)^\+?(\d{1,18}|\d{0,18}\.\d{1,9}) *([kmgtpe]?)(i?)(b?)$`)
-	magnitudes = "kmgtpe"
+	barePortPattern = text.LazyRegexp(`^(?:(localhost)?:)?([1-9]\d{0,3}|[1-5]\d{4})$`)
+	ratePattern     = text.LazyRegexp(`(?i)^\s*0*[1-9]\d*(\s*/\s*(s|sec|second|m|min|minute|h|hour))?$`)
+	sizePattern     = text.LazyRegexp(`(?i)^\+?(\d{1,18}|\d{0,18}\.\d{1,9}) *([kmgtpe]?)(i?)(b?)$`)
+	sizeUnitLetters = "kmgtpe"
 )
 
-// ParseSize reads an amount of memory in bytes, as Restate and Kubernetes write it: 1500000, 512MB, 2.5 GiB, 8Gi. Units with an i are powers of 1024.
-func ParseSize(written string) (bytes uint64, ok bool) { return parseSize(written, 1000) }
+// ParseSize parses a byte size as Restate and Kubernetes write it: 1500000, 512MB, 2.5 GiB or 8Gi.
+// Units with an i are powers of 1024, the others powers of 1000.
+func ParseSize(written string) (bytes uint64, ok bool) { return parseSizeWithBase(written, 1000) }
 
-func parseSize(written string, thousand float64) (bytes uint64, ok bool) {
-	parts := size().FindStringSubmatch(written)
+func parseSizeWithBase(written string, base float64) (bytes uint64, ok bool) {
+	parts := sizePattern().FindStringSubmatch(written)
 	if parts == nil || strings.Contains(parts[1], ".") && parts[2] == "" {
 		return 0, false
 	}
 	n, err := strconv.ParseFloat(parts[1], 64)
 	if parts[3] != "" {
-		thousand = 1024
+		base = 1024
 	}
-	for range strings.Index(magnitudes, strings.ToLower(parts[2])) + len(parts[2]) {
-		n *= thousand
+	for range strings.Index(sizeUnitLetters, strings.ToLower(parts[2])) + len(parts[2]) {
+		n *= base
 	}
 	return uint64(n), err == nil && n < 1<<63
 }
 
-func sizeOf(value any) (bytes uint64, ok bool) {
+func valueAsSize(value any) (bytes uint64, ok bool) {
 	switch value := value.(type) {
 	case int64:
 		return uint64(max(value, 0)), value >= 0
@@ -239,7 +256,7 @@ func sizeOf(value any) (bytes uint64, ok bool) {
 	return 0, false
 }
 
-// FormatSize writes an amount of memory as Restate does: 244.1 MiB.
+// FormatSize formats a byte size as Restate does, such as "244.1 MiB".
 func FormatSize(bytes uint64) string {
 	if bytes < 1024 {
 		return fmt.Sprint(bytes, " B")
@@ -251,12 +268,14 @@ func FormatSize(bytes uint64) string {
 	return fmt.Sprintf("%.1f %ciB", size, "KMGTP"[unit])
 }
 
-var otherForms = text.LazyRegexp(`(?i)^(?:\d{1,9}:\d\d:\d\d|P(?:\d{1,9}W)?(?:\d{1,9}D)?(?:T(?:\d{1,9}H)?(?:\d{1,9}M)?(?:\d{1,9}(?:[.,]\d{1,9})?S)?)?)$`)
+var clockOrISODurationPattern = text.LazyRegexp(`(?i)^(?:\d{1,9}:\d\d:\d\d|P(?:\d{1,9}W)?(?:\d{1,9}D)?(?:T(?:\d{1,9}H)?(?:\d{1,9}M)?(?:\d{1,9}(?:[.,]\d{1,9})?S)?)?)$`)
 
-// ParseDuration reads 90s, 1m 30s, or 2 minutes. Of the forms 1:30:00 and PT90S it only knows that they are some time above 0.
+// ParseDuration parses a duration such as "90s", "1m 30s" or "2 minutes". The forms "1:30:00" and
+// "PT90S" are recognized but not evaluated: they yield one nanosecond, which stands for any
+// positive duration.
 func ParseDuration(written string) (duration time.Duration, ok bool) {
 	written = strings.TrimPrefix(written, "+")
-	if otherForms().MatchString(written) {
+	if clockOrISODurationPattern().MatchString(written) {
 		return time.Nanosecond, true
 	}
 	duration, rest := text.CutDuration(written)

@@ -5,63 +5,76 @@ import (
 	"strings"
 )
 
-// A variable is one of the environment, or a flag. Its value is unknown if it comes from elsewhere, or a part of it.
+// A variable is an environment variable or a command-line flag. unknown is set if all or part of
+// its value is only determined at run time. offset is its byte offset in the source.
 type variable struct {
 	name, value string
 	unknown     bool
-	at          int64
+	offset      int64
 }
 
-// prefix begins the variables that are settings.
-const prefix = "RESTATE_"
+// envPrefix is the prefix of the environment variables that set Restate settings.
+const envPrefix = "RESTATE_"
 
-// fileVariable names the configuration file.
-const fileVariable = "RESTATE_CONFIG"
+// configFileVariable is the environment variable that holds the path of the configuration file.
+const configFileVariable = "RESTATE_CONFIG"
 
-// otherVariables are those that servers read though they belong to all programs. They win over the others, and over the file.
-var otherVariables = map[string]string{"MEMORY_LIMIT": "rocksdb-total-memory-size", "RUST_LOG": "log-filter", "HTTP_PROXY": "http-proxy", "NO_PROXY": "no-proxy"}
+// genericVariables maps the unprefixed environment variables that servers read to their settings.
+// They take precedence over RESTATE_ variables and over the file.
+var genericVariables = map[string]string{
+	"MEMORY_LIMIT": "rocksdb-total-memory-size",
+	"RUST_LOG":     "log-filter",
+	"HTTP_PROXY":   "http-proxy",
+	"NO_PROXY":     "no-proxy",
+}
 
-// longestName bounds the name of a variable. Those of settings have up to 80 characters.
-const longestName = 200
+// maxVariableNameLength bounds the length of a variable's name. Real settings need up to 80
+// characters.
+const maxVariableNameLength = 200
 
-// settingOf is the setting that a variable sets; empty for any other variable.
-func settingOf(variable string) string {
-	name, ok := strings.CutPrefix(variable, prefix)
-	if !ok || variable == fileVariable || len(name) > longestName {
-		return otherVariables[variable]
+// settingForVariable returns the name of the setting that an environment variable sets, or "" if it
+// sets none.
+func settingForVariable(variable string) string {
+	name, ok := strings.CutPrefix(variable, envPrefix)
+	if !ok || variable == configFileVariable || len(name) > maxVariableNameLength {
+		return genericVariables[variable]
 	}
 	return strings.ToLower(strings.NewReplacer("__", ".", "_", "-").Replace(name))
 }
 
-// VariableOf is the variable that sets a setting.
+// VariableForSetting returns the environment variable that sets a setting:
+// "worker.cleanup-interval" becomes RESTATE_WORKER__CLEANUP_INTERVAL.
 func VariableOf(setting string) string {
-	return prefix + strings.ToUpper(strings.NewReplacer(".", "__", "-", "_").Replace(setting))
+	return envPrefix + strings.ToUpper(strings.NewReplacer(".", "__", "-", "_").Replace(setting))
 }
 
-// ReadNames reads the settings that variables set, given nothing but the names of these. It returns nil for any other text.
+// ParseVariableNames parses a whitespace-separated list of RESTATE_ variable names without values,
+// and returns the settings that they set. It returns nil for any other text.
 func ReadNames(names []byte) (settings []string) {
 	for field := range bytes.FieldsSeq(names) {
 		name := string(field)
-		if !strings.HasPrefix(name, prefix) || strings.Contains(name, "=") {
+		if !strings.HasPrefix(name, envPrefix) || strings.Contains(name, "=") {
 			return nil
 		}
-		settings = append(settings, settingOf(name))
+		settings = append(settings, settingForVariable(name))
 	}
 	return settings
 }
 
-// parse reads the value for a setting; nil if it is not known. Flags, and variables that stand for one, need no quotes and no brackets.
-func (v variable) parse(setting string) any {
+// parseFor parses the variable's value for setting, and returns nil if the value is unknown. Flags,
+// and variables that are parsed like flags, need no quotes around strings and no brackets around
+// lists.
+func (v variable) parseFor(setting string) any {
 	if v.unknown {
 		return nil
 	}
-	value, known := parse(v.value), Find(setting)
+	value, known := parseEnvValue(v.value), Find(setting)
 	likeFlag := known != nil && (strings.HasPrefix(v.name, "--") || strings.Contains(known.Flag, "variable"))
 	if !likeFlag || !known.Refuses(value) {
 		return value
 	}
-	if known.isList() {
-		return parse("[" + v.value + "]")
+	if known.isChoiceList() {
+		return parseEnvValue("[" + v.value + "]")
 	}
 	return v.value
 }

@@ -15,63 +15,72 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A workload is a container that may run restate-server, as it stands in a manifest.
+// A workload is the definition of a container that may run restate-server, before its files,
+// variables and flags are merged into a Server.
 type workload struct {
 	Container
-	at    int64
-	image string
-	// cluster is its name if the manifest gives it one.
-	cluster string
-	// files stand in the manifest itself. One without a name is the server's; the others may be for other programs.
-	files []field
-	// volumes are what its directories are kept on, by their paths. One without a name is deleted with the container.
+	offset int64
+	image  string
+	// clusterName is the cluster name that a RestateCluster object gives, or empty.
+	clusterName string
+	// inlineFiles are files whose content is in the manifest itself. An unnamed file is the
+	// server's configuration; named files may be for other programs.
+	inlineFiles []yamlField
+	// volumes maps mount paths to volume names. An empty name means a volume that is deleted with
+	// the container.
 	volumes   map[string]string
 	variables []variable
-	arguments []*value
-	// isSet is true for a StatefulSet, which is there to keep data.
-	isSet bool
-	// hosts are all names in the network of the container, and service is that of a StatefulSet; empty if they are not known.
-	hosts   []string
-	service string
+	arguments []*yamlValue
+	// isStatefulSet is true for a StatefulSet, which is expected to keep its data.
+	isStatefulSet bool
+	// hosts are the host names on the container's network, and serviceName is the governing Service
+	// of a StatefulSet. Both are empty if unknown.
+	hosts       []string
+	serviceName string
 }
 
-// serverImage matches the images of restate-server, from any registry.
-var serverImage = regexp.MustCompile(`(?i)(^|/)restate(-server)?([:@]|$)`)
+// serverImagePattern matches the restate-server image from any registry.
+var serverImagePattern = regexp.MustCompile(`(?i)(^|/)restate(-server)?([:@]|$)`)
 
-// isServer reports whether a container runs restate-server. An image that is filled in later counts if the environment has settings of a server.
+// isServer reports whether the container runs restate-server. If the image is absent or templated,
+// it does if its environment has a server setting.
 func (w *workload) isServer() bool {
 	name, _, _ := strings.Cut(w.image, ":")
 	if strings.ContainsAny(name, "${}") || w.image == "" {
 		return slices.ContainsFunc(w.variables, func(v variable) bool {
-			known := Find(settingOf(v.name))
-			return known != nil && !known.isTable() && strings.HasPrefix(v.name, prefix) // clients have RESTATE_ADMIN and RESTATE_INGRESS
+			known := Find(settingForVariable(v.name))
+			// tables are excluded because clients use RESTATE_ADMIN and RESTATE_INGRESS
+			return known != nil && !known.isTable() && strings.HasPrefix(v.name, envPrefix)
 		})
 	}
-	return serverImage.MatchString(w.image)
+	return serverImagePattern.MatchString(w.image)
 }
 
-// keep notes what a directory is kept on.
-func (w *workload) keep(directory, volume string) {
+// addVolume records that volume is mounted at directory.
+func (w *workload) addVolume(directory, volume string) {
 	if w.volumes == nil {
 		w.volumes = make(map[string]string)
 	}
 	w.volumes[path.Clean(directory)] = volume
 }
 
-// mostArguments is more than a server has flags.
-const mostArguments = 200
+// maxArguments bounds the command-line arguments that are kept. It exceeds the number of flags that
+// a server has.
+const maxArguments = 200
 
-// run takes over a command line, which is a list or one text. One that starts something else than the server is a script, which may set anything.
-func (w *workload) run(command *value, hasProgram bool) {
+// addCommandLine adds the arguments of command, which is a list or a single string. hasProgram
+// means that the first word may name the program. Any program but restate-server is assumed to be a
+// script that can change any setting.
+func (w *workload) addCommandLine(command *yamlValue, hasProgram bool) {
 	words := command.list()
 	if command != nil && len(words) == 0 {
 		for word := range strings.FieldsSeq(command.text) {
-			words = append(words, &value{text: strings.Trim(word, `"'`), starts: command.starts})
+			words = append(words, &yamlValue{text: strings.Trim(word, `"'`), lineOffsets: command.lineOffsets})
 		}
 	}
 	for i, word := range words {
 		switch {
-		case word == nil || len(w.arguments) == mostArguments:
+		case word == nil || len(w.arguments) == maxArguments:
 		case i == 0 && hasProgram && !strings.HasPrefix(word.text, "-"):
 			w.Open = w.Open || path.Base(word.text) != "restate-server"
 		default:
@@ -80,55 +89,59 @@ func (w *workload) run(command *value, hasProgram bool) {
 	}
 }
 
-var ofItself = text.LazyRegexp(`//(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\]):(\d{1,5})(/[\w/-]*)`)
+var localhostURLPattern = text.LazyRegexp(`//(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1?\]):(\d{1,5})(/[\w/-]*)`)
 
-// ask notes the addresses in a command that asks the container whether it is healthy.
-func (w *workload) ask(command []*value) {
+// addProbes records the localhost URLs in a health check command as probes.
+func (w *workload) addProbes(command []*yamlValue) {
 	for _, word := range command {
-		for _, match := range ofItself().FindAllStringSubmatch(word.str(), -1) {
-			w.Probes = append(w.Probes, Probe{match[1], match[2], word.start()})
+		for _, match := range localhostURLPattern().FindAllStringSubmatch(word.str(), -1) {
+			w.Probes = append(w.Probes, Probe{match[1], match[2], word.offset()})
 		}
 	}
 }
 
-// server puts the settings together: variables win over files, and the command line over both.
-func (w *workload) server(source *text.Source) *Server {
+// buildServer merges the workload's settings into a Server. Variables override files, and flags
+// override both.
+func (w *workload) buildServer(source *text.Source) *Server {
 	source.Secret = true
-	s := newServer(source, w.at)
+	s := newServer(source, w.offset)
 	s.Container = &w.Container
 	set := func(setting, written string, value any, offset int64) {
-		s.add("", map[string]any{setting: value}, entry{written: written, at: func(string) text.Position { return source.At(offset, "") }})
+		s.addTable("", map[string]any{setting: value}, settingEntry{
+			spelling: written,
+			pos:      func(string) text.Position { return source.At(offset, "") },
+		})
 	}
-	if w.cluster != "" {
-		set("cluster-name", "", w.cluster, w.at)
+	if w.clusterName != "" {
+		set("cluster-name", "", w.clusterName, w.offset)
 	}
-	flags := w.flags()
-	w.readFiles(s, cmp.Or(last(flags, "-c"), last(flags, "--config-file"), last(w.variables, fileVariable)))
-	for _, own := range []bool{true, false} {
+	flags := w.parseFlags()
+	w.addConfigFiles(s, cmp.Or(lastValue(flags, "-c"), lastValue(flags, "--config-file"), lastValue(w.variables, configFileVariable)))
+	for _, prefixed := range []bool{true, false} {
 		for _, v := range w.variables {
-			w.names = append(w.names, v.name)
-			if setting := settingOf(v.name); setting != "" && own == strings.HasPrefix(v.name, prefix) {
-				set(setting, v.name, v.parse(setting), v.at)
+			w.variableNames = append(w.variableNames, v.name)
+			if setting := settingForVariable(v.name); setting != "" && prefixed == strings.HasPrefix(v.name, envPrefix) {
+				set(setting, v.name, v.parseFor(setting), v.offset)
 			}
 		}
 	}
 	for _, flag := range flags {
 		setting := strings.TrimPrefix(flag.name, "--")
 		if known := Find(setting); known != nil && known.Flag != "" {
-			set(setting, flag.name, flag.parse(setting), flag.at)
+			set(setting, flag.name, flag.parseFor(setting), flag.offset)
 		} else if setting == "production" && !s.Has("auto-provision") {
-			set("auto-provision", flag.name, false, flag.at)
+			set("auto-provision", flag.name, false, flag.offset)
 		}
 	}
-	w.Release = releaseOf(w.image)
-	w.findData(s)
-	w.findHost()
-	s.name()
+	w.Release = imageRelease(w.image)
+	w.resolveDataVolume(s)
+	w.checkAdvertisedHost()
+	s.updateNames()
 	return s
 }
 
-// last is the value of the last variable or flag with a name; empty if there is none.
-func last(variables []variable, name string) (value string) {
+// lastValue returns the value of the last variable or flag called name, or "" if there is none.
+func lastValue(variables []variable, name string) (value string) {
 	for _, v := range variables {
 		if v.name == name {
 			value = v.value
@@ -137,13 +150,14 @@ func last(variables []variable, name string) (value string) {
 	return value
 }
 
-// flags are those of the command line, with their values. A list can be given in parts.
-func (w *workload) flags() (flags []variable) {
+// parseFlags returns the command-line flags with their values. Repeated flags and multiple values
+// are joined with commas.
+func (w *workload) parseFlags() (flags []variable) {
 	for _, argument := range w.arguments {
 		given := argument.text
 		if strings.HasPrefix(given, "-") {
 			name, value, _ := strings.Cut(given, "=")
-			flags = append(flags, variable{name: name, value: last(flags, name), at: argument.start()})
+			flags = append(flags, variable{name: name, value: lastValue(flags, name), offset: argument.offset()})
 			given = value
 		}
 		if len(flags) > 0 {
@@ -155,54 +169,57 @@ func (w *workload) flags() (flags []variable) {
 	return flags
 }
 
-// readFiles reads the file that the server is told to read, or else those that look like its configuration: a script may name them.
-func (w *workload) readFiles(s *Server, configured string) {
-	files := slices.DeleteFunc(slices.Clone(w.files), func(file field) bool { return file.name != path.Base(configured) })
+// addConfigFiles adds to s the inline file that the path configured refers to. Without a match it
+// adds every inline file that looks like a server configuration, since a script may select it.
+func (w *workload) addConfigFiles(s *Server, configured string) {
+	files := slices.DeleteFunc(slices.Clone(w.inlineFiles), func(file yamlField) bool { return file.name != path.Base(configured) })
 	if len(files) == 0 {
-		files = configurations(w.files)
+		files = filterServerConfigs(w.inlineFiles)
 	}
 	for _, file := range files {
-		s.read([]byte(file.str()), nil, func(offset int64) text.Position {
-			return s.Source.At(file.line(strings.Count(file.str()[:offset], "\n")), "")
+		s.addTOML([]byte(file.str()), nil, func(offset int64) text.Position {
+			return s.Source.At(file.lineOffset(strings.Count(file.str()[:offset], "\n")), "")
 		})
 	}
 	if volume, inside, _ := w.volumeAt(configured); configured != "" && (strings.HasPrefix(volume, ".") || inside == "") {
-		w.mount(volume + inside)
+		w.addMountedFile(volume + inside)
 	}
-	w.Open = w.Open || s.unread || configured != "" && len(files)+len(w.mounts) == 0
+	w.Open = w.Open || s.fileInvalid || configured != "" && len(files)+len(w.mountedFiles) == 0
 }
 
-// configurations are those files that are for a server of Restate.
-func configurations(files []field) []field {
-	return slices.DeleteFunc(slices.Clone(files), func(file field) bool {
-		table, _ := decode([]byte(file.str()))
-		return file.name != "" && file.name != usualName && !ofServer(table)
+// filterServerConfigs returns the files that are configurations of a Restate server.
+func filterServerConfigs(files []yamlField) []yamlField {
+	return slices.DeleteFunc(slices.Clone(files), func(file yamlField) bool {
+		table, _ := decodeTOML([]byte(file.str()))
+		return file.name != "" && file.name != defaultFileName && !isServerConfig(table)
 	})
 }
 
-// volumeAt returns what a path of the container is kept on, and the rest of the path within that.
-func (w *workload) volumeAt(name string) (volume, inside string, kept bool) {
+// volumeAt returns the volume that contains the container path name, and the rest of the path
+// within that volume. found is false if no volume contains it.
+func (w *workload) volumeAt(name string) (volume, inside string, found bool) {
 	name = path.Join("/", text.Shorten(name, 4096))
 	for directory := name; directory != "/"; directory = path.Dir(directory) {
-		if volume, kept := w.volumes[directory]; kept {
+		if volume, found := w.volumes[directory]; found {
 			return volume, name[len(directory):], true
 		}
 	}
 	return "", "", false
 }
 
-// mount notes a file beside the manifest that may hold settings.
-func (w *workload) mount(file string) {
+// addMountedFile records the path, relative to the manifest, of a file that may hold settings.
+func (w *workload) addMountedFile(file string) {
 	file = path.Clean(file)
-	if file != "." && !slices.Contains(w.mounts, file) {
-		w.mounts = append(w.mounts, file)
+	if file != "." && !slices.Contains(w.mountedFiles, file) {
+		w.mountedFiles = append(w.mountedFiles, file)
 	}
 }
 
-var ofData = text.LazyRegexp(`(?i)data|restate`)
+var dataVolumePattern = text.LazyRegexp(`(?i)data|restate`)
 
-// findData looks for what the data directory is kept on.
-func (w *workload) findData(s *Server) {
+// resolveDataVolume sets DataVolume and EphemeralStorage from the volume that contains the data
+// directory of s.
+func (w *workload) resolveDataVolume(s *Server) {
 	base, given := s.Get("base-dir").(string)
 	if !given {
 		base = "restate-data"
@@ -210,47 +227,52 @@ func (w *workload) findData(s *Server) {
 	if !given && s.Has("base-dir") {
 		return
 	}
-	volume, _, kept := w.volumeAt(base)
+	volume, _, onVolume := w.volumeAt(base)
 	w.Volume = volume
-	beside := ""
+	otherMount := ""
 	for _, other := range slices.Sorted(maps.Keys(w.volumes)) {
-		if volume := w.volumes[other]; volume != "" && !strings.ContainsAny(volume, "/.") && ofData().MatchString(other+volume) {
-			beside = other
+		if volume := w.volumes[other]; volume != "" && !strings.ContainsAny(volume, "/.") && dataVolumePattern().MatchString(other+volume) {
+			otherMount = other
 		}
 	}
 	switch {
-	case kept && w.Volume == "" && w.isSet:
+	case onVolume && w.Volume == "" && w.isStatefulSet:
 		w.Lost = "an emptyDir"
-	case w.Open && !given || kept:
-	case beside != "":
-		w.Lost = "the container, beside the volume at " + text.Untrusted(beside).String()
-	case w.isSet:
+	case w.Open && !given || onVolume:
+	case otherMount != "":
+		w.Lost = "the container, beside the volume at " + text.Untrusted(otherMount).String()
+	case w.isStatefulSet:
 		w.Lost = "the container"
 	}
 }
 
-// findHost looks whether something has the host of the advertised address.
-func (w *workload) findHost() {
-	address, err := url.Parse(cmp.Or(last(w.variables, VariableOf("advertised-address")), "//"+last(w.variables, VariableOf("advertised-host"))))
+// checkAdvertisedHost sets UnresolvableHost if the manifest defines no host with the name in the
+// advertised address.
+func (w *workload) checkAdvertisedHost() {
+	address, err := url.Parse(cmp.Or(lastValue(w.variables, VariableOf("advertised-address")),
+		"//"+lastValue(w.variables, VariableOf("advertised-host"))))
 	if err != nil || strings.ContainsAny(address.Hostname(), "<>{}") {
 		return
 	}
 	host, domain, _ := strings.Cut(address.Hostname(), ".")
-	if w.service != "" && domain != "" && (strings.Contains(host, "NAME)") || strings.HasPrefix(host, string(w.Name)+"-")) { // a pod of a StatefulSet
+	// a pod of a StatefulSet
+	if w.serviceName != "" && domain != "" && (strings.Contains(host, "NAME)") || strings.HasPrefix(host, string(w.Name)+"-")) {
 		domain, _, _ = strings.Cut(domain, ".")
-		if domain != w.service && !strings.Contains(domain, "$") {
+		if domain != w.serviceName && !strings.Contains(domain, "$") {
 			w.Nowhere = w.Name + "-0." + text.Untrusted(domain)
 		}
 		return
 	}
 	_, notIP := netip.ParseAddr(host)
-	if domain == "" && notIP != nil && host != "" && host != "localhost" && !strings.Contains(host, "$") && len(w.hosts) > 0 && !slices.Contains(w.hosts, host) {
+	if domain == "" && notIP != nil && host != "" && host != "localhost" && !strings.Contains(host, "$") &&
+		len(w.hosts) > 0 && !slices.Contains(w.hosts, host) {
 		w.Nowhere = text.Untrusted(host)
 	}
 }
 
-// releaseOf is the release that the tag of an image names. A tag such as 1.7 stands for the newest patch.
-func releaseOf(image string) cluster.Release {
+// imageRelease returns the release that the tag of image names, or the zero Release. A tag such as
+// 1.7 stands for the newest tested patch release.
+func imageRelease(image string) cluster.Release {
 	image, _, _ = strings.Cut(path.Base(image), "@")
 	_, tag, _ := strings.Cut(image, ":")
 	tag, _, _ = strings.Cut(strings.TrimPrefix(tag, "v"), "-")
@@ -259,16 +281,17 @@ func releaseOf(image string) cluster.Release {
 		return found
 	}
 	found, _ = cluster.ParseRelease(tag + ".0")
-	for _, asked := range known().asked {
-		if asked.Major == found.Major && asked.Minor == found.Minor {
-			found = asked
+	for _, tested := range loadCatalog().releases {
+		if tested.Major == found.Major && tested.Minor == found.Minor {
+			found = tested
 		}
 	}
 	return found
 }
 
-// nodes is a number of replicas. It is 1 by default, and where no cluster can have so many.
-func nodes(replicas string) int {
+// parseReplicas parses a replica count. It returns 1 if the count is absent, invalid or above
+// 65535.
+func parseReplicas(replicas string) int {
 	if n, err := strconv.ParseUint(replicas, 10, 16); err == nil {
 		return int(n)
 	}

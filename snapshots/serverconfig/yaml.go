@@ -13,152 +13,157 @@ import (
 	"github.com/tidwall/gjson"
 )
 
-// What a document may have at most. The parser takes time that grows with the square of the number of keys.
+// Limits on a YAML document. The parser's running time is quadratic in the number of keys.
 const (
-	mostBytes  = 1 << 20
-	mostKeys   = 2000
-	mostNested = 100 // lists and mappings that begin on one line, or lie in each other in brackets
-	mostMerged = 20_000
-	mostWeight = 4 * mostBytes // see value.weight
+	maxFileSize     = 1 << 20
+	maxKeys         = 2000
+	maxNesting      = 100 // collections that begin on one line, or brackets open at once
+	maxMergedFields = 20_000
+	maxWeight       = 4 * maxFileSize // see yamlValue.weight
 )
 
-// A value is a part of a YAML document; nil for what is not there. Aliases and merged mappings are resolved.
-type value struct {
-	// text is that of a scalar, as it is written.
+// A yamlValue is a scalar, mapping or sequence of a YAML document, with aliases and merge keys
+// resolved. nil stands for an absent value, and the accessors accept a nil receiver.
+type yamlValue struct {
+	// text is the text of a scalar, without conversion to a number or boolean.
 	text string
 	null bool
-	// inner is the weight of all that stands in it.
-	inner int
-	// starts are where the lines of the text begin.
-	starts []int64
-	fields []field
-	items  []*value
+	// childWeight is the total weight of the fields or items.
+	childWeight int
+	// lineOffsets are the byte offsets in the file at which the lines of a scalar begin.
+	lineOffsets []int64
+	fields      []yamlField
+	items       []*yamlValue
 }
 
-// A field is an entry of a mapping, and where its name stands.
-type field struct {
-	name string
-	at   int64
-	*value
+// A yamlField is an entry of a YAML mapping. offset is the byte offset of its key in the file.
+type yamlField struct {
+	name      string
+	keyOffset int64
+	*yamlValue
 }
 
-// weight is the work that a value makes, with all that aliases stand for: its bytes, and 200 more for each part.
-func (v *value) weight() int {
+// weight estimates the cost of processing v with all aliases expanded: its bytes, plus 200 for each
+// value. The result saturates just above maxWeight.
+func (v *yamlValue) weight() int {
 	if v == nil {
 		return 200
 	}
-	return min(200+len(v.text)+v.inner, mostWeight+1)
+	return min(200+len(v.text)+v.childWeight, maxWeight+1)
 }
 
-func (v *value) addField(f field) {
+func (v *yamlValue) addField(f yamlField) {
 	v.fields = append(v.fields, f)
-	v.inner = min(v.inner+len(f.name)+f.weight(), mostWeight)
+	v.childWeight = min(v.childWeight+len(f.name)+f.weight(), maxWeight)
 }
 
-// get returns what a path of names leads to.
-func (v *value) get(path ...string) *value {
+// get returns the value at a path of mapping keys, or nil if there is none.
+func (v *yamlValue) get(path ...string) *yamlValue {
 	for _, name := range path {
 		if v == nil {
 			return nil
 		}
-		i := slices.IndexFunc(v.fields, func(f field) bool { return f.name == name })
+		i := slices.IndexFunc(v.fields, func(f yamlField) bool { return f.name == name })
 		if i < 0 {
 			return nil
 		}
-		v = v.fields[i].value
+		v = v.fields[i].yamlValue
 	}
 	return v
 }
 
-// found is the same, and an empty value where the path leads nowhere.
-func (v *value) found(path []string) *value { return cmp.Or(v.get(path...), nothing) }
+// getOrEmpty is like get, but returns an empty value instead of nil.
+func (v *yamlValue) getOrEmpty(path []string) *yamlValue { return cmp.Or(v.get(path...), emptyValue) }
 
-var nothing = new(value)
+var emptyValue = new(yamlValue)
 
-// str is the text of a scalar; empty for everything else.
-func (v *value) str(path ...string) string { return v.found(path).text }
+// str returns the text of the scalar at path, or "" if there is no scalar.
+func (v *yamlValue) str(path ...string) string { return v.getOrEmpty(path).text }
 
-func (v *value) list(path ...string) []*value { return v.found(path).items }
+func (v *yamlValue) list(path ...string) []*yamlValue { return v.getOrEmpty(path).items }
 
-func (v *value) mapping(path ...string) []field { return v.found(path).fields }
+func (v *yamlValue) mapping(path ...string) []yamlField { return v.getOrEmpty(path).fields }
 
-// start is where a scalar stands.
-func (v *value) start() int64 { return v.line(0) }
+// offset returns the byte offset of a scalar in the file.
+func (v *yamlValue) offset() int64 { return v.lineOffset(0) }
 
-// line is where a line of a scalar begins. Lines count from 0.
-func (v *value) line(line int) int64 {
-	if v == nil || len(v.starts) == 0 {
+// lineOffset returns the byte offset in the file of a line of a scalar. Lines are numbered from 0.
+func (v *yamlValue) lineOffset(line int) int64 {
+	if v == nil || len(v.lineOffsets) == 0 {
 		return 0
 	}
-	return v.starts[min(line, len(v.starts)-1)]
+	return v.lineOffsets[min(line, len(v.lineOffsets)-1)]
 }
 
-// print appends the value as JSON.
-func (v *value) print(out []byte) []byte {
+// appendJSON appends v to out as JSON, with every non-null scalar as a string.
+func (v *yamlValue) appendJSON(out []byte) []byte {
 	switch {
 	case v == nil || v.null:
 		return append(out, "null"...)
 	case len(v.fields) > 0:
 		out = append(out, '{')
 		for _, f := range v.fields {
-			out = append(f.print(append(gjson.AppendJSONString(out, f.name), ':')), ',')
+			out = append(f.appendJSON(append(gjson.AppendJSONString(out, f.name), ':')), ',')
 		}
 		return append(out[:len(out)-1], '}')
 	case len(v.items) > 0:
 		out = append(out, '[')
 		for _, item := range v.items {
-			out = append(item.print(out), ',')
+			out = append(item.appendJSON(out), ',')
 		}
 		return append(out[:len(out)-1], ']')
 	}
 	return gjson.AppendJSONString(out, v.text)
 }
 
-// parseYAML reads one document, which stands at an offset of its file. It returns nil for what is no YAML, or too much of it.
-func parseYAML(document []byte, offset int64) (root *value) {
-	if bytes.Count(document, []byte(":")) > mostKeys || nested(document) > mostNested {
+// parseYAML parses one YAML document that begins at the given byte offset of its file. It returns
+// nil if the document is invalid or exceeds the limits.
+func parseYAML(document []byte, offset int64) (root *yamlValue) {
+	if bytes.Count(document, []byte(":")) > maxKeys || maxNestingPerLine(document) > maxNesting {
 		return nil
 	}
 	defer func() {
-		if recover() != nil { // the parser is not made for everything
+		if recover() != nil { // the parser may panic on malformed input
 			root = nil
 		}
 	}()
 	tokens := lexer.Tokenize(strings.ReplaceAll(string(document), "\r\n", "\n"))
-	if open(tokens) > mostNested {
+	if maxBracketDepth(tokens) > maxNesting {
 		return nil
 	}
 	file, err := parser.Parse(tokens, 0)
 	if err != nil || len(file.Docs) == 0 {
 		return nil
 	}
-	b := &builder{anchors: make(map[string]*value)}
+	b := &yamlBuilder{anchors: make(map[string]*yamlValue)}
 	for line := range bytes.Lines(document) {
-		b.lines = append(b.lines, offset)
+		b.lineOffsets = append(b.lineOffsets, offset)
 		b.indents = append(b.indents, int64(len(line)-len(bytes.TrimLeft(line, " "))))
 		offset += int64(len(line))
 	}
-	root = b.value(file.Docs[0].Body)
-	if root.weight() > mostWeight {
+	root = b.buildValue(file.Docs[0].Body)
+	if root.weight() > maxWeight {
 		return nil
 	}
 	return root
 }
 
-// nested is the largest number of lists and mappings that may begin on one line.
-func nested(document []byte) (most int) {
+// maxNestingPerLine returns an upper bound on the number of sequences and mappings that begin on
+// any one line.
+func maxNestingPerLine(document []byte) (deepest int) {
 	for line := range bytes.Lines(document) {
 		n := 0
-		for _, sign := range []string{"[", "{", "- ", "? ", ": "} {
-			n += bytes.Count(line, []byte(sign))
+		for _, symbol := range []string{"[", "{", "- ", "? ", ": "} {
+			n += bytes.Count(line, []byte(symbol))
 		}
-		most = max(most, n)
+		deepest = max(deepest, n)
 	}
-	return most
+	return deepest
 }
 
-// open is the largest number of brackets that are open at once. Those in texts and comments do not count.
-func open(tokens token.Tokens) (most int) {
+// maxBracketDepth returns the largest number of brackets and braces that are open at once, ignoring
+// those in strings and comments.
+func maxBracketDepth(tokens token.Tokens) (deepest int) {
 	lists, mappings := 0, 0
 	for _, t := range tokens {
 		switch t.Type {
@@ -171,81 +176,82 @@ func open(tokens token.Tokens) (most int) {
 		case token.MappingEndType:
 			mappings = max(mappings-1, 0)
 		}
-		most = max(most, lists+mappings)
+		deepest = max(deepest, lists+mappings)
 	}
-	return most
+	return deepest
 }
 
-type builder struct {
-	lines, indents []int64 // where lines begin, and by how much they are indented
-	anchors        map[string]*value
-	merged         int
+// A yamlBuilder converts the parser's syntax tree into yamlValues.
+type yamlBuilder struct {
+	lineOffsets, indents []int64 // byte offset and indentation of each line
+	anchors              map[string]*yamlValue
+	mergedFields         int
 }
 
-func (b *builder) at(line, column int) int64 {
-	if line < 1 || line > len(b.lines) {
+func (b *yamlBuilder) offsetOf(line, column int) int64 {
+	if line < 1 || line > len(b.lineOffsets) {
 		return 0
 	}
-	return b.lines[line-1] + int64(column-1)
+	return b.lineOffsets[line-1] + int64(column-1)
 }
 
-func (b *builder) value(node ast.Node) *value {
+func (b *yamlBuilder) buildValue(node ast.Node) *yamlValue {
 	switch node := node.(type) {
 	case nil:
 		return nil
 	case *ast.AnchorNode:
-		v := b.value(node.Value)
+		v := b.buildValue(node.Value)
 		b.anchors[node.Name.GetToken().Value] = v
 		return v
 	case *ast.AliasNode:
 		return b.anchors[node.Value.GetToken().Value]
 	case *ast.TagNode:
-		return b.value(node.Value)
+		return b.buildValue(node.Value)
 	case *ast.MappingNode:
-		return b.mapping(node.Values)
+		return b.buildMapping(node.Values)
 	case *ast.MappingValueNode:
-		return b.mapping([]*ast.MappingValueNode{node})
+		return b.buildMapping([]*ast.MappingValueNode{node})
 	case *ast.SequenceNode:
-		v := &value{}
+		v := &yamlValue{}
 		for _, item := range node.Values {
-			inner := b.value(item)
-			v.items, v.inner = append(v.items, inner), min(v.inner+inner.weight(), mostWeight)
+			inner := b.buildValue(item)
+			v.items, v.childWeight = append(v.items, inner), min(v.childWeight+inner.weight(), maxWeight)
 		}
 		return v
 	case *ast.LiteralNode:
-		v := &value{text: node.Value.Value}
-		for line := node.Start.Position.Line; line < len(b.lines); line++ {
-			v.starts = append(v.starts, b.lines[line]+b.indents[line])
+		v := &yamlValue{text: node.Value.Value}
+		for line := node.Start.Position.Line; line < len(b.lineOffsets); line++ {
+			v.lineOffsets = append(v.lineOffsets, b.lineOffsets[line]+b.indents[line])
 		}
 		return v
 	}
 	token := node.GetToken()
 	_, null := node.(*ast.NullNode)
-	v := &value{text: token.Value, null: null, starts: []int64{b.at(token.Position.Line, token.Position.Column)}}
+	v := &yamlValue{text: token.Value, null: null, lineOffsets: []int64{b.offsetOf(token.Position.Line, token.Position.Column)}}
 	if null {
 		v.text = ""
 	}
 	return v
 }
 
-func (b *builder) mapping(entries []*ast.MappingValueNode) *value {
-	v, merged := &value{}, []*value(nil)
+func (b *yamlBuilder) buildMapping(entries []*ast.MappingValueNode) *yamlValue {
+	v, merged := &yamlValue{}, []*yamlValue(nil)
 	for _, entry := range entries {
-		inner := b.value(entry.Value)
+		inner := b.buildValue(entry.Value)
 		if _, merges := entry.Key.(*ast.MergeKeyNode); !merges {
 			key := entry.Key.GetToken()
-			v.addField(field{strings.Clone(key.Value), b.at(key.Position.Line, key.Position.Column), inner})
+			v.addField(yamlField{strings.Clone(key.Value), b.offsetOf(key.Position.Line, key.Position.Column), inner})
 		} else if inner != nil {
 			merged = append(append(merged, inner), inner.items...)
 		}
 	}
 	for _, other := range merged {
 		for _, f := range other.fields {
-			b.merged++
-			if b.merged > mostMerged {
+			b.mergedFields++
+			if b.mergedFields > maxMergedFields {
 				return v
 			}
-			if !slices.ContainsFunc(v.fields, func(nearer field) bool { return nearer.name == f.name }) {
+			if !slices.ContainsFunc(v.fields, func(nearer yamlField) bool { return nearer.name == f.name }) {
 				v.addField(f)
 			}
 		}
