@@ -11,8 +11,8 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// A dump has reports of nodes in protobuf, as texts.
-func TestDumpsAreRedacted(t *testing.T) {
+// A status dump can be redacted although it embeds node reports as base64-encoded protobuf.
+func TestNew_RedactsStatusDump(t *testing.T) {
 	archive, err := txtar.ParseFile("../../analyze/health/testdata/gray/disk-full-4-n3-restarted.txtar")
 	if err != nil {
 		t.Fatal(err)

@@ -16,23 +16,24 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// told is what a log tells, but for names.
-func told(t *testing.T, name string, content []byte) (told []string) {
+// summarizeLog renders the parsed messages of a server log, without process names and source
+// positions.
+func summarizeLog(t *testing.T, name string, content []byte) (lines []string) {
 	logs, err := serverlog.Read(text.FromBytes(name, content))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, log := range logs {
-		told = append(told, fmt.Sprint(log.Lines, log.Warnings, len(log.Processes)))
+		lines = append(lines, fmt.Sprint(log.Lines, log.Warnings, len(log.Processes)))
 		for _, m := range log.Messages {
 			m.By, m.Source, m.Offset = nil, nil, 0
-			told = append(told, fmt.Sprintf("%+v", m))
+			lines = append(lines, fmt.Sprintf("%+v", m))
 		}
 	}
-	return told
+	return lines
 }
 
-func TestLogsTellTheSameWithoutNames(t *testing.T) {
+func TestRedactLog_PreservesParsedMessages(t *testing.T) {
 	incidents, err := filepath.Glob("../../snapshots/testdata/incidents/*/logs.tar.gz")
 	if err != nil || len(incidents) == 0 {
 		t.Fatal(err)
@@ -58,18 +59,19 @@ func TestLogsTellTheSameWithoutNames(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			before := told(t, header.Name, content)
-			r := &rewriter{names: newNames()}
-			shared, err := r.file(load.Text{Name: header.Name, Content: content})
+			before := summarizeLog(t, header.Name, content)
+			r := &rewriter{pseudonymizer: newPseudonymizer()}
+			redacted, err := r.redactFile(load.Text{Name: header.Name, Content: content})
 			if len(before) == 0 {
 				continue
 			} else if err != nil {
 				t.Fatal(err)
 			}
-			after := told(t, header.Name, shared.Content)
+			after := summarizeLog(t, header.Name, redacted.Content)
 			for i := range max(len(before), len(after)) {
 				if i == len(before) || i == len(after) || before[i] != after[i] {
-					t.Errorf("%s, %s: message %d of %d and %d:\n%.300s\n%.300s", incident, header.Name, i, len(before), len(after), before[min(i, len(before)-1)], after[min(i, len(after)-1)])
+					t.Errorf("%s, %s: message %d of %d and %d:\n%.300s\n%.300s", incident, header.Name, i, len(before),
+						len(after), before[min(i, len(before)-1)], after[min(i, len(after)-1)])
 					break
 				}
 			}
@@ -77,16 +79,18 @@ func TestLogsTellTheSameWithoutNames(t *testing.T) {
 	}
 }
 
-// Only the address of a service stays in a log, and its host is replaced.
-func TestServicesInLogsAreReplaced(t *testing.T) {
+// Of an invocation error, only the service's address is kept, with its host and credentials
+// replaced.
+func TestRedactLog_ReplacesServiceAddress(t *testing.T) {
 	log := `{"timestamp":"2026-12-23T03:25:29.323582Z","level":"WARN","fields":{"message":"Invocation error, retrying in 550ms 647µs.",` +
 		`"error":"error when calling 'http://jo:secret@shop.internal:9080/': h2 pool connection error: Connection refused (os error 111)"},"target":"restate_invoker"}` + "\n"
-	r := &rewriter{names: newNames()}
-	shared, err := r.file(load.Text{Name: "n1.log", Content: []byte(log)})
+	r := &rewriter{pseudonymizer: newPseudonymizer()}
+	redacted, err := r.redactFile(load.Text{Name: "n1.log", Content: []byte(log)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !regexp.MustCompile(`'http://user:password@name\d+:9080/`).Match(shared.Content) || regexp.MustCompile("jo:|secret|shop|internal").Match(shared.Content) {
-		t.Errorf("it became %s", shared.Content)
+	if !regexp.MustCompile(`'http://user:password@name\d+:9080/`).Match(redacted.Content) ||
+		regexp.MustCompile("jo:|secret|shop|internal").Match(redacted.Content) {
+		t.Errorf("it became %s", redacted.Content)
 	}
 }

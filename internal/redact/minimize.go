@@ -21,35 +21,40 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// Verdict stands for the condition of the cluster where Minimize is asked to keep something.
+// KeepVerdict is the argument of Minimize that preserves the cluster's health verdict instead of a
+// finding.
 const Verdict = "verdict"
 
-// Minimize returns the smallest part of the capture that still gives a finding, as txtar: the id of its rule or its fingerprint tell which one. Its last
-// file says what is found, as the cases of rules have it.
+// Minimize reduces the capture to a small txtar archive that still produces one finding. keep is a
+// rule id, a finding's fingerprint, or KeepVerdict. For a finding, the last file, "want", lists the
+// expected findings in the format of rule test cases.
+//
+// It returns an error if no finding matches keep.
 func (c *Capture) Minimize(keep string) ([]byte, error) {
 	m := &minimizer{}
 	for _, f := range c.Files {
-		m.files = append(m.files, parts(f))
+		m.files = append(m.files, splitFile(f))
 	}
-	// The documents of the metadata store say more to people than tables, which are tried first.
-	slices.SortStableFunc(m.files, func(a, b *part) int { return cmp.Compare(rank(a), rank(b)) })
-	s := m.read()
-	m.unread, m.before = len(s.Gaps)+len(s.Oddities), analyze.Check(s, rules.All(), analyze.Options{})
-	i := slices.IndexFunc(m.before.Findings, func(f lint.Finding) bool { return f.Rule == keep || f.Fingerprint == keep })
+	// Try removing query results first, because metadata documents are easier for a reader to
+	// understand.
+	slices.SortStableFunc(m.files, func(a, b *fragment) int { return cmp.Compare(removalOrder(a), removalOrder(b)) })
+	s := m.parse()
+	m.baselineDefects, m.baseline = len(s.Gaps)+len(s.Oddities), analyze.Check(s, rules.All(), analyze.Options{})
+	i := slices.IndexFunc(m.baseline.Findings, func(f lint.Finding) bool { return f.Rule == keep || f.Fingerprint == keep })
 	if i >= 0 {
-		m.want = &m.before.Findings[i]
+		m.want = &m.baseline.Findings[i]
 	} else if keep != Verdict {
 		return nil, errors.New("nothing is found by " + keep)
 	}
 	m.shrink(&m.files)
-	after := analyze.Check(m.read(), rules.All(), analyze.Options{})
+	after := analyze.Check(m.parse(), rules.All(), analyze.Options{})
 	comment := after.Condition.Headline.String()
 	if m.want != nil {
 		comment = m.want.Title + "."
 	}
 	archive := &txtar.Archive{Comment: []byte(comment + "\n\n")}
 	for _, f := range m.files {
-		archive.Files = append(archive.Files, txtar.File{Name: f.before, Data: append(f.print(nil), '\n')})
+		archive.Files = append(archive.Files, txtar.File{Name: f.label, Data: append(f.appendTo(nil), '\n')})
 	}
 	if m.want != nil {
 		var want []byte
@@ -63,30 +68,32 @@ func (c *Capture) Minimize(keep string) ([]byte, error) {
 	return txtar.Format(archive), nil
 }
 
-// A part is a file, a value of a document, or a line. It is taken apart only once it is known to be needed.
-type part struct {
-	before     string // the name of a file or field
+// A fragment is a removable piece of a capture: a file, a JSON value or a line. It is split into
+// children only once it is known to be needed.
+type fragment struct {
+	label      string // file name, or the key and colon of a JSON field
 	start, end string
-	inner      []*part
-	value      bool // of JSON
+	children   []*fragment
+	isJSON     bool // start is a JSON value
 }
 
-// parts takes a file apart: JSON is one value, any other text has lines.
-func parts(f load.Text) *part {
-	all := &part{before: f.Name}
+// splitFile returns the fragment for a file. Its children are the single value of a JSON file, or
+// the lines of any other file.
+func splitFile(f load.Text) *fragment {
+	all := &fragment{label: f.Name}
 	if json.Valid(f.Content) {
-		all.inner = []*part{{start: string(bytes.TrimSpace(f.Content)), value: true}}
+		all.children = []*fragment{{start: string(bytes.TrimSpace(f.Content)), isJSON: true}}
 		return all
 	}
 	for line := range bytes.Lines(f.Content) {
-		all.inner = append(all.inner, &part{start: string(line)})
+		all.children = append(all.children, &fragment{start: string(line)})
 	}
 	return all
 }
 
-// open takes an object or an array apart.
-func (p *part) open() {
-	if !p.value {
+// expand splits a JSON object or array into child fragments. It leaves other fragments unchanged.
+func (p *fragment) expand() {
+	if !p.isJSON {
 		return
 	}
 	v := gjson.Parse(p.start)
@@ -95,64 +102,67 @@ func (p *part) open() {
 	}
 	p.start, p.end = v.Raw[:1], v.Raw[len(v.Raw)-1:]
 	v.ForEach(func(key, value gjson.Result) bool {
-		inner := &part{start: value.Raw, value: true}
+		inner := &fragment{start: value.Raw, isJSON: true}
 		if v.IsObject() {
-			inner.before = key.Raw + ":"
+			inner.label = key.Raw + ":"
 		}
-		p.inner = append(p.inner, inner)
+		p.children = append(p.children, inner)
 		return true
 	})
 }
 
-// print writes what is within a part.
-func (p *part) print(out []byte) []byte {
+// appendTo appends the fragment's text, without its own label, to out.
+func (p *fragment) appendTo(out []byte) []byte {
 	out = append(out, p.start...)
-	for i, inner := range p.inner {
+	for i, inner := range p.children {
 		if i > 0 && p.end != "" {
 			out = append(out, ',')
 			if inner.end != "" {
 				out = append(out, '\n')
 			}
 		}
-		out = inner.print(append(out, inner.before...))
+		out = inner.appendTo(append(out, inner.label...))
 	}
 	return append(out, p.end...)
 }
 
-// A minimizer leaves parts out as long as the rest says the same.
+// A minimizer removes fragments from a capture as long as the remainder gives the same result.
 type minimizer struct {
-	files  []*part
-	before *analyze.Result
-	want   *lint.Finding // nil if the verdict is what counts
-	unread int           // what was missing or odd from the beginning
-	work   int
+	files           []*fragment
+	baseline        *analyze.Result
+	want            *lint.Finding // nil to preserve the verdict instead
+	baselineDefects int           // gaps and anomalies in the full capture
+	bytesParsed     int
 }
 
-// mostRead bounds how many bytes all tries read. Each counts at least as much as a small capture. What is not tried by then, stays.
+// maxBytesParsed bounds the bytes that all attempts parse together. Each attempt is charged
+// attemptOverhead in addition, about the size of a small capture. Fragments that have not been
+// tried when the budget runs out are kept.
 const (
-	mostRead  = 256 << 20
-	leastRead = 16 << 10
+	maxBytesParsed  = 256 << 20
+	attemptOverhead = 16 << 10
 )
 
-func (m *minimizer) read() *snapshots.Snapshot {
+func (m *minimizer) parse() *snapshots.Snapshot {
 	r := snapshots.NewReader("")
 	for _, f := range m.files {
-		content := f.print(nil)
-		m.work += len(content)
-		r.File(text.FromBytes(f.before, content), "", false)
+		content := f.appendTo(nil)
+		m.bytesParsed += len(content)
+		r.File(text.FromBytes(f.label, content), "", false)
 	}
-	m.work += leastRead
+	m.bytesParsed += attemptOverhead
 	return r.Snapshot()
 }
 
-// holds reports whether the rest says the same: the cluster is no better and no worse, and nothing is found that the whole capture does not have.
-func (m *minimizer) holds() bool {
-	s := m.read()
-	odd := slices.DeleteFunc(slices.Clone(s.Gaps), func(gap documents.Gap) bool { return gap.Source == "" })
-	if len(odd)+len(s.Oddities) > m.unread {
+// stillReproduces reports whether the remaining fragments give the wanted finding or verdict, with
+// the same cluster health and without new findings, gaps or anomalies.
+func (m *minimizer) stillReproduces() bool {
+	s := m.parse()
+	sourceGaps := slices.DeleteFunc(slices.Clone(s.Gaps), func(gap documents.Gap) bool { return gap.Source == "" })
+	if len(sourceGaps)+len(s.Oddities) > m.baselineDefects {
 		return false
 	}
-	now, before := analyze.Check(s, rules.All(), analyze.Options{}), m.before
+	now, before := analyze.Check(s, rules.All(), analyze.Options{}), m.baseline
 	same := func(a *lint.Finding) func(lint.Finding) bool {
 		return func(b lint.Finding) bool { return a.Fingerprint == b.Fingerprint && a.Severity == b.Severity }
 	}
@@ -170,29 +180,30 @@ func (m *minimizer) holds() bool {
 	return slices.ContainsFunc(now.Findings, same(m.want))
 }
 
-func rank(file *part) int {
-	if strings.HasPrefix(file.before, "metadata/") {
+func removalOrder(file *fragment) int {
+	if strings.HasPrefix(file.label, "metadata/") {
 		return 1
 	}
 	return 0
 }
 
-// shrink leaves out as many parts as it can, first half of them at once, and then parts of what is left.
-func (m *minimizer) shrink(list *[]*part) {
+// shrink removes as many fragments from list as possible, in chunks of halving size, and then
+// recurses into the fragments that remain.
+func (m *minimizer) shrink(list *[]*fragment) {
 	for size := len(*list); size > 0; size /= 2 {
-		for at := 0; at < len(*list) && m.work < mostRead; {
+		for start := 0; start < len(*list) && m.bytesParsed < maxBytesParsed; {
 			before := *list
-			*list = slices.Delete(slices.Clone(before), at, min(at+size, len(before)))
-			if !m.holds() {
+			*list = slices.Delete(slices.Clone(before), start, min(start+size, len(before)))
+			if !m.stillReproduces() {
 				*list = before
-				at += size
+				start += size
 			}
 		}
 	}
 	for _, p := range *list {
-		if m.work < mostRead {
-			p.open()
-			m.shrink(&p.inner)
+		if m.bytesParsed < maxBytesParsed {
+			p.expand()
+			m.shrink(&p.children)
 		}
 	}
 }

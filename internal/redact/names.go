@@ -1,5 +1,9 @@
-// Package redact takes out of a capture what it says of its owner, so that it can be shared. A list of places says what stays; all else is replaced or left
-// out. A proof compares the reports before and after.
+// Package redact anonymizes a capture so that it can be shared, and minimizes it for bug reports.
+// It implements the redact and minimize commands.
+//
+// An allowlist, places.txt, specifies which values are kept in which fields. Everything else is
+// replaced by a random pseudonym or omitted. New verifies that the redacted capture produces the
+// same report as the original.
 package redact
 
 import (
@@ -18,122 +22,135 @@ import (
 	"restate-lint/snapshots/serverconfig"
 )
 
-// names replaces texts. The same one has the same replacement everywhere, which tells nothing of it.
-type names struct {
-	kinds map[string]string // what some texts are the names of
-	kept  map[string]bool   // those that somebody wants to keep
-	// given has the replacement of each text, and original the text of each replacement.
-	given, original map[string]string
-	slips           int // how many names of settings were looked up as misspelt ones
+// A pseudonymizer replaces strings with random pseudonyms. Equal strings get the same pseudonym
+// throughout a capture.
+type pseudonymizer struct {
+	kinds map[string]string // kind of a known name, such as "node" or "service"
+	kept  map[string]bool   // names that the user asked to keep
+	// pseudonyms maps each original string to its pseudonym, and originals is the inverse.
+	pseudonyms, originals map[string]string
+	typoLookups           int // setting names that were checked for being typos
 }
 
-func newNames() *names {
-	return &names{kinds: make(map[string]string), kept: make(map[string]bool), given: make(map[string]string), original: make(map[string]string)}
+func newPseudonymizer() *pseudonymizer {
+	return &pseudonymizer{
+		kinds:      make(map[string]string),
+		kept:       make(map[string]bool),
+		pseudonyms: make(map[string]string),
+		originals:  make(map[string]string),
+	}
 }
 
-// name replaces a whole text. If somebody forgot to fill in a placeholder, the replacement has one.
-func (n *names) name(text string) string {
-	name, found := n.like("", text), serverconfig.Placeholder.FindString(text)
+// replaceName returns the pseudonym of text. If text contains an unfilled placeholder, so does the
+// result, so that rules still report it.
+func (p *pseudonymizer) replaceName(text string) string {
+	name, found := p.pseudonym("", text), serverconfig.Placeholder.FindString(text)
 	if name == text || found == "" {
 		return name
 	}
 	inner := strings.Trim(found, "<>${}()")
 	if inner == found {
-		return name + "<" + n.like("", inner) + ">"
-	} else if listed().placeholders["name"].stays.MatchString(inner) {
+		return name + "<" + p.pseudonym("", inner) + ">"
+	} else if loadAllowlist().placeholders["name"].allowed.MatchString(inner) {
 		return name + found
 	}
-	return name + strings.Replace(found, inner, n.like("", inner), 1)
+	return name + strings.Replace(found, inner, p.pseudonym("", inner), 1)
 }
 
-// container matches the id of a container. A node that is called so gets another one.
-var container = regexp.MustCompile(`^[0-9a-f]{12}$`)
+// containerIDPattern matches a short Docker container id. A node with such a name gets a pseudonym
+// of the same form.
+var containerIDPattern = regexp.MustCompile(`^[0-9a-f]{12}$`)
 
-// mostNames bounds how many texts have a replacement of their own.
-const mostNames = 100_000
+// maxPseudonyms bounds the number of distinct pseudonyms. Further strings all become "name".
+const maxPseudonyms = 100_000
 
-// like replaces a text by one that begins with a word. The rest is drawn at random: a name that followed from the capture would tell a guess at a
-// password from the right one.
-func (n *names) like(word, text string) string {
+// pseudonym returns the pseudonym of text. A new one begins with prefix, or with the kind of the
+// name if prefix is empty. The rest is random: a pseudonym derived from the input would let an
+// attacker confirm a guessed password.
+func (p *pseudonymizer) pseudonym(prefix, text string) string {
 	switch {
-	case text == "" || n.kept[text]:
+	case text == "" || p.kept[text]:
 		return text
-	case n.given[text] == "" && len(n.given) > mostNames:
+	case p.pseudonyms[text] == "" && len(p.pseudonyms) > maxPseudonyms:
 		return "name"
 	}
-	for n.given[text] == "" {
-		if given := n.draw(word, text); n.original[given] == "" {
-			n.given[text], n.original[given] = given, text
+	for p.pseudonyms[text] == "" {
+		if replacement := p.generate(prefix, text); p.originals[replacement] == "" {
+			p.pseudonyms[text], p.originals[replacement] = replacement, text
 		}
 	}
-	return n.given[text]
+	return p.pseudonyms[text]
 }
 
-// draw makes up a replacement. The IP address of a host stays one, since some settings take nothing else. It is in a range that nobody routes.
+// generate returns a new random pseudonym for text. A host's IP address becomes another IP address,
+// in the unroutable range 240.0.0.0/8, because some settings accept nothing else.
 //
-//nolint:gosec // it is ChaCha8, with a seed from the system
-func (n *names) draw(word, text string) string {
-	if _, err := netip.ParseAddr(strings.Trim(text, "[]")); err == nil && n.kinds[text] == "host" {
-		return fmt.Sprintf("240.%d.%d.%d", 100+rand.IntN(156), 100+rand.IntN(156), 100+rand.IntN(156)) // of one length: none begins with another
+//nolint:gosec // math/rand/v2 uses ChaCha8, seeded by the operating system
+func (p *pseudonymizer) generate(prefix, text string) string {
+	if _, err := netip.ParseAddr(strings.Trim(text, "[]")); err == nil && p.kinds[text] == "host" {
+		// fixed length, so that none is a prefix of another
+		return fmt.Sprintf("240.%d.%d.%d", 100+rand.IntN(156), 100+rand.IntN(156), 100+rand.IntN(156))
 	}
-	if n.kinds[text] != "" && container.MatchString(text) {
+	if p.kinds[text] != "" && containerIDPattern.MatchString(text) {
 		return fmt.Sprintf("%012x", rand.Int64N(1<<48))
 	}
-	return cmp.Or(word, n.kinds[text], "name") + strconv.Itoa(100_000+rand.IntN(900_000))
+	return cmp.Or(prefix, p.kinds[text], "name") + strconv.Itoa(100_000+rand.IntN(900_000))
 }
 
-// host replaces the name or the address of a machine, unless it is that of every machine.
-func (n *names) host(host string) string {
+// replaceHost returns the pseudonym of a host name or IP address. Generic hosts, such as localhost
+// and loopback addresses, are kept.
+func (p *pseudonymizer) replaceHost(host string) string {
 	lower := strings.ToLower(host)
 	ip, err := netip.ParseAddr(strings.Trim(host, "[]"))
 	switch {
-	case err == nil && ip.Zone() == "" && (ip.IsLoopback() || ip.IsUnspecified()), listed().hosts["name"].stays.MatchString(lower):
+	case err == nil && ip.Zone() == "" && (ip.IsLoopback() || ip.IsUnspecified()), loadAllowlist().hosts["name"].allowed.MatchString(lower):
 		return host
 	case ip.IsLinkLocalUnicast():
 		return "169.254.1.1"
 	}
-	if !n.kept[host] && serverconfig.Placeholder.FindString(host) == "" {
+	if !p.kept[host] && serverconfig.Placeholder.FindString(host) == "" {
 		host = lower
 	}
 	if err == nil {
-		n.kinds[host] = "host"
+		p.kinds[host] = "host"
 	}
-	return n.name(host)
+	return p.replaceName(host)
 }
 
 var (
-	// addressParts are the scheme, the user, the host, the port, the path and the query.
-	addressParts = regexp.MustCompile(`^(?:([A-Za-z][\w+.-]*)://)?(?:([^/?#]*)@)?(\[[^\]]*\]|[^:/?#]*)(?::(\d{1,5}))?(/[^?]*)?(\?.*)?$`)
-	schemes      = regexp.MustCompile(`^(?:https?|s3|gs|az|abfss?|file)?$`)
+	// addressPattern captures the scheme, user info, host, port, path and query of an address.
+	addressPattern     = regexp.MustCompile(`^(?:([A-Za-z][\w+.-]*)://)?(?:([^/?#]*)@)?(\[[^\]]*\]|[^:/?#]*)(?::(\d{1,5}))?(/[^?]*)?(\?.*)?$`)
+	knownSchemePattern = regexp.MustCompile(`^(?:https?|s3|gs|az|abfss?|file)?$`)
 )
 
-// addresses replaces an address, or a list of them.
-func (n *names) addresses(text string) string {
+// replaceAddressList redacts a single address or a bracketed, comma-separated list of addresses.
+func (p *pseudonymizer) replaceAddressList(text string) string {
 	if inner, ok := strings.CutPrefix(text, "["); ok && strings.HasSuffix(inner, "]") {
 		var all []string
 		for one := range strings.SplitSeq(strings.TrimSuffix(inner, "]"), ",") {
 			one = strings.TrimSpace(one)
 			plain := strings.Trim(one, `"'`)
-			all = append(all, strings.Replace(one, plain, n.address(plain), 1))
+			all = append(all, strings.Replace(one, plain, p.replaceAddress(plain), 1))
 		}
 		return "[" + strings.Join(all, ",") + "]"
 	}
-	return n.address(text)
+	return p.replaceAddress(text)
 }
 
-// address replaces all of an address but its scheme and port.
-func (n *names) address(text string) string {
+// replaceAddress redacts every part of an address except its scheme and port.
+func (p *pseudonymizer) replaceAddress(text string) string {
 	if path, ok := strings.CutPrefix(text, "unix:"); ok {
-		return "unix:/" + n.name(path)
+		return "unix:/" + p.replaceName(path)
 	}
-	if _, err := netip.ParseAddr(text); err == nil { // one of IPv6 would be taken apart
-		return n.host(text)
+	// addressPattern would split an IPv6 address at its colons
+	if _, err := netip.ParseAddr(text); err == nil {
+		return p.replaceHost(text)
 	}
-	parts := addressParts.FindStringSubmatch(text)
+	parts := addressPattern.FindStringSubmatch(text)
 	if _, err := url.Parse(text); strings.Contains(text, "://") && err != nil {
-		return "://" + n.name(text) // nobody can read it
-	} else if parts == nil || !schemes.MatchString(parts[1]) {
-		return n.name(text)
+		return "://" + p.replaceName(text) // an unparsable URL stays unparsable
+	} else if parts == nil || !knownSchemePattern.MatchString(parts[1]) {
+		return p.replaceName(text)
 	}
 	out := ""
 	if parts[1] != "" {
@@ -144,43 +161,47 @@ func (n *names) address(text string) string {
 	} else if parts[2] != "" {
 		out += "user@"
 	}
-	out += n.host(parts[3])
+	out += p.replaceHost(parts[3])
 	if parts[4] != "" {
 		out += ":" + parts[4]
 	}
 	if path := strings.Trim(parts[5], "/"); path != "" {
-		out += "/" + n.name(path)
+		out += "/" + p.replaceName(path)
 	}
 	if strings.HasSuffix(parts[5], "/") {
 		out += "/"
 	}
-	query, _ := url.ParseQuery(strings.TrimPrefix(parts[6], "?")) // as far as it can be read
-	before := "?"
+	// use the parameters that can be parsed
+	query, _ := url.ParseQuery(strings.TrimPrefix(parts[6], "?"))
+	separator := "?"
 	for _, key := range slices.Sorted(maps.Keys(query)) {
 		if documents.SecretParameter(key) {
-			out += before + n.like("secret", strings.ToLower(key)) + "=x"
-			before = "&"
+			out += separator + p.pseudonym("secret", strings.ToLower(key)) + "=x"
+			separator = "&"
 		}
 	}
 	return out
 }
 
-// mostSlips bounds how many names are compared with those of all settings.
-const mostSlips = 1000
+// maxTypoLookups bounds how many unknown setting names are compared with the whole catalog of
+// settings.
+const maxTypoLookups = 1000
 
-// setting replaces the name of a setting, unless some release has one that is called so. A misspelt name gets one that is as near to what was meant.
-func (n *names) setting(table, name string) string {
-	if serverconfig.Known(name) || listed().settings[name] != nil {
+// replaceSettingKey returns the key name of table unchanged if any Restate release knows it, and
+// its pseudonym otherwise. A misspelled key becomes another misspelling of the same setting, so
+// that rules suggest the same correction.
+func (p *pseudonymizer) replaceSettingKey(table, name string) string {
+	if serverconfig.Known(name) || loadAllowlist().settings[name] != nil {
 		return name
 	}
-	if n.given[name] != "" || n.slips == mostSlips {
-		return n.name(name)
+	if p.pseudonyms[name] != "" || p.typoLookups == maxTypoLookups {
+		return p.replaceName(name)
 	}
-	n.slips++
+	p.typoLookups++
 	_, newest := serverconfig.Releases()
 	if meant := serverconfig.Renamed(strings.TrimPrefix(table+"."+name, "."), newest); meant != "" {
-		given := ownName(meant) + "x"
-		n.given[name], n.original[given] = given, name
+		replacement := settingKey(meant) + "x"
+		p.pseudonyms[name], p.originals[replacement] = replacement, name
 	}
-	return n.name(name)
+	return p.replaceName(name)
 }

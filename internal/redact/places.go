@@ -12,75 +12,84 @@ import (
 	"restate-lint/snapshots/serverconfig"
 )
 
-// placeList says what stays where. It explains itself.
+// allowlistText specifies which values survive redaction. Its header documents the syntax.
 //
 //go:embed places.txt
-var placeList string
+var allowlistText string
 
-// A place is where something stands in a capture.
-type place struct {
+// A fieldRule specifies which values are kept in one field, setting or file name of a capture.
+type fieldRule struct {
 	name string
-	// stays matches the texts that may stand there. Numbers may if number is true.
-	stays  *regexp.Regexp
-	number bool
-	// apart is how any other text is taken apart; empty if it is replaced as a whole.
-	apart string
-	// keys are what an object has there instead of fields; nil if it has fields.
-	keys *place
+	// allowed matches the strings that are kept. Numbers are kept if allowNumbers is set.
+	allowed      *regexp.Regexp
+	allowNumbers bool
+	// structure is one of structureKinds, and selects how other strings are parsed and partly kept.
+	// If it is empty, they are replaced as a whole.
+	structure string
+	// keyRule applies to the keys of an object that is a map. It is nil if the object has fixed
+	// fields.
+	keyRule *fieldRule
 
 	alternatives []string
 }
 
-// apart are the ways to take a text apart before something in it is replaced.
-var apart = []string{"ADDRESS", "LOCATION", "DOCUMENT", "MESSAGE", "SETTING", "SETTINGNAME", "FILE", "IMAGE", "VARIABLE", "ARGUMENT", "CONTENT", "NUMBERS", "SECRET"}
+// structureKinds are the keywords in places.txt for strings that are parsed, so that their parts
+// can be redacted separately.
+var structureKinds = []string{"ADDRESS", "LOCATION", "DOCUMENT", "MESSAGE", "SETTING", "SETTINGNAME", "FILE", "IMAGE",
+	"VARIABLE", "ARGUMENT", "CONTENT", "NUMBERS", "SECRET"}
 
-// A logged message begins in a listed way, and may have some parts behind that.
-type logged struct {
-	begins, parts *regexp.Regexp
+// A logRule keeps a log message that starts with a match of prefix, and of the remainder only the
+// matches of phrases.
+type logRule struct {
+	prefix, phrases *regexp.Regexp
 }
 
-// A list has the places of a section by their names.
-type list map[string]*place
+// A ruleSet holds the rules of one section of places.txt, keyed by field name.
+type ruleSet map[string]*fieldRule
 
-// lists are the sections of the list.
-type lists struct {
-	fields, settings, manifests, files, hosts, placeholders list
-	log                                                     []logged
-	reasons, complaints                                     *regexp.Regexp
-	// numbers are the paths of fields in protobuf, by the places of the messages.
-	numbers map[string][]string
+// An allowlist is the parsed form of places.txt, with one field per section.
+type allowlist struct {
+	fields, settings, manifests, files, hosts, placeholders ruleSet
+	log                                                     []logRule
+	failureReasons, toolMessages                            *regexp.Regexp
+	// protoPaths maps the name of a field that holds a protobuf message to the field-number paths
+	// of the integers that are kept.
+	protoPaths map[string][]string
 }
 
-var listed = sync.OnceValue(func() *lists {
-	lines := sections()
-	shapes := shapesOf(lines["shapes"])
-	l := &lists{
-		fields: shapes.places(lines["fields"]), manifests: shapes.places(lines["manifests"]),
-		files: shapes.places(lines["files"]), hosts: shapes.places(lines["hosts"]), placeholders: shapes.places(lines["placeholders"]),
-		reasons: shapes.phrases("", lines["reasons"]), complaints: shapes.phrases("", lines["complaints"]), numbers: make(map[string][]string),
+var loadAllowlist = sync.OnceValue(func() *allowlist {
+	lines := splitSections()
+	patterns := parsePatterns(lines["patterns"])
+	l := &allowlist{
+		fields: patterns.parseRules(lines["fields"]), manifests: patterns.parseRules(lines["manifests"]),
+		files: patterns.parseRules(lines["files"]), hosts: patterns.parseRules(lines["hosts"]),
+		placeholders:   patterns.parseRules(lines["placeholders"]),
+		failureReasons: patterns.compilePhrases("", lines["reasons"]),
+		toolMessages:   patterns.compilePhrases("", lines["tool-messages"]), protoPaths: make(map[string][]string),
 	}
 	for _, line := range lines["numbers"] {
 		name, paths, _ := strings.Cut(line, ": ")
-		l.numbers[name] = strings.Fields(paths)
+		l.protoPaths[name] = strings.Fields(paths)
 	}
 	for group := range strings.SplitSeq(strings.Join(lines["log"], "\n"), "\n\n") {
 		begins, parts, _ := strings.Cut(strings.Replace(group, "REASON", strings.Join(lines["reasons"], "\n  "), 1), "\n  ")
-		l.log = append(l.log, logged{shapes.phrases("^", strings.Split(begins, "\n")), shapes.phrases("", strings.Split(parts, "\n  "))})
+		l.log = append(l.log, logRule{patterns.compilePhrases("^", strings.Split(begins, "\n")),
+			patterns.compilePhrases("", strings.Split(parts, "\n  "))})
 	}
 	for _, name := range serverconfig.Names() {
 		if choice := serverconfig.Find(name).Type; strings.Contains(choice, "|") {
 			lines["settings"] = append(lines["settings"], strings.ReplaceAll(choice, "|", " ")+": "+name)
 		}
 	}
-	l.settings = shapes.places(lines["settings"])
+	l.settings = patterns.parseRules(lines["settings"])
 	return l
 })
 
-// sections are the lines of the list without comments, by the names in brackets.
-func sections() map[string][]string {
+// splitSections returns the lines of places.txt without comments, keyed by section name.
+func splitSections() map[string][]string {
 	lines := make(map[string][]string)
 	section := ""
-	for line := range strings.SplitSeq(placeList, "\n") {
+	for line := range strings.SplitSeq(allowlistText, "\n") {
 		if strings.HasPrefix(line, "[") && !strings.Contains(line, " ") {
 			section = strings.Trim(line, "[]")
 		} else if !strings.HasPrefix(line, "#") {
@@ -90,12 +99,13 @@ func sections() map[string][]string {
 	return lines
 }
 
-// shapes are regular expressions by their names.
-type shapes map[string]string
+// A patternSet holds the named regular expressions from the [patterns] section of places.txt.
+type patternSet map[string]string
 
-// shapesOf reads shapes, which may be made of those before them. Only NAME has a group: it is taken out of messages.
-func shapesOf(lines []string) shapes {
-	s := shapes{"NAME": `"?([^\s",}]+)`}
+// parsePatterns parses the lines of the [patterns] section. A pattern may refer to earlier ones.
+// Only the built-in NAME has a capturing group, which marks the part of a message to replace.
+func parsePatterns(lines []string) patternSet {
+	s := patternSet{"NAME": `"?([^\s",}]+)`}
 	groups := strings.NewReplacer(`\(`, `\(`, `(`, `(?:`)
 	for _, line := range lines {
 		name, pattern, _ := strings.Cut(line, ": ")
@@ -104,11 +114,12 @@ func shapesOf(lines []string) shapes {
 	return s
 }
 
-func (s shapes) pattern(name string) string { return "(?:" + s[strings.Trim(name, `\{}`)] + ")" }
+func (s patternSet) pattern(name string) string { return "(?:" + s[strings.Trim(name, `\{}`)] + ")" }
 
-// phrases matches the longest of some texts, in which shapes stand in braces.
-func (s shapes) phrases(anchor string, lines []string) *regexp.Regexp {
-	alternatives := []string{`[^\s\S]`} // which nothing matches
+// compilePhrases returns a case-insensitive regexp that matches the longest of lines. The lines are
+// literal text, except for pattern names in braces. anchor is prepended to the regexp.
+func (s patternSet) compilePhrases(anchor string, lines []string) *regexp.Regexp {
+	alternatives := []string{`[^\s\S]`} // never matches, in case there are no lines
 	braces := regexp.MustCompile(`\\\{[A-Z]+\\\}`)
 	for _, line := range lines {
 		if line != "" {
@@ -120,81 +131,85 @@ func (s shapes) phrases(anchor string, lines []string) *regexp.Regexp {
 	return pattern
 }
 
-// places reads lines with what may stand somewhere, a colon, and the names of the places.
-func (s shapes) places(lines []string) list {
-	places := make(list)
+// parseRules parses lines of the form "allowed values: field names" into a rule for each field.
+func (s patternSet) parseRules(lines []string) ruleSet {
+	rules := make(ruleSet)
 	for _, line := range lines {
 		left, right, _ := strings.Cut(line, ": ")
 		for name := range strings.FieldsSeq(right) {
-			if places[name] == nil {
-				places[name] = &place{name: name}
+			if rules[name] == nil {
+				rules[name] = &fieldRule{name: name}
 			}
-			places[name].allow(left, s)
+			rules[name].allow(left, s)
 		}
 	}
-	for _, place := range places {
-		place.compile()
+	for _, rule := range rules {
+		rule.compile()
 	}
-	return places
+	return rules
 }
 
-// allow adds what may stand at a place.
-func (p *place) allow(left string, shapes shapes) {
-	if keys, rest, ok := strings.Cut(strings.TrimPrefix(left, "{"), "}"); ok {
-		p.keys = &place{name: p.name}
-		p.keys.allow(keys, shapes)
-		left = rest
+// allow extends the rule by spec, the part of a line of places.txt before the colon.
+func (r *fieldRule) allow(spec string, patterns patternSet) {
+	if keys, rest, ok := strings.Cut(strings.TrimPrefix(spec, "{"), "}"); ok {
+		r.keyRule = &fieldRule{name: r.name}
+		r.keyRule.allow(keys, patterns)
+		spec = rest
 	}
-	for word := range strings.FieldsSeq(left) {
+	for word := range strings.FieldsSeq(spec) {
 		switch {
-		case slices.Contains(apart, word):
-			p.apart = word
+		case slices.Contains(structureKinds, word):
+			r.structure = word
 		case word == "NAME":
 		case word == "NUMBER":
-			p.number = true
-		case shapes[word] != "":
-			p.alternatives = append(p.alternatives, shapes[word])
+			r.allowNumbers = true
+		case patterns[word] != "":
+			r.alternatives = append(r.alternatives, patterns[word])
 		default:
-			p.alternatives = append(p.alternatives, "(?i:"+regexp.QuoteMeta(word)+")")
+			r.alternatives = append(r.alternatives, "(?i:"+regexp.QuoteMeta(word)+")")
 		}
 	}
 }
 
-func (p *place) compile() {
-	p.stays = regexp.MustCompile(`^(?:` + strings.Join(p.alternatives, "|") + `)$`)
-	if p.keys != nil {
-		p.keys.compile()
+func (r *fieldRule) compile() {
+	r.allowed = regexp.MustCompile(`^(?:` + strings.Join(r.alternatives, "|") + `)$`)
+	if r.keyRule != nil {
+		r.keyRule.compile()
 	}
 }
 
-// of is the place of what stands in an object with keys, or in a list, by what it is called.
-func (p *place) of(name string) *place {
-	return &place{name: name, stays: p.stays, number: p.number, apart: p.apart}
+// forElement returns the rule for a map value or list element called name: a copy of r without
+// keyRule.
+func (r *fieldRule) forElement(name string) *fieldRule {
+	return &fieldRule{name: name, allowed: r.allowed, allowNumbers: r.allowNumbers, structure: r.structure}
 }
 
-// unlisted is a place where nothing stays.
-var unlisted = &place{stays: regexp.MustCompile(`^$`)}
+// denyAll is the rule for unlisted fields. It keeps no string and no number.
+var denyAll = &fieldRule{allowed: regexp.MustCompile(`^$`)}
 
-// setting finds the place of a setting that Restate has: by its name, or by what servers take for it.
-func (l list) setting(name string) *place {
+// forSetting returns the rule for a Restate setting, selected by its full name, its key or its
+// value type. It returns denyAll if the setting is unknown or unlisted.
+func (l ruleSet) forSetting(name string) *fieldRule {
 	known := serverconfig.Find(name)
 	if known == nil {
-		return unlisted
+		return denyAll
 	}
-	return cmp.Or(l[name], l[ownName(name)], l["<"+kind.FindString(known.Type)+">"], unlisted)
+	return cmp.Or(l[name], l[settingKey(name)], l["<"+typePrefixPattern.FindString(known.Type)+">"], denyAll)
 }
 
-// ownName is the name of a setting without its tables.
-func ownName(setting string) string { return setting[strings.LastIndexByte(setting, '.')+1:] }
+// settingKey returns the last segment of a dotted setting name.
+func settingKey(setting string) string { return setting[strings.LastIndexByte(setting, '.')+1:] }
 
-// kind matches what the type of a setting begins with: a word, or a range of numbers.
-var kind = regexp.MustCompile(`^(?:[a-z]+|\d)`)
+// typePrefixPattern matches the start of a setting's type: a word, or the first digit of an integer
+// range.
+var typePrefixPattern = regexp.MustCompile(`^(?:[a-z]+|\d)`)
 
-// PlainSettings are the own names of the settings that hold no secret. Some name the server itself, which only a shared capture must not do.
+// NonSecretSettings returns the sorted keys, without their tables, of the settings that never hold
+// a secret. Some identify the server, so their values are still replaced in a redacted capture.
 func PlainSettings() []string {
 	names := []string{"base-dir", "cluster-name", "node-name"}
 	for _, name := range serverconfig.Names() {
-		if own := ownName(name); own != "*" && !documents.SeemsSecret(name) && listed().settings.setting(name) != unlisted {
+		if own := settingKey(name); own != "*" && !documents.SeemsSecret(name) && loadAllowlist().settings.forSetting(name) != denyAll {
 			names = append(names, own)
 		}
 	}

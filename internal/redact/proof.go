@@ -18,11 +18,13 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// elsewhere are parts of a report that differ although it says the same.
-var elsewhere = []string{"at", "bytes", "column", "documents", "line", "name", "part", "pointer", "sha256", "source", "stores"}
+// ignoredReportKeys are the JSON keys of a report whose values redaction legitimately changes, such
+// as positions and hashes.
+var ignoredReportKeys = []string{"at", "bytes", "column", "documents", "line", "name", "part", "pointer", "sha256", "source", "stores"}
 
-// prove compares the report of the original with that of the files to share.
-func (n *names) prove(original *snapshots.Snapshot, files []load.Text) error {
+// verifySameReport returns an error unless the redacted files produce the same report as original,
+// apart from pseudonyms and positions.
+func (p *pseudonymizer) verifySameReport(original *snapshots.Snapshot, files []load.Text) error {
 	archive, err := Archive(files)
 	if err != nil {
 		return err
@@ -34,19 +36,19 @@ func (n *names) prove(original *snapshots.Snapshot, files []load.Text) error {
 	if err != nil {
 		return err
 	}
-	shared, err := found[0].Read()
+	redacted, err := found[0].Read()
 	if err != nil {
 		return fmt.Errorf("without its names, it cannot be read: %w", err)
 	}
-	plain := []string{`\x24`, "$", `\x60`, "`"}
-	pairs := slices.Clone(plain)
-	for given, content := range n.original {
+	unescapes := []string{`\x24`, "$", `\x60`, "`"}
+	pairs := slices.Clone(unescapes)
+	for pseudonym, content := range p.originals {
 		if shown := text.Untrusted(content).String(); strings.Contains(shown, "…") {
 			content = shown
 		}
-		pairs = append(pairs, given, strings.ToLower(content))
+		pairs = append(pairs, pseudonym, strings.ToLower(content))
 	}
-	before, after := said(original, strings.NewReplacer(plain...)), said(shared, strings.NewReplacer(pairs...))
+	before, after := reportLines(original, strings.NewReplacer(unescapes...)), reportLines(redacted, strings.NewReplacer(pairs...))
 	for i := range max(len(before), len(after)) {
 		if i == len(before) || i < len(after) && after[i] < before[i] {
 			return fmt.Errorf("without its names, another report comes out: %s", after[i])
@@ -57,44 +59,52 @@ func (n *names) prove(original *snapshots.Snapshot, files []load.Text) error {
 	return nil
 }
 
-// said is what the report of a snapshot says, line by line and with the original names.
-func said(s *snapshots.Snapshot, originals *strings.Replacer) (lines []string) {
+// reportLines checks s and returns its report as sorted, normalized lines. originals maps
+// pseudonyms back to the original names.
+func reportLines(s *snapshots.Snapshot, originals *strings.Replacer) (lines []string) {
 	report := analyze.Check(s, rules.All(), analyze.Options{})
 	report.FillLayout()
-	content, _ := json.Marshal(report) // made to be printed
+	content, _ := json.Marshal(report) // a report is always encodable
 	var result any
-	_ = json.Unmarshal(content, &result) // which was JSON before
-	flatten("", result, originals, &lines)
+	_ = json.Unmarshal(content, &result) // just encoded, so it is valid
+	flattenReport("", result, originals, &lines)
 	slices.Sort(lines)
 	return lines
 }
 
-// flatten adds a line for each value. The place in a list does not count: findings are sorted by names.
-func flatten(at string, value any, originals *strings.Replacer, lines *[]string) {
+// flattenReport appends a line "path: value" for each scalar in value. List indexes are omitted,
+// because findings are sorted by name and pseudonyms change that order.
+func flattenReport(keyPath string, value any, originals *strings.Replacer, lines *[]string) {
 	switch value := value.(type) {
 	case map[string]any:
 		for key, inner := range value {
-			if !slices.Contains(elsewhere, key) && path.Join(at, key) != "gaps/reason" {
-				flatten(path.Join(at, key), inner, originals, lines)
+			if !slices.Contains(ignoredReportKeys, key) && path.Join(keyPath, key) != "gaps/reason" {
+				flattenReport(path.Join(keyPath, key), inner, originals, lines)
 			}
 		}
 	case []any:
 		for _, inner := range value {
-			flatten(at, inner, originals, lines)
+			flattenReport(keyPath, inner, originals, lines)
 		}
 	case string:
-		content := originals.Replace(strings.ReplaceAll(strings.ToLower(value), "_", "-")) // names of settings are shown as variables, too
-		content, _, _ = strings.Cut(content, "…")                                          // what follows depends on the length of names
-		content, _, _ = strings.Cut(content, "/part/")                                     // which joins names to others
+		// settings may be spelled as environment variables
+		content := originals.Replace(strings.ReplaceAll(strings.ToLower(value), "_", "-"))
+		// where text is truncated depends on the length of names
+		content, _, _ = strings.Cut(content, "…")
+		// this suffix joins names to other text
+		content, _, _ = strings.Cut(content, "/part/")
 		words := strings.FieldsFunc(content, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) })
-		slices.Sort(words)                                                        // names are listed in their order
-		*lines = append(*lines, at+": "+strings.Join(slices.Compact(words), " ")) // a node that is called like its id is not named
+		// the order of listed names depends on the pseudonyms
+		slices.Sort(words)
+		// a node name that equals the node id is not repeated
+		*lines = append(*lines, keyPath+": "+strings.Join(slices.Compact(words), " "))
 	default:
-		*lines = append(*lines, fmt.Sprint(at, ": ", value))
+		*lines = append(*lines, fmt.Sprint(keyPath, ": ", value))
 	}
 }
 
-// Archive puts files into a tar archive, without anything else that would tell where they come from.
+// MakeTar returns a tar archive of files. It records no owner, time or other information about
+// their origin.
 func Archive(files []load.Text) ([]byte, error) {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)

@@ -12,28 +12,33 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Capture is one that can be shared.
+// A Capture is a redacted capture that can be shared.
 type Capture struct {
-	// Files are in order of names.
+	// Files are sorted by name.
 	Files []load.Text
-	// LeftOut counts the fields that are not listed, and Stores the databases of which only the documents are there.
+	// OmittedFields counts the fields that were dropped because the allowlist lacks them. Stores
+	// counts the databases that were replaced by their documents.
 	LeftOut, Stores int
-	// Names has the original of each replacement.
+	// Originals maps each pseudonym to the string that it replaces. It must not be shared.
 	Names map[string]string
 }
 
-// The kinds of names that can be kept.
+// Kinds of names that New can keep: KeepNodes for node names and hosts, KeepServices for service
+// and handler names.
 const (
 	Nodes    = "nodes"
 	Services = "services"
 )
 
-// note is the file that says who replaced the names.
-const note = "redacted.txt"
+// noticeFile is the file in a redacted capture that records which program redacted it.
+const noticeFile = "redacted.txt"
 
-// New makes a capture ready to be shared. It keeps the names of some kinds, and says by which program it was done. The error says why it cannot, or what
-// would be lost: nothing of the capture may be shared then.
-func New(original load.Capture, by string, keep ...string) (*Capture, error) {
+// New redacts a capture. producer is the name of the program, for the notice in the result. keep
+// lists the kinds of names to preserve: KeepNodes, KeepServices or both.
+//
+// It returns an error if the capture is unreadable or too large, or if redaction would change its
+// report. No part of the capture may be shared in that case.
+func New(original load.Capture, producer string, keep ...string) (*Capture, error) {
 	s, err := original.Read()
 	if err != nil {
 		return nil, err
@@ -42,15 +47,15 @@ func New(original load.Capture, by string, keep ...string) (*Capture, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &rewriter{names: newNames()}
-	r.know(s, keep)
-	redacted := &Capture{Stores: stores, Names: r.original}
+	r := &rewriter{pseudonymizer: newPseudonymizer()}
+	r.learnNames(s, keep)
+	redacted := &Capture{Stores: stores, Names: r.originals}
 	for _, f := range files {
-		if f.Name == note {
+		if f.Name == noticeFile {
 			continue
 		}
-		rewritten, err := r.file(f)
-		if r.work > mostWork {
+		rewritten, err := r.redactFile(f)
+		if r.work > maxWork {
 			err = errors.New("it has far more in it than real captures: leave out what nobody needs")
 		}
 		if err != nil {
@@ -59,39 +64,43 @@ func New(original load.Capture, by string, keep ...string) (*Capture, error) {
 			redacted.Files = append(redacted.Files, *rewritten)
 		}
 	}
-	redacted.LeftOut = r.leftOut
-	if err := r.prove(s, redacted.Files); err != nil {
+	redacted.LeftOut = r.omittedFields
+	if err := r.verifySameReport(s, redacted.Files); err != nil {
 		return nil, err
 	}
-	redacted.Files = append(redacted.Files, load.Text{Name: note, Content: []byte(by + " replaced the names and texts in this capture.\n")})
+	redacted.Files = append(redacted.Files, load.Text{
+		Name:    noticeFile,
+		Content: []byte(producer + " replaced the names and texts in this capture.\n"),
+	})
 	slices.SortFunc(redacted.Files, func(a, b load.Text) int { return cmp.Compare(a.Name, b.Name) })
 	return redacted, nil
 }
 
-// know takes over from the model what names are of, and which of them somebody wants to keep.
-func (n *names) know(s *snapshots.Snapshot, keep []string) {
-	call := func(kind, of string, names ...string) {
+// learnNames records the kind of each cluster, node, host, service and handler name in s, and marks
+// the names of the kinds in keep as kept.
+func (p *pseudonymizer) learnNames(s *snapshots.Snapshot, keep []string) {
+	record := func(kind, keepKind string, names ...string) {
 		for _, name := range names {
-			n.kinds[name] = kind
-			if slices.Contains(keep, of) {
-				n.kept[name] = true
+			p.kinds[name] = kind
+			if slices.Contains(keep, keepKind) {
+				p.kept[name] = true
 			}
 		}
 	}
-	call("cluster", "", string(s.ClusterName()))
+	record("cluster", "", string(s.ClusterName()))
 	if used := s.EffectiveMetadata(); used.Nodes != nil {
 		for node := range used.Nodes.All() {
 			if address, err := url.Parse(string(node.Address)); err == nil {
-				call("host", Nodes, address.Hostname())
+				record("host", Nodes, address.Hostname())
 			}
-			call("node", Nodes, string(node.Name))
+			record("node", Nodes, string(node.Name))
 		}
 	}
 	for _, service := range s.Registry.Services() {
-		call("service", Services, string(service.Name))
-		for _, by := range service.By {
-			for _, handler := range by.Handlers {
-				call("handler", Services, string(handler))
+		record("service", Services, string(service.Name))
+		for _, deployment := range service.By {
+			for _, handler := range deployment.Handlers {
+				record("handler", Services, string(handler))
 			}
 		}
 	}

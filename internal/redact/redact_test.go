@@ -19,8 +19,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// captures are real ones, also of databases, and of a bucket with documents in bilrost.
-func captures(t *testing.T) []load.Capture {
+// realCaptures returns captures of real clusters, including databases and a bucket with
+// bilrost-encoded documents.
+func realCaptures(t *testing.T) []load.Capture {
 	t.Helper()
 	found, err := load.Find("../../snapshots/testdata/captures/...", "../../snapshots/testdata/outage.tar.gz",
 		"../../snapshots/testdata/stores/...", "../../snapshots/internal/objectstore/testdata/bucket")
@@ -30,7 +31,7 @@ func captures(t *testing.T) []load.Capture {
 	return found
 }
 
-func textOf(c *redact.Capture) string {
+func concatFiles(c *redact.Capture) string {
 	var text strings.Builder
 	for _, f := range c.Files {
 		text.WriteString(f.Name + "\n" + string(f.Content))
@@ -38,9 +39,10 @@ func textOf(c *redact.Capture) string {
 	return text.String()
 }
 
-// New itself proves that the reports are the same.
-func TestNoNameOfAClusterIsLeft(t *testing.T) {
-	for _, capture := range captures(t) {
+// Cluster and service names do not survive redaction. New itself verifies that the report is
+// unchanged.
+func TestNew_RemovesClusterAndServiceNames(t *testing.T) {
+	for _, capture := range realCaptures(t) {
 		t.Run(capture.Name, func(t *testing.T) {
 			redacted, err := redact.New(capture, "test")
 			if err != nil {
@@ -55,18 +57,18 @@ func TestNoNameOfAClusterIsLeft(t *testing.T) {
 				names = append(names, service.Name)
 			}
 			for _, name := range names {
-				if name != "" && strings.Contains(textOf(redacted), string(name)) {
-					t.Errorf("%s is left", name)
+				if name != "" && strings.Contains(concatFiles(redacted), string(name)) {
+					t.Errorf("%s survived redaction", name)
 				}
 			}
 		})
 	}
 }
 
-// Whatever stands in a text, it does not come out: only words that the program knows do.
-func TestMarkersNeverComeOut(t *testing.T) {
+// A random marker that is injected into any quoted string never appears in the redacted capture.
+func TestNew_RemovesInjectedMarkers(t *testing.T) {
 	inString := regexp.MustCompile(`"[^"\\]*"`)
-	all := captures(t)
+	all := realCaptures(t)
 	rapid.Check(t, func(t *rapid.T) {
 		texts, _, err := rapid.SampledFrom(all).Draw(t, "capture").Texts()
 		if err != nil {
@@ -79,7 +81,8 @@ func TestMarkersNeverComeOut(t *testing.T) {
 			at := rapid.SampledFrom(places).Draw(t, "place")
 			text := marker
 			if rapid.Bool().Draw(t, "within") {
-				text = string(content[at[0]+1:at[1]-1]) + rapid.SampledFrom([]string{"", " ", "-", "_", "/", ".", "@", "://", "\\n"}).Draw(t, "behind") + marker
+				text = string(content[at[0]+1:at[1]-1]) +
+					rapid.SampledFrom([]string{"", " ", "-", "_", "/", ".", "@", "://", "\\n"}).Draw(t, "behind") + marker
 			}
 			texts[file].Content = slices.Concat(content[:at[0]+1], []byte(text), content[at[1]-1:])
 		}
@@ -89,18 +92,19 @@ func TestMarkersNeverComeOut(t *testing.T) {
 		}
 		found, err := load.FindWith(bytes.NewReader(archive), "-")
 		if err != nil || len(found) != 1 {
-			t.Skip("no capture any more")
+			t.Skip("the marker made the capture unrecognizable")
 		}
 		redacted, err := redact.New(found[0], "test")
-		if err == nil && strings.Contains(strings.ToLower(textOf(redacted)), strings.ToLower(marker)) {
-			t.Errorf("%s came out", marker)
+		if err == nil && strings.Contains(strings.ToLower(concatFiles(redacted)), strings.ToLower(marker)) {
+			t.Errorf("%s survived redaction", marker)
 		}
 	})
 }
 
-// What is left of a capture still gives the finding, fits into a message, and is a case for the tests of the rule. It has nothing that the shared capture has not.
-func TestSmallCapturesGiveTheSameFinding(t *testing.T) {
-	for _, capture := range captures(t) {
+// A minimized capture still produces the finding, is small enough to paste into a message, and is a
+// valid rule test case. It has no string that the redacted capture lacks.
+func TestMinimize_PreservesFinding(t *testing.T) {
+	for _, capture := range realCaptures(t) {
 		t.Run(capture.Name, func(t *testing.T) {
 			redacted, err := redact.New(capture, "test")
 			if err != nil {
@@ -118,7 +122,7 @@ func TestSmallCapturesGiveTheSameFinding(t *testing.T) {
 				if err != nil || len(small) > 8<<10 || !bytes.Contains(small, []byte("\n-- want --\nerror "+f.Rule+"@")) {
 					t.Errorf("%s: %d bytes, %v:\n%.2000s", f.Rule, len(small), err, small)
 				}
-				shared := textOf(redacted)
+				shared := concatFiles(redacted)
 				files, _, _ := bytes.Cut(small, []byte("\n-- want --\n"))
 				for _, value := range regexp.MustCompile(`"[^"\\]*"`).FindAll(files, -1) {
 					if !strings.Contains(shared, string(value)) {
@@ -131,8 +135,8 @@ func TestSmallCapturesGiveTheSameFinding(t *testing.T) {
 	}
 }
 
-// What people have in their files. None of the secrets may come out, and the capture must not be refused.
-func TestWhatPeopleHaveInTheirFiles(t *testing.T) {
+// Realistic files with many kinds of secrets are accepted, and none of the secrets survives.
+func TestNew_RemovesRealisticSecrets(t *testing.T) {
 	files := map[string]string{
 		"nodes_config.json": `{"version":4,"cluster_name":"Campaign","name_lookup":{"acme-db-1":1},"nodes":[[1,{"Node":{"name":"acme-db-1","address":"http://10-0-3-17.acme.pod.cluster.local:5122/","binary_version":"1.9.0-rc.1","current_generation":[1,1],"location":"eu-central.a","roles":["worker","admin"]}}]]}`,
 		"schema_registry.json": `{"version":1,"deployments_v2":[{"id":"dp_13qJM9hFjpdqxfsNyJLtTrP","ty":{"Http":{"address":"https://peter:83920174@203.0.113.7.nip.io:9080/?token=83920175"}},
@@ -149,18 +153,20 @@ func TestWhatPeopleHaveInTheirFiles(t *testing.T) {
 `,
 	}
 	redacted := redactedFiles(t, files)
-	out := drawn.ReplaceAllString(strings.ToLower(textOf(redacted)), "name")
+	out := anyPseudonymPattern.ReplaceAllString(strings.ToLower(concatFiles(redacted)), "name")
 	for _, secret := range []string{
-		"839201", "acme", "campaign", "budget", "peter", "anna", "customer", "203.0.113", "10-0-3", "10.244", "2001:db8", "02:42", "4111", "5551234", "eu-central", "x61", "%61", "orders",
+		"839201", "acme", "campaign", "budget", "peter", "anna", "customer", "203.0.113", "10-0-3", "10.244",
+		"2001:db8", "02:42", "4111", "5551234", "eu-central", "x61", "%61", "orders",
 	} {
 		if i := strings.Index(out, secret); i >= 0 {
-			t.Errorf("%q came out: …%s…", secret, out[max(i-60, 0):min(i+60, len(out))])
+			t.Errorf("%q survived redaction: …%s…", secret, out[max(i-60, 0):min(i+60, len(out))])
 		}
 	}
 }
 
-// drawn matches a replacement, whose digits may be those of a secret by chance.
-var drawn = regexp.MustCompile(`\b(name|node|host|cluster|service|handler|secret)\d{6}\b`)
+// anyPseudonymPattern matches a pseudonym, whose random digits could coincide with those of a
+// secret.
+var anyPseudonymPattern = regexp.MustCompile(`\b(name|node|host|cluster|service|handler|secret)\d{6}\b`)
 
 func redactedFiles(t *testing.T, files map[string]string) *redact.Capture {
 	t.Helper()
@@ -177,41 +183,44 @@ func redactedFiles(t *testing.T, files map[string]string) *redact.Capture {
 	return redacted
 }
 
-const oneNode = `{"version":4,"cluster_name":"c","name_lookup":{"n1":1},"nodes":[[1,{"Node":{"name":"n1","address":"http://n1:5122/","current_generation":[1,1],"roles":["worker"]}}]]}`
+const oneNodeConfig = `{"version":4,"cluster_name":"c","name_lookup":{"n1":1},"nodes":[[1,{"Node":{"name":"n1","address":"http://n1:5122/","current_generation":[1,1],"roles":["worker"]}}]]}`
 
-// Replacements that follow from the capture would let anybody try out passwords, until the same ones come out.
-func TestReplacementsDoNotFollowFromTheCapture(t *testing.T) {
-	files := map[string]string{"nodes_config.json": oneNode}
+// Deterministic pseudonyms would let an attacker try passwords until one yields the same output.
+func TestNew_PseudonymsAreRandom(t *testing.T) {
+	files := map[string]string{"nodes_config.json": oneNodeConfig}
 	if one, other := redactedFiles(t, files), redactedFiles(t, files); maps.Equal(one.Names, other.Names) {
-		t.Errorf("twice %v", one.Names)
+		t.Errorf("two runs gave the same pseudonyms: %v", one.Names)
 	}
 }
 
-// A server that does not start is a good reason to share a capture, whatever it says.
-func TestServersThatFailCanBeShared(t *testing.T) {
+// A capture of a server that fails to start can be redacted whatever the error message is, since
+// that is a common reason to share one.
+func TestNew_AcceptsLogsOfFailingServers(t *testing.T) {
 	for _, why := range []string{"the table of acme is odd", "node has been preempted by acme"} {
 		log := ""
 		for _, at := range []string{"2026-12-22T07:19:3", "2026-12-22T07:19:5"} {
 			log += at + `7.345291Z  INFO restate_server: Starting Restate Server 1.8.1 (20efb1b) node_name="n1"` + "\n" +
 				at + "8.345291Z ERROR restate_server: Restate application failed error=" + why + "\n"
 		}
-		if out := textOf(redactedFiles(t, map[string]string{"nodes_config.json": oneNode, "logs/n1.log": log})); strings.Contains(out, "acme") {
+		if out := concatFiles(redactedFiles(t, map[string]string{"nodes_config.json": oneNodeConfig, "logs/n1.log": log})); strings.Contains(out, "acme") {
 			t.Error(out)
 		}
 	}
 }
 
-func TestADocumentThatIsTooLargeStaysSo(t *testing.T) {
-	large := strings.Replace(oneNode, "{", `{"notes":"`+strings.Repeat("x", 8<<20)+`",`, 1)
+func TestNew_PreservesSizeOfLargeDocument(t *testing.T) {
+	large := strings.Replace(oneNodeConfig, "{", `{"notes":"`+strings.Repeat("x", 8<<20)+`",`, 1)
 	if size := len(redactedFiles(t, map[string]string{"nodes_config.json": large}).Files[0].Content); size != len(large) {
 		t.Errorf("%d bytes became %d", len(large), size)
 	}
 }
 
-// A server binds to no name: with one in the place of its address, the shared capture would have a fault that the cluster has not.
-func TestAnIPAddressStaysOne(t *testing.T) {
-	for _, line := range []string{`bind-address = "10.1.2.3:5122"`, `bind-address = "[fd00::7]:5122"`, `bind-ip = "10.1.2.3"`, `bind-ip = "fd00::7"`} {
-		out := textOf(redactedFiles(t, map[string]string{"restate.toml": "cluster-name = \"c\"\n" + line + "\n"}))
+// A bind address must be an IP address. Replacing it with a name would add a finding that the
+// original capture does not have.
+func TestNew_ReplacesIPAddressWithIPAddress(t *testing.T) {
+	for _, line := range []string{`bind-address = "10.1.2.3:5122"`, `bind-address = "[fd00::7]:5122"`,
+		`bind-ip = "10.1.2.3"`, `bind-ip = "fd00::7"`} {
+		out := concatFiles(redactedFiles(t, map[string]string{"restate.toml": "cluster-name = \"c\"\n" + line + "\n"}))
 		if !regexp.MustCompile(`'240(\.\d+){3}(:5122)?'`).MatchString(out) {
 			t.Errorf("%s became %s", line, out)
 		}

@@ -27,72 +27,77 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A rewriter makes texts of a capture ready to be shared.
+// A rewriter redacts the files of one capture.
 type rewriter struct {
-	*names
-	leftOut int // fields that are not listed
-	depth   int // of the value at hand
-	work    int
+	*pseudonymizer
+	omittedFields int // fields dropped because the allowlist lacks them
+	depth         int // nesting depth of the current JSON value
+	work          int
 }
 
 const (
-	// mostWork bounds the time that a capture takes. A value counts 1, and so does a byte of a text that is taken apart. The largest log metadata
-	// that Restate can send needs less than half of it.
-	mostWork = 12 << 20
-	// deepest bounds how far values may lie in each other. Those of Restate have a dozen levels.
-	deepest = 32
-	// large documents keep their size, in bytes: they may be too large for Restate.
-	large = 4 << 20
-	// mostSaid bounds what is looked at of a message, in bytes.
-	mostSaid = 64 << 10
+	// maxWork bounds the time to redact one capture. Each JSON value costs 1, and so does each byte
+	// of a string that is parsed. The largest log metadata that Restate can send needs less than
+	// half of it.
+	maxWork = 12 << 20
+	// maxJSONDepth bounds the nesting of JSON values. Restate's documents have about a dozen
+	// levels.
+	maxJSONDepth = 32
+	// padThreshold is the size in bytes above which a redacted document is padded to its original
+	// size, because the size itself may be a problem for Restate.
+	padThreshold = 4 << 20
+	// maxMessageSize bounds how many bytes of a message are examined.
+	maxMessageSize = 64 << 10
 )
 
-// spend counts work, and reports whether it may be done. If not, nothing is shared.
-func (r *rewriter) spend(work int) bool {
+// chargeWork adds work to the total and reports whether that is still within maxWork. Once it is
+// not, redaction fails.
+func (r *rewriter) chargeWork(work int) bool {
 	r.work += work
-	return r.work <= mostWork
+	return r.work <= maxWork
 }
 
-var jsonStart = regexp.MustCompile(`^[{[]`)
+var jsonStartPattern = regexp.MustCompile(`^[{[]`)
 
-// file rewrites a file as what the program takes it for. It returns nothing for a file of which it reads nothing.
-func (r *rewriter) file(f load.Text) (*load.Text, error) {
+// redactFile redacts f according to the kind of file that the parser recognizes. It returns nil and
+// no error for a file that the parser ignores.
+func (r *rewriter) redactFile(f load.Text) (*load.Text, error) {
 	source := text.FromBytes(f.Name, f.Content)
 	reader := snapshots.NewReader("")
 	reader.File(source, "", false)
 	s := reader.Snapshot()
 	gaps := slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Source == "" })
-	out := &load.Text{Name: r.names.file(f.Name)}
-	r.spend(100)
+	out := &load.Text{Name: r.pseudonymizer.replaceFileName(f.Name)}
+	r.chargeWork(100)
 	var err error
 	start := bytes.TrimLeft(f.Content, " \t\r\n\ufeff")
 	isJSON := slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind != documents.SnapshotRepository }) ||
-		s.Manifest != nil || f.Name == load.Databases || len(s.Documents) > 0 && jsonStart.Match(start)
+		s.Manifest != nil || f.Name == load.Databases || len(s.Documents) > 0 && jsonStartPattern.Match(start)
 	switch {
-	case len(start) == 0: // an empty file says that there was nothing
+	case len(start) == 0: // keep an empty file, which records that a command printed nothing
 	case len(s.ServerLogs) > 0:
-		out.Content, err = r.log(source, s.ServerLogs)
+		out.Content, err = r.redactLog(source, s.ServerLogs)
 	case isJSON:
-		out.Content = r.documents(f.Content)
-		if lost := len(f.Content) - len(out.Content); len(f.Content) > large && lost > 0 {
+		out.Content = r.redactJSONStream(f.Content)
+		if lost := len(f.Content) - len(out.Content); len(f.Content) > padThreshold && lost > 0 {
 			out.Content = append(out.Content, bytes.Repeat([]byte(" "), lost)...)
 		}
 	case len(s.DeploymentFiles) > 0:
-		out.Content, err = r.manifests(f.Content)
+		out.Content, err = r.redactManifests(f.Content)
 	case len(s.Configs) > 0:
-		out.Content, err = r.toml(f.Content)
+		out.Content, err = r.redactTOML(f.Content)
 	case len(s.Overridden) > 0:
 		for _, setting := range s.Overridden {
-			out.Content = fmt.Appendln(out.Content, r.variable("RESTATE_"+strings.ReplaceAll(setting, ".", "__")))
+			out.Content = fmt.Appendln(out.Content, r.redactVariableName("RESTATE_"+strings.ReplaceAll(setting, ".", "__")))
 		}
 	case len(s.Listings) > 0 || len(s.Documents) > 0:
-		out.Content = r.listing(f.Content)
+		out.Content = r.redactListing(f.Content)
 	case len(s.Observations) > 0 && !bytes.HasPrefix(start, []byte("WARNING")):
-		out.Content = nodes(s.Observations)
+		out.Content = formatNodeTable(s.Observations)
 	case len(gaps) > 0 && gaps[0].Null:
 		out.Content = []byte("null\n")
 	case len(s.Observations) > 0 || len(gaps) > 0 && !gaps[0].Damaged:
-		out.Content = fmt.Appendln(nil, r.message(listed().complaints, string(f.Content)))
+		out.Content = fmt.Appendln(nil, r.redactMessage(loadAllowlist().toolMessages, string(f.Content)))
 	case len(gaps) > 0:
 		out.Content = []byte("unreadable\n")
 	default:
@@ -101,46 +106,49 @@ func (r *rewriter) file(f load.Text) (*load.Text, error) {
 	return out, err
 }
 
-// documents rewrites JSON documents that follow each other, with what is damaged between them.
-func (r *rewriter) documents(content []byte) (out []byte) {
+// redactJSONStream redacts a sequence of JSON documents. Damaged parts stay damaged, but lose their
+// content.
+func (r *rewriter) redactJSONStream(content []byte) (out []byte) {
 	for rest := content; ; {
 		rest = bytes.TrimLeft(rest, " \t\r\n\ufeff")
 		decoder := json.NewDecoder(bytes.NewReader(rest))
 		var next json.RawMessage
 		switch {
-		case len(rest) == 0 || !r.spend(10):
+		case len(rest) == 0 || !r.chargeWork(10):
 			return out
-		case bytes.IndexByte([]byte(",]}"), rest[0]) >= 0: // behind a damaged row
+		case bytes.IndexByte([]byte(",]}"), rest[0]) >= 0: // punctuation after a damaged row
 			out, rest = append(out, rest[0], '\n'), rest[1:]
 			continue
 		case decoder.Decode(&next) == nil && next[0] != '"' && next[0] != '-' && (next[0] < '0' || next[0] > '9'):
-			out, rest = append(r.value(out, gjson.ParseBytes(next), listed().fields, unlisted), '\n'), rest[decoder.InputOffset():]
+			out, rest = append(r.redactJSON(out, gjson.ParseBytes(next), loadAllowlist().fields, denyAll), '\n'), rest[decoder.InputOffset():]
 			continue
 		case rest[0] != '{' && rest[0] != '[':
 			out = append(out, "text\n"...)
 		default:
-			whole, brackets, sound := closed(rest)
-			rest = rest[sound:]
-			out = r.value(out, gjson.ParseBytes(whole), listed().fields, unlisted)
+			repaired, brackets, validLen := repairJSON(rest)
+			rest = rest[validLen:]
+			out = r.redactJSON(out, gjson.ParseBytes(repaired), loadAllowlist().fields, denyAll)
 			out = out[:max(len(out)-len(brackets), 0)]
 			if row, inArray := bytes.CutSuffix(brackets, []byte("]")); inArray && bytes.Contains(rest, []byte("\n{")) {
-				out = append(append(append(out, '!'), row...), ",\n"...) // the next row may be sound
+				// the next row may be valid
+				out = append(append(append(out, '!'), row...), ",\n"...)
 			}
 		}
-		at := bytes.Index(rest, []byte("\n{"))
-		if at < 0 {
+		nextStart := bytes.Index(rest, []byte("\n{"))
+		if nextStart < 0 {
 			return out
 		}
-		rest = rest[at:]
+		rest = rest[nextStart:]
 	}
 }
 
-// closed returns the sound beginning of a damaged document, with the brackets behind it that it needs.
-func closed(document []byte) (whole, brackets []byte, sound int64) {
+// repairJSON completes the valid prefix of a damaged document. It returns the completed document,
+// the closing brackets that it appended, and the length of the prefix in bytes.
+func repairJSON(document []byte) (repaired, brackets []byte, validLen int64) {
 	decoder := json.NewDecoder(bytes.NewReader(document))
 	for {
 		token, err := decoder.Token()
-		if err != nil || len(brackets) > deepest {
+		if err != nil || len(brackets) > maxJSONDepth {
 			break
 		}
 		switch token {
@@ -151,50 +159,51 @@ func closed(document []byte) (whole, brackets []byte, sound int64) {
 		case json.Delim('}'), json.Delim(']'):
 			brackets = brackets[:len(brackets)-1]
 		}
-		sound = decoder.InputOffset()
+		validLen = decoder.InputOffset()
 	}
 	slices.Reverse(brackets)
-	whole = slices.Concat(document[:sound], brackets)
-	if !gjson.ValidBytes(whole) { // it ends behind the name of a field
-		whole = slices.Concat(document[:sound], []byte(":null"), brackets)
+	repaired = slices.Concat(document[:validLen], brackets)
+	if !gjson.ValidBytes(repaired) { // the prefix ends after a field name
+		repaired = slices.Concat(document[:validLen], []byte(":null"), brackets)
 	}
-	return whole, brackets, sound
+	return repaired, brackets, validLen
 }
 
-// value rewrites a value with the fields of a section.
-func (r *rewriter) value(out []byte, v gjson.Result, fields list, at *place) []byte {
+// redactJSON appends the redacted form of v to out. rule applies to v itself, and fields has the
+// rules for nested fields.
+func (r *rewriter) redactJSON(out []byte, v gjson.Result, fields ruleSet, rule *fieldRule) []byte {
 	r.depth++
 	defer func() { r.depth-- }()
 	switch {
-	case !r.spend(1) || r.depth > deepest:
+	case !r.chargeWork(1) || r.depth > maxJSONDepth:
 		return append(out, "null"...)
-	case at.apart == "SECRET" && at.keys == nil:
+	case rule.structure == "SECRET" && rule.keyRule == nil:
 		return append(out, `"secret"`...)
 	case v.IsObject():
-		about := sync.OnceValue(func() string { return v.Get("key").Str + v.Get("name").Str })
+		settingName := sync.OnceValue(func() string { return v.Get("key").Str + v.Get("name").Str })
 		out = append(out, '{')
 		v.ForEach(func(key, inner gjson.Result) bool {
-			name, to := key.Str, cmp.Or(fields[at.name+"."+key.Str], fields[key.Str])
+			name, childRule := key.Str, cmp.Or(fields[rule.name+"."+key.Str], fields[key.Str])
 			switch {
-			case at.apart == "SECRET" && documents.SeemsSecret(name):
-				name, to = r.like("secret", name), at.of(name)
-			case at.keys != nil && (to == nil || !strings.HasPrefix(to.name, at.name+".")):
-				name, to = r.text(at.keys, fields, name), at.of(name)
-			case to == nil:
-				r.leftOut++
+			case rule.structure == "SECRET" && documents.SeemsSecret(name):
+				name, childRule = r.pseudonym("secret", name), rule.forElement(name)
+			case rule.keyRule != nil && (childRule == nil || !strings.HasPrefix(childRule.name, rule.name+".")):
+				name, childRule = r.redactString(rule.keyRule, fields, name), rule.forElement(name)
+			case childRule == nil:
+				r.omittedFields++
 				return true
-			case name == "value": // a column and a variable say beside it what it is of
-				to = to.of(about())
+			case name == "value": // the sibling "key" or "name" identifies the setting
+				childRule = childRule.forElement(settingName())
 			}
 			if out[len(out)-1] != '{' {
 				out = append(out, ',')
 			}
-			out = r.value(append(gjson.AppendJSONString(out, name), ':'), inner, fields, to)
-			return r.spend(0)
+			out = r.redactJSON(append(gjson.AppendJSONString(out, name), ':'), inner, fields, childRule)
+			return r.chargeWork(0)
 		})
 		return append(out, '}')
 	case v.IsArray():
-		out, at = append(out, '['), at.of(at.name)
+		out, rule = append(out, '['), rule.forElement(rule.name)
 		v.ForEach(func(_, element gjson.Result) bool {
 			if out[len(out)-1] != '[' {
 				out = append(out, ',')
@@ -202,125 +211,129 @@ func (r *rewriter) value(out []byte, v gjson.Result, fields list, at *place) []b
 			if element.IsObject() {
 				out = append(out, '\n')
 			}
-			out = r.value(out, element, fields, at)
-			if at.apart == "ARGUMENT" {
-				at = at.of(element.Str)
+			out = r.redactJSON(out, element, fields, rule)
+			if rule.structure == "ARGUMENT" {
+				rule = rule.forElement(element.Str)
 			}
-			return r.spend(0)
+			return r.chargeWork(0)
 		})
 		return append(out, ']')
 	case v.Type == gjson.String:
-		return gjson.AppendJSONString(out, r.text(at, fields, v.Str))
-	case v.Type == gjson.Number && !at.number:
+		return gjson.AppendJSONString(out, r.redactString(rule, fields, v.Str))
+	case v.Type == gjson.Number && !rule.allowNumbers:
 		return append(out, '0')
 	}
 	return append(out, v.Raw...)
 }
 
-// text rewrites a text that stands at a place.
-func (r *rewriter) text(at *place, fields list, text string) string {
-	if text == "" || at.stays.MatchString(text) {
+// redactString returns text if rule allows it, and otherwise its redacted form according to
+// rule.structure.
+func (r *rewriter) redactString(rule *fieldRule, fields ruleSet, text string) string {
+	if text == "" || rule.allowed.MatchString(text) {
 		return text
 	}
-	if at.apart != "" && at.apart != "DOCUMENT" && !r.spend(len(text)) {
+	if rule.structure != "" && rule.structure != "DOCUMENT" && !r.chargeWork(len(text)) {
 		return ""
 	}
-	switch at.apart {
+	switch rule.structure {
 	case "ADDRESS":
-		return r.addresses(text)
+		return r.replaceAddressList(text)
 	case "LOCATION":
 		parts := strings.Split(text, ".")
 		for i := range parts {
-			parts[i] = r.name(parts[i])
+			parts[i] = r.replaceName(parts[i])
 		}
 		return strings.Join(parts, ".")
 	case "DOCUMENT":
 		if strings.HasPrefix(text, "{") && json.Valid([]byte(text)) {
-			return string(r.value(nil, gjson.Parse(text), fields, unlisted))
+			return string(r.redactJSON(nil, gjson.Parse(text), fields, denyAll))
 		}
 	case "MESSAGE":
-		said := r.message(listed().complaints, text)
-		if len(text) >= snapshots.CutLength { // whether it was cut off tells whether it names all nodes
-			said += strings.Repeat(".", max(snapshots.CutLength-len(said), 0))
+		redacted := r.redactMessage(loadAllowlist().toolMessages, text)
+		// keep the length of a truncated message, which may not list every node
+		if len(text) >= snapshots.CutLength {
+			redacted += strings.Repeat(".", max(snapshots.CutLength-len(redacted), 0))
 		}
-		return said
+		return redacted
 	case "SETTING":
-		return r.settingText(at.name, text)
+		return r.redactSettingText(rule.name, text)
 	case "SETTINGNAME":
-		return r.settingName(text)
+		return r.redactSettingName(text)
 	case "NUMBERS":
-		return numbersOf(at.name, text)
+		return redactProtobuf(rule.name, text)
 	case "FILE":
-		return r.path(text)
+		return r.replacePath(text)
 	case "IMAGE":
-		if image, _, _ := strings.Cut(path.Base(text), "@"); at.stays.MatchString(image) {
+		if image, _, _ := strings.Cut(path.Base(text), "@"); rule.allowed.MatchString(image) {
 			return image
 		}
 	case "VARIABLE":
-		name, value, given := strings.Cut(text, "=")
-		if !given {
-			return r.variable(name)
+		name, value, hasValue := strings.Cut(text, "=")
+		if !hasValue {
+			return r.redactVariableName(name)
 		}
-		return r.variable(name) + "=" + r.settingText(name, value)
+		return r.redactVariableName(name) + "=" + r.redactSettingText(name, value)
 	case "ARGUMENT":
-		return r.arguments(at, text)
+		return r.redactArguments(rule, text)
 	case "CONTENT":
-		if content, err := r.toml([]byte(text)); err == nil {
+		if content, err := r.redactTOML([]byte(text)); err == nil {
 			return string(content)
 		}
-		return r.settingText(at.name, text)
+		return r.redactSettingText(rule.name, text)
 	}
-	return r.name(text)
+	return r.replaceName(text)
 }
 
-// arguments rewrites what stands on a command line. The place is named after the argument before it. Only the program comes before all flags.
-func (r *rewriter) arguments(at *place, text string) string {
+// redactArguments redacts words of a command line. rule.name is the preceding argument. An
+// allowlisted program name is kept only before the first flag.
+func (r *rewriter) redactArguments(rule *fieldRule, text string) string {
 	words := strings.Fields(text)
-	before := at.name
+	previous := rule.name
 	started := false
 	for i, word := range words {
-		flag, value, given := strings.Cut(word, "=")
+		flag, value, hasValue := strings.Cut(word, "=")
 		program := path.Base(word)
 		switch {
 		case strings.HasPrefix(flag, "--"):
-			words[i] = "--" + r.settingName(flag[2:])
-			if given {
-				words[i] += "=" + r.settingText(flag[2:], value)
+			words[i] = "--" + r.redactSettingName(flag[2:])
+			if hasValue {
+				words[i] += "=" + r.redactSettingText(flag[2:], value)
 			}
-		case strings.HasPrefix(before, "--"):
-			words[i] = r.settingText(before[2:], word)
-		case !started && at.stays.MatchString(program):
+		case strings.HasPrefix(previous, "--"):
+			words[i] = r.redactSettingText(previous[2:], word)
+		case !started && rule.allowed.MatchString(program):
 			words[i], started = program, true
 		default:
-			words[i] = r.name(word)
+			words[i] = r.replaceName(word)
 		}
 		started = started || strings.HasPrefix(word, "--")
-		before = word
+		previous = word
 	}
 	return strings.Join(words, " ")
 }
 
-// message leaves the parts of a message that are listed, with the names in them replaced.
-func (r *rewriter) message(parts *regexp.Regexp, text string) string {
-	text = text[:min(len(text), mostSaid)]
-	if !r.spend(len(text) * len(parts.String()) / 1000) {
+// redactMessage keeps only the parts of text that match phrases, and replaces the names that
+// phrases captures.
+func (r *rewriter) redactMessage(phrases *regexp.Regexp, text string) string {
+	text = text[:min(len(text), maxMessageSize)]
+	if !r.chargeWork(len(text) * len(phrases.String()) / 1000) {
 		return ""
 	}
 	var out []byte
 	last := 0
-	for _, at := range parts.FindAllStringSubmatchIndex(text, -1) {
-		if at[0] > last && len(out) > 0 {
+	for _, match := range phrases.FindAllStringSubmatchIndex(text, -1) {
+		if match[0] > last && len(out) > 0 {
 			out = append(out, ' ')
 		}
-		last = at[1]
-		part := text[at[0]:last]
-		for i := 2; i < len(at); i += 2 {
-			if at[i] >= 0 {
-				name, called := text[at[i]:at[i+1]], r.name
+		last = match[1]
+		part := text[match[0]:last]
+		for i := 2; i < len(match); i += 2 {
+			if match[i] >= 0 {
+				name, replace := text[match[i]:match[i+1]], r.replaceName
 				if strings.Contains(name, "://") {
-					name, called = strings.TrimRight(name, "':"), r.address
+					name, replace = strings.TrimRight(name, "':"), r.replaceAddress
 				}
-				part = strings.TrimSuffix(text[at[0]:at[i]], `"`) + called(name)
+				part = strings.TrimSuffix(text[match[0]:match[i]], `"`) + replace(name)
 			}
 		}
 		out = append(out, part...)
@@ -328,9 +341,9 @@ func (r *rewriter) message(parts *regexp.Regexp, text string) string {
 	return string(out)
 }
 
-// log rewrites the messages of a server's log, in the format compact.
-func (r *rewriter) log(source *text.Source, logs []*serverlog.Log) (out []byte, err error) {
-	failures := make(map[serverlog.Time]string) // why servers ended, where they say it in words of their own
+// redactLog redacts a server log, and writes it in Restate's compact log format.
+func (r *rewriter) redactLog(source *text.Source, logs []*serverlog.Log) (out []byte, err error) {
+	failures := make(map[serverlog.Time]string) // reasons of fatal errors, by time of the message
 	for _, log := range logs {
 		for i := range log.Messages {
 			if m := &log.Messages[i]; m.Kind == serverlog.Failed {
@@ -344,84 +357,87 @@ func (r *rewriter) log(source *text.Source, logs []*serverlog.Log) (out []byte, 
 	}
 	defer file.Close()
 	_, err = serverlog.ReadFrom(file, source, func(line serverlog.Line) {
-		if !r.spend(10) {
+		if !r.chargeWork(10) {
 			return
 		}
 		if line.Writer != "" {
-			out = fmt.Appendf(out, "%s | ", r.name(line.Writer))
+			out = fmt.Appendf(out, "%s | ", r.replaceName(line.Writer))
 		}
-		said := r.logged(line.Text)
-		if reason := failures[line.At]; reason != "" && said != "" && !listed().reasons.MatchString(said) {
-			said += " failed with: " + r.like("", reason)
+		redacted := r.redactLogMessage(line.Text)
+		if reason := failures[line.At]; reason != "" && redacted != "" && !loadAllowlist().failureReasons.MatchString(redacted) {
+			redacted += " failed with: " + r.pseudonym("", reason)
 		}
 		level := "INFO"
 		if line.Grave {
 			level = "WARN"
 		}
-		out = fmt.Appendf(out, "%s %s restate_server: %s\n", time.Unix(0, int64(line.At)).UTC().Format(time.RFC3339Nano), level, cmp.Or(said, "not shown"))
+		out = fmt.Appendf(out, "%s %s restate_server: %s\n",
+			time.Unix(0, int64(line.At)).UTC().Format(time.RFC3339Nano), level, cmp.Or(redacted, "not shown"))
 	})
 	return out, err
 }
 
-// logged leaves the beginning of a message that is listed, and the parts that may follow this one. Of several beginnings, the longest counts.
-func (r *rewriter) logged(text string) string {
-	begins := ""
-	var parts *regexp.Regexp
-	for _, known := range listed().log {
-		if found := known.begins.FindString(text[:min(len(text), 200)]); len(found) > len(begins) {
-			begins, parts = found, known.parts
+// redactLogMessage keeps the longest allowlisted prefix of a log message and the phrases allowed
+// after that prefix. It returns "" if no prefix matches.
+func (r *rewriter) redactLogMessage(text string) string {
+	prefix := ""
+	var phrases *regexp.Regexp
+	for _, rule := range loadAllowlist().log {
+		if found := rule.prefix.FindString(text[:min(len(text), 200)]); len(found) > len(prefix) {
+			prefix, phrases = found, rule.phrases
 		}
 	}
-	if parts == nil {
+	if phrases == nil {
 		return ""
 	}
-	rest := r.message(parts, text[len(begins):])
-	if rest == "" || strings.HasSuffix(begins, "[") {
-		return begins + rest
+	rest := r.redactMessage(phrases, text[len(prefix):])
+	if rest == "" || strings.HasSuffix(prefix, "[") {
+		return prefix + rest
 	}
-	return begins + " " + rest
+	return prefix + " " + rest
 }
 
-// nodes prints a table of nodes as restatectl does, from what the program read of it.
-func nodes(sights snapshots.Observations) (out []byte) {
-	for i := range sights {
-		sight := &sights[i]
-		node := sight.Target.String()
+// formatNodeTable renders parsed observations as the node tables that restatectl prints, without
+// names and addresses.
+func formatNodeTable(observations snapshots.Observations) (out []byte) {
+	for i := range observations {
+		observation := &observations[i]
+		node := observation.Target.String()
 		uptime := "?"
 		member := "-"
 		role := "-"
-		if sight.Target.Generation == 0 {
-			node = sight.Target.ID.String()
+		if observation.Target.Generation == 0 {
+			node = observation.Target.ID.String()
 		}
 		switch {
-		case sight.Reason == snapshots.Unprovisioned:
+		case observation.Reason == snapshots.Unprovisioned:
 			out = append(out, "NODE  META                  UPTIME\nn/a   AwaitingProvisioning  now\n"...)
 			continue
-		case sight.Reason == snapshots.Joining:
+		case observation.Reason == snapshots.Joining:
 			out = append(out, "NODE  META    UPTIME\nn/a   Member  now\n"...)
 			continue
-		case sight.State == snapshots.Offline && sight.Reason.Said() != "":
-			out = fmt.Appendf(out, "NODE  REASON\n%-4v  %s\n", sight.Target.ID, sight.Reason.Said())
+		case observation.State == snapshots.Offline && observation.Reason.Said() != "":
+			out = fmt.Appendf(out, "NODE  REASON\n%-4v  %s\n", observation.Target.ID, observation.Reason.Said())
 			continue
-		case sight.State == snapshots.Dead:
+		case observation.State == snapshots.Dead:
 			out = fmt.Appendf(out, "NODE-ID  LAST-SEEN\n%-7v  now\n", node)
 			continue
-		case sight.FromClient:
+		case observation.FromClient:
 			out = append(out, "NODE     METADATA  ROLES            UPTIME\n"...)
 		default:
 			out = append(out, "NODE-ID  METADATA  ROLES            UPTIME\n"...)
 		}
-		if sight.Metadata {
+		if observation.Metadata {
 			member, role = "Member", "metadata-server"
-		} else if sight.Standby {
+		} else if observation.Standby {
 			member = "Standby"
 		}
-		switch seconds := int(sight.Uptime.Seconds()); {
-		case sight.State == snapshots.Offline:
+		switch seconds := int(observation.Uptime.Seconds()); {
+		case observation.State == snapshots.Offline:
 			uptime = "offline"
-		case sight.State == snapshots.Alive && seconds == 0:
+		case observation.State == snapshots.Alive && seconds == 0:
 			uptime = "now"
-		case sight.State == snapshots.Alive:
+		case observation.State == snapshots.Alive:
 			uptime = fmt.Sprintf("%dd %dh %dm %ds", seconds/86400, seconds/3600%24, seconds/60%60, seconds%60)
 		}
 		out = fmt.Appendf(out, "%-7s  %-8s  %-15s  %s\n", node, member, role, uptime)
@@ -430,26 +446,28 @@ func nodes(sights snapshots.Observations) (out []byte) {
 }
 
 var (
-	mode   = regexp.MustCompile(`^[-dlbcps][-rwxsStT]{9}$`)
-	digits = regexp.MustCompile(`^\d{1,20}$`)
-	step   = regexp.MustCompile(`\d+/(?:latest\.json|lsn_[\w-]+)|[^/:]+`)                                        // the number of a partition is one only before its snapshots
-	ending = regexp.MustCompile(`(?:\.(?:json|txt|toml|ya?ml|env|log|sst|gz|variables|stderr)(?:\.\d{1,3})?)*$`) // a log may have a number behind it
+	fileModePattern = regexp.MustCompile(`^[-dlbcps][-rwxsStT]{9}$`)
+	digitsPattern   = regexp.MustCompile(`^\d{1,20}$`)
+	// a number is a partition id only directly before a snapshot path
+	pathElementPattern = regexp.MustCompile(`\d+/(?:latest\.json|lsn_[\w-]+)|[^/:]+`)
+	// rotated logs end in a number
+	extensionPattern = regexp.MustCompile(`(?:\.(?:json|txt|toml|ya?ml|env|log|sst|gz|variables|stderr)(?:\.\d{1,3})?)*$`)
 )
 
-// listing leaves the paths and the sizes of files.
-func (r *rewriter) listing(content []byte) (out []byte) {
+// redactListing reduces a directory or bucket listing to file modes, sizes and redacted paths.
+func (r *rewriter) redactListing(content []byte) (out []byte) {
 	for line := range bytes.Lines(content) {
-		if !r.spend(1 + len(line)/4) {
+		if !r.chargeWork(1 + len(line)/4) {
 			break
 		}
 		columns := strings.Fields(string(line))
 		if len(columns) == 0 || columns[0] == "total" {
 			continue
 		}
-		name := r.path(columns[len(columns)-1])
+		name := r.replacePath(columns[len(columns)-1])
 		kind := "-rw-r--r--"
 		size := ""
-		if mode.MatchString(columns[0][:min(len(columns[0]), 10)]) {
+		if fileModePattern.MatchString(columns[0][:min(len(columns[0]), 10)]) {
 			kind = columns[0][:10]
 			if len(columns) > 5 {
 				size = columns[4]
@@ -457,7 +475,7 @@ func (r *rewriter) listing(content []byte) (out []byte) {
 		} else if len(columns) > 1 {
 			size = columns[len(columns)-2]
 		}
-		if !digits.MatchString(size) {
+		if !digitsPattern.MatchString(size) {
 			out = fmt.Appendln(out, name)
 			continue
 		}
@@ -466,139 +484,152 @@ func (r *rewriter) listing(content []byte) (out []byte) {
 	return out
 }
 
-// path replaces the names in a path, but for their endings.
-func (n *names) path(name string) string {
-	return step.ReplaceAllStringFunc(name, func(part string) string {
-		if listed().files["name"].stays.MatchString(part) {
+// replacePath replaces each element of a path that is not allowlisted, keeping known extensions.
+func (p *pseudonymizer) replacePath(name string) string {
+	return pathElementPattern.ReplaceAllStringFunc(name, func(part string) string {
+		if loadAllowlist().files["name"].allowed.MatchString(part) {
 			return part
 		}
-		end := ending.FindString(part)
-		return n.name(strings.TrimSuffix(part, end)) + end
+		end := extensionPattern.FindString(part)
+		return p.replaceName(strings.TrimSuffix(part, end)) + end
 	})
 }
 
-// file replaces the name of a file. It lies in a folder that captures have.
-func (n *names) file(name string) string {
+// replaceFileName redacts the path of a file in a capture. A file outside the standard
+// subdirectories is moved under config/.
+func (p *pseudonymizer) replaceFileName(name string) string {
 	folder, rest, nested := strings.Cut(name, "/")
 	switch {
 	case !nested:
-		return n.path(name)
-	case listed().files["folder"].stays.MatchString(folder):
-		return folder + "/" + n.path(rest)
+		return p.replacePath(name)
+	case loadAllowlist().files["folder"].allowed.MatchString(folder):
+		return folder + "/" + p.replacePath(rest)
 	}
-	return "config/" + n.path(name)
+	return "config/" + p.replacePath(name)
 }
 
-// toml rewrites the configuration of a server.
-func (r *rewriter) toml(content []byte) ([]byte, error) {
-	if serverconfig.ReadFile(text.FromBytes("restate.toml", content), content) == nil { // it has the bounds that the decoder lacks
+// redactTOML redacts the configuration file of a server. It returns an error if content is not one.
+func (r *rewriter) redactTOML(content []byte) ([]byte, error) {
+	// enforces the size limits that the TOML decoder lacks
+	if serverconfig.ReadFile(text.FromBytes("restate.toml", content), content) == nil {
 		return nil, errors.New("no configuration of a server")
 	}
 	var table map[string]any
 	if err := toml.Unmarshal(bytes.TrimPrefix(content, []byte("\ufeff")), &table); err != nil {
 		return nil, err
 	}
-	return toml.Marshal(r.settingValue("", table))
+	return toml.Marshal(r.redactSettingValue("", table))
 }
 
-// settingValue rewrites the value of a setting, which has its whole name.
-func (r *rewriter) settingValue(setting string, value any) any {
+// redactSettingValue redacts a decoded TOML value. setting is its full dotted name, or "" for the
+// whole file.
+func (r *rewriter) redactSettingValue(setting string, value any) any {
 	switch value := value.(type) {
 	case map[string]any:
 		table := make(map[string]any)
 		for _, written := range slices.Sorted(maps.Keys(value)) {
-			name := r.setting(setting, written)
-			table[name] = r.settingValue(strings.TrimPrefix(setting+"."+name, "."), value[written])
+			name := r.replaceSettingKey(setting, written)
+			table[name] = r.redactSettingValue(strings.TrimPrefix(setting+"."+name, "."), value[written])
 		}
 		return table
 	case []any:
 		list := slices.Clone(value)
 		for i := range list {
-			list[i] = r.settingValue(setting, list[i])
+			list[i] = r.redactSettingValue(setting, list[i])
 		}
 		return list
 	case string:
-		return r.settingText(setting, value)
+		return r.redactSettingText(setting, value)
 	case bool:
 		return value
 	}
-	if text := fmt.Sprint(value); r.settingText(setting, text) != text {
+	if text := fmt.Sprint(value); r.redactSettingText(setting, text) != text {
 		return 0
 	}
 	return value
 }
 
-// settingText rewrites a text that is the value of a setting, or of its variable. What may be secret goes, whatever it looks like.
-func (r *rewriter) settingText(setting, text string) string {
-	setting = settingOf(setting)
+// redactSettingText redacts the string value of a setting, which is given by its name or its
+// environment variable. The value of a setting that may be secret is dropped, whatever its form.
+func (r *rewriter) redactSettingText(setting, text string) string {
+	setting = settingForVariable(setting)
 	switch {
-	case always.MatchString(text):
+	case neverSecretPattern.MatchString(text):
 		return text
 	case documents.SeemsSecret(setting):
 		return "secret"
 	}
-	return r.text(listed().settings.setting(setting), listed().fields, text)
+	return r.redactString(loadAllowlist().settings.forSetting(setting), loadAllowlist().fields, text)
 }
 
-// always matches what no secret is: servers write it instead of one.
-var always = regexp.MustCompile(`^(?:null|true|false|<REDACTED>|\[\])$`)
+// neverSecretPattern matches values that cannot be secrets, including those that servers print in
+// place of one.
+var neverSecretPattern = regexp.MustCompile(`^(?:null|true|false|<REDACTED>|\[\])$`)
 
-// settingName rewrites the whole name of a setting.
-func (r *rewriter) settingName(name string) string {
+// redactSettingName redacts each segment of a full dotted setting name.
+func (r *rewriter) redactSettingName(name string) string {
 	table := ""
 	for part := range strings.SplitSeq(name, ".") {
-		table = strings.TrimPrefix(table+"."+r.setting(table, part), ".")
+		table = strings.TrimPrefix(table+"."+r.replaceSettingKey(table, part), ".")
 	}
 	return table
 }
 
-const ofRestate = "RESTATE_"
+const restateEnvPrefix = "RESTATE_"
 
-// variable rewrites the name of a variable.
-func (r *rewriter) variable(name string) string {
-	if !strings.HasPrefix(name, ofRestate) {
-		return r.name(name)
+// redactVariableName redacts the name of an environment variable. A RESTATE_ variable keeps the
+// segments that name known settings.
+func (r *rewriter) redactVariableName(name string) string {
+	if !strings.HasPrefix(name, restateEnvPrefix) {
+		return r.replaceName(name)
 	}
-	return serverconfig.VariableOf(r.settingName(settingOf(name)))
+	return serverconfig.VariableOf(r.redactSettingName(settingForVariable(name)))
 }
 
-// settingOf is the setting that a variable is for. Any other name stays.
-func settingOf(variable string) string {
-	if name, ok := strings.CutPrefix(variable, ofRestate); ok {
+// settingForVariable returns the setting that a RESTATE_ variable sets. It returns any other name
+// unchanged.
+func settingForVariable(variable string) string {
+	if name, ok := strings.CutPrefix(variable, restateEnvPrefix); ok {
 		return strings.ToLower(strings.NewReplacer("__", ".", "_", "-").Replace(name))
 	}
 	return variable
 }
 
-// manifests rewrites a compose file or manifests.
-func (r *rewriter) manifests(content []byte) (out []byte, err error) {
+// redactManifests redacts a compose file or Kubernetes manifests. It writes each YAML document in
+// JSON syntax.
+func (r *rewriter) redactManifests(content []byte) (out []byte, err error) {
 	documents, err := serverconfig.ManifestJSON(content)
 	for _, document := range documents {
-		out = append(r.value(append(out, "---\n"...), gjson.ParseBytes(document), listed().manifests, unlisted), '\n')
+		out = append(r.redactJSON(append(out, "---\n"...), gjson.ParseBytes(document), loadAllowlist().manifests, denyAll), '\n')
 	}
 	return out, err
 }
 
-// numbersOf leaves the listed numbers of a message in protobuf, which is a text in base64.
-func numbersOf(place, encoded string) string {
-	message, _ := base64.StdEncoding.DecodeString(encoded) // as far as it can be read
-	return base64.StdEncoding.EncodeToString(numbers(nil, message, listed().numbers[place], ""))
+// redactProtobuf reduces the base64-encoded protobuf message in the field called field to its
+// allowlisted integers.
+func redactProtobuf(field, encoded string) string {
+	message, _ := base64.StdEncoding.DecodeString(encoded) // use the prefix that can be decoded
+	return base64.StdEncoding.EncodeToString(appendAllowedVarints(nil, message, loadAllowlist().protoPaths[field], ""))
 }
 
-func numbers(out, message []byte, paths []string, at string) []byte {
+// appendAllowedVarints appends to out the varint fields of message whose field-number path, such as
+// "4.2.1", is in paths, along with the messages that enclose them. prefix is the path of message,
+// ending in a dot, or "" at the top level.
+func appendAllowedVarints(out, message []byte, paths []string, prefix string) []byte {
 	for len(message) > 0 {
 		number, kind, size := protowire.ConsumeField(message)
 		if size < 0 {
 			break
 		}
-		field, here := message[:size], fmt.Sprint(at, number)
+		field, fieldPath := message[:size], fmt.Sprint(prefix, number)
 		message = message[size:]
 		_, _, tag := protowire.ConsumeTag(field)
-		if kind == protowire.VarintType && slices.Contains(paths, here) {
+		if kind == protowire.VarintType && slices.Contains(paths, fieldPath) {
 			out = append(out, field...)
-		} else if kind == protowire.BytesType && slices.ContainsFunc(paths, func(path string) bool { return strings.HasPrefix(path, here+".") }) {
+		} else if kind == protowire.BytesType &&
+			slices.ContainsFunc(paths, func(path string) bool { return strings.HasPrefix(path, fieldPath+".") }) {
 			inner, _ := protowire.ConsumeBytes(field[tag:])
-			out = protowire.AppendBytes(protowire.AppendTag(out, number, kind), numbers(nil, inner, paths, here+"."))
+			out = protowire.AppendBytes(protowire.AppendTag(out, number, kind), appendAllowedVarints(nil, inner, paths, fieldPath+"."))
 		}
 	}
 	return out
