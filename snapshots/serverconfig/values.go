@@ -268,7 +268,8 @@ func FormatSize(bytes uint64) string {
 	return fmt.Sprintf("%.1f %ciB", size, "KMGTP"[unit])
 }
 
-var clockOrISODurationPattern = text.LazyRegexp(`(?i)^(?:\d{1,9}:\d\d:\d\d|P(?:\d{1,9}W)?(?:\d{1,9}D)?(?:T(?:\d{1,9}H)?(?:\d{1,9}M)?(?:\d{1,9}(?:[.,]\d{1,9})?S)?)?)$`)
+var clockOrISODurationPattern = text.LazyRegexp(`(?i)^(?:\d{1,9}:\d\d:\d\d|` +
+	`P(?:\d{1,9}W)?(?:\d{1,9}D)?(?:T(?:\d{1,9}H)?(?:\d{1,9}M)?(?:\d{1,9}(?:[.,]\d{1,9})?S)?)?)$`)
 
 // ParseDuration parses a duration such as "90s", "1m 30s" or "2 minutes". The forms "1:30:00" and
 // "PT90S" are recognized but not evaluated: they yield one nanosecond, which stands for any
