@@ -119,7 +119,8 @@ func (p *pseudonymizer) replaceHost(host string) string {
 
 var (
 	// addressPattern captures the scheme, user info, host, port, path and query of an address.
-	addressPattern     = regexp.MustCompile(`^(?:([A-Za-z][\w+.-]*)://)?(?:([^/?#]*)@)?(\[[^\]]*\]|[^:/?#]*)(?::(\d{1,5}))?(/[^?]*)?(\?.*)?$`)
+	addressPattern = regexp.MustCompile(`^(?:([A-Za-z][\w+.-]*)://)?(?:([^/?#]*)@)?` +
+		`(\[[^\]]*\]|[^:/?#]*)(?::(\d{1,5}))?(/[^?]*)?(\?.*)?$`)
 	knownSchemePattern = regexp.MustCompile(`^(?:https?|s3|gs|az|abfss?|file)?$`)
 )
 

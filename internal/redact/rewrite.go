@@ -120,7 +120,8 @@ func (r *rewriter) redactJSONStream(content []byte) (out []byte) {
 			out, rest = append(out, rest[0], '\n'), rest[1:]
 			continue
 		case decoder.Decode(&next) == nil && next[0] != '"' && next[0] != '-' && (next[0] < '0' || next[0] > '9'):
-			out, rest = append(r.redactJSON(out, gjson.ParseBytes(next), loadAllowlist().fields, denyAll), '\n'), rest[decoder.InputOffset():]
+			out = append(r.redactJSON(out, gjson.ParseBytes(next), loadAllowlist().fields, denyAll), '\n')
+			rest = rest[decoder.InputOffset():]
 			continue
 		case rest[0] != '{' && rest[0] != '[':
 			out = append(out, "text\n"...)
