@@ -215,8 +215,8 @@ func formatPolicies(described *analyze.PolicyDescription) string {
 	if described == nil {
 		return ""
 	}
-	frozen := func(what string, reason *text.Untrusted) string {
-		return textIf(reason != nil, what+" frozen"+parenthesize(formatCells(reason)[0]))
+	frozen := func(policy string, reason *text.Untrusted) string {
+		return textIf(reason != nil, policy+" frozen"+parenthesize(formatCells(reason)[0]))
 	}
 	return joinNonEmpty(", ", frozen("placement", described.PlacementFrozen), frozen("leadership", described.LeadershipFrozen),
 		textIf(described.LeaderPinnedTo != "", "leader pinned to "+described.LeaderPinnedTo))
@@ -224,7 +224,7 @@ func formatPolicies(described *analyze.PolicyDescription) string {
 
 func (p *page) addLoglet(l *analyze.LogletDescription) {
 	p.addSection("loglet "+l.Loglet.String(), fmt.Sprintf(" (raw %d)", l.Raw))
-	fact := func(name, text string) { p.addField(12, name, bindLabels(text)) }
+	addField := func(name, text string) { p.addField(12, name, bindLabels(text)) }
 	for _, use := range l.Uses {
 		lsns := fmt.Sprintf("LSN %d to …", use.FromLSN)
 		if use.ToLSN != nil && *use.ToLSN < use.FromLSN {
@@ -232,25 +232,25 @@ func (p *page) addLoglet(l *analyze.LogletDescription) {
 		} else if use.ToLSN != nil {
 			lsns = fmt.Sprintf("LSN %d to %d", use.FromLSN, *use.ToLSN)
 		}
-		fact("used in", fmt.Sprintf("log %d, segment %d, %s, %s", use.Log, use.Segment, use.State, lsns))
+		addField("used in", fmt.Sprintf("log %d, segment %d, %s, %s", use.Log, use.Segment, use.State, lsns))
 	}
-	fact("kind", l.Kind.String())
+	addField("kind", l.Kind.String())
 	sequencer := formatNodeGeneration(l.Sequencer)
 	if l.Sequencer != nil && l.Sequencer.Configured.Generation > 0 {
 		sequencer += ", the nodes configuration has " + l.Sequencer.Configured.String()
 	}
-	fact("sequencer", sequencer)
-	fact("replication", l.Replication)
-	fact("undecodable", l.Defect)
+	addField("sequencer", sequencer)
+	addField("replication", l.Replication)
+	addField("undecodable", l.Defect)
 	if len(l.Nodeset) > 0 {
 		p.addBlankLine()
 		// a nodeset has at most 128 members, so the table is never truncated
-		whole := &page{Text: Text{All: true}}
+		untruncated := &page{Text: Text{All: true}}
 		header := []string{"MEMBER", "CLASS", "NAME", "STORAGE", "LOCATION", "COUNTS", "MAY-WRITE", "MAY-ANSWER"}
-		addTable(whole, header, l.Nodeset, func(m *analyze.MemberDescription) []string {
+		addTable(untruncated, header, l.Nodeset, func(m *analyze.MemberDescription) []string {
 			return formatCells(m.Node, m.Class, m.Name, m.StorageState, m.Location, m.Effective, m.AcceptsWrites, m.MayAnswer)
 		}, "")
-		p.blocks = append(p.blocks, whole.blocks...)
+		p.blocks = append(p.blocks, untruncated.blocks...)
 	}
 	if l.Quorums != nil {
 		p.addQuorums(l)
@@ -267,7 +267,7 @@ var fMajorityDescriptions = map[cluster.FMajority]string{
 
 func (p *page) addQuorums(l *analyze.LogletDescription) {
 	q := l.Quorums
-	fact := func(name string, good bool, text string) {
+	addField := func(name string, good bool, text string) {
 		if good {
 			p.addField(12, name, text)
 		} else if text != "" {
@@ -277,17 +277,17 @@ func (p *page) addQuorums(l *analyze.LogletDescription) {
 	if now := q.Now; now != nil {
 		p.addParagraph("as captured:")
 		possibility := map[bool]string{true: "possible", false: "not possible"}
-		fact("write quorum", now.WriteQuorum,
+		addField("write quorum", now.WriteQuorum,
 			possibility[now.WriteQuorum]+": "+wording.Counted(len(now.Storing), "member", "takes records", "take records"))
-		fact("f-majority", now.FMajority, possibility[now.FMajority])
+		addField("f-majority", now.FMajority, possibility[now.FMajority])
 	}
 	p.addParagraph("by configuration, if the process of every registered member runs:")
-	fact("effective", len(q.Missing) == 0,
+	addField("effective", len(q.Missing) == 0,
 		fmt.Sprintf("%d of %s count: %s", len(q.Effective), wording.Count(len(l.Nodeset), "member"),
 			cmp.Or(wording.And(q.Effective), "none")))
 	if len(q.Missing) > 0 {
-		fact("missing", false, fmt.Sprintf("replication %s cannot be met: %s", l.Replication, strings.Join(q.Missing, ", ")))
+		addField("missing", false, fmt.Sprintf("replication %s cannot be met: %s", l.Replication, strings.Join(q.Missing, ", ")))
 	}
-	fact("write quorum", q.WriteQuorum, cmp.Or(textIf(q.WriteQuorum, "possible"), "not possible: no record can be written"))
-	fact("f-majority", q.FMajority == cluster.Success, fMajorityDescriptions[q.FMajority])
+	addField("write quorum", q.WriteQuorum, cmp.Or(textIf(q.WriteQuorum, "possible"), "not possible: no record can be written"))
+	addField("f-majority", q.FMajority == cluster.Success, fMajorityDescriptions[q.FMajority])
 }

@@ -43,13 +43,13 @@ func (p *page) addDiff(d *statediff.Diff) {
 	d.Events = slices.DeleteFunc(d.Events, func(e statediff.Event) bool { return e.Kind == "condition" || len(e.Entities) == 0 })
 	p.addDifference(d.Difference)
 	if !different {
-		same := "No difference."
+		conclusion := "No difference."
 		if len(d.Events) > 0 {
-			same = "No difference that counts: healthy clusters do this by themselves."
+			conclusion = "No difference that counts: healthy clusters do this by themselves."
 		} else if len(d.Unseen) > 0 {
-			same = "No difference in what both captures show."
+			conclusion = "No difference in what both captures show."
 		}
-		p.addParagraph(same).IsHeadline = true
+		p.addParagraph(conclusion).IsHeadline = true
 	}
 	if !slices.ContainsFunc(d.Events, func(e statediff.Event) bool { return e.Kind == "service" }) {
 		p.addOlderDeployments(d.Services)

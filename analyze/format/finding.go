@@ -75,7 +75,7 @@ func (p *page) addFinding(f *lint.Finding, lines map[text.Position]text.Line) {
 		p.addIndented(gutter-1, faintStyle.terminalSpan("--> "), faintStyle.span(formatPos(&f.At))).noWrap = true
 		p.addExcerpt(f, lines[f.At], gutter)
 	}
-	named := func(name string) richText {
+	label := func(name string) richText {
 		return joinSpans(faintStyle.terminalSpan("="), plainStyle.terminalSpan(" "), name)
 	}
 	const width = len("= caused by")
@@ -87,9 +87,9 @@ func (p *page) addFinding(f *lint.Finding, lines map[text.Position]text.Line) {
 	shown := *f
 	shown.Nodeset, shown.Steps = bindLabels(f.Nodeset), nil
 	for _, detail := range append([][2]string{{"entity", entity}}, findingDetails(&shown)...) {
-		p.addItem(gutter+1, width, named(detail[0]), detail[1])
+		p.addItem(gutter+1, width, label(detail[0]), detail[1])
 	}
-	name := named("fix")
+	name := label("fix")
 	for _, line := range remediation.FormatSteps(f.Steps, "# ") {
 		// commands must be safe to copy and paste
 		p.addItem(gutter+1, width, name, boldCodeStyle.span(line)).noWrap = true

@@ -135,16 +135,16 @@ func (b *timelineChart) offsetOf(t timeline.Time) float64 {
 
 // newMark returns a mark with a duration label. A zero to means that the interval has not ended.
 // atLeast means that the duration is a lower bound.
-func (b *timelineChart) newMark(class, what string, from, to timeline.Time, atLeast bool) laneMark {
+func (b *timelineChart) newMark(class, description string, from, to timeline.Time, atLeast bool) laneMark {
 	m := laneMark{
 		Class:         class,
 		From:          b.offsetOf(from),
 		Width:         b.offsetOf(cmp.Or(to, b.To)) - b.offsetOf(from),
 		DurationLabel: wording.Length(cmp.Or(to, b.To) - from),
 	}
-	m.Title = fmt.Sprintf("%s from %s to %s (%s)", what, b.Clock(from), b.Clock(to), m.DurationLabel)
+	m.Title = fmt.Sprintf("%s from %s to %s (%s)", description, b.Clock(from), b.Clock(to), m.DurationLabel)
 	if to == 0 {
-		m.Title = fmt.Sprintf("%s from %s on", what, b.Clock(from))
+		m.Title = fmt.Sprintf("%s from %s on", description, b.Clock(from))
 		m.DurationLabel += ", lasts"
 	} else if atLeast {
 		m.DurationLabel = "≥ " + m.DurationLabel
@@ -165,9 +165,9 @@ func (m *laneMark) placeLabel(previousEnd, nextStart float64) {
 	}
 }
 
-func (b *timelineChart) newMarks(class, what string, intervals []timeline.Interval) (marks []laneMark) {
+func (b *timelineChart) newMarks(class, description string, intervals []timeline.Interval) (marks []laneMark) {
 	for _, i := range intervals {
-		marks = append(marks, b.newMark(class, what, i.From, i.To, i.AtLeast))
+		marks = append(marks, b.newMark(class, description, i.From, i.To, i.AtLeast))
 	}
 	return marks
 }
@@ -292,11 +292,11 @@ func (b *timelineChart) addNodeLane(n timeline.Node) {
 	l := chartLane{Label: id, Detail: n.Name, Title: strings.TrimSpace(id + " " + n.Name)}
 	var marks []laneMark
 	for _, away := range n.Away {
-		class, what := "off", id+" was down"
+		class, description := "off", id+" was down"
 		if away.Cause.Paused() {
-			class, what = "ice", id+" did not answer"
+			class, description = "ice", id+" did not answer"
 		}
-		marks = append(marks, b.newMark(class, what, away.From, away.To, away.AtLeast))
+		marks = append(marks, b.newMark(class, description, away.From, away.To, away.AtLeast))
 		if away.Up > away.To && away.To != 0 {
 			marks = append(marks, laneMark{
 				Class: "up",

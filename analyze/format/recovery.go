@@ -23,23 +23,24 @@ func Recovery(r *recovery.Plan) Answer {
 						fmt.Sprint(c.Index), string(c.Use)}
 				}, showAllHint)
 		}
-		if slices.ContainsFunc(r.Partitions, func(left recovery.RecoverablePartition) bool { return left.Cut }) {
+		if slices.ContainsFunc(r.Partitions, func(partition recovery.RecoverablePartition) bool { return partition.Cut }) {
 			p.addBlankLine()
-			addTable(p, []string{"PARTITION", "KEEPS-UNTIL", "LOSES"}, r.Partitions, func(left *recovery.RecoverablePartition) []string {
-				gone, until := "only later writes", "LSN "+fmt.Sprint(left.Until)
-				if !left.End().IsZero() {
-					until = wording.Minute(left.End())
-				}
-				switch {
-				case left.Empty():
-					gone, until = "everything", ""
-				case left.Gone > 0:
-					gone = "at least " + wording.Count(int(min(left.Gone, math.MaxInt32)), "record")
-				case left.Cut:
-					gone = "what came later"
-				}
-				return []string{fmt.Sprint(left.Partition), until, gone}
-			}, showAllHint)
+			addTable(p, []string{"PARTITION", "KEEPS-UNTIL", "LOSES"}, r.Partitions,
+				func(partition *recovery.RecoverablePartition) []string {
+					lost, until := "only later writes", "LSN "+fmt.Sprint(partition.Until)
+					if !partition.End().IsZero() {
+						until = wording.Minute(partition.End())
+					}
+					switch {
+					case partition.Empty():
+						lost, until = "everything", ""
+					case partition.Gone > 0:
+						lost = "at least " + wording.Count(int(min(partition.Gone, math.MaxInt32)), "record")
+					case partition.Cut:
+						lost = "what came later"
+					}
+					return []string{fmt.Sprint(partition.Partition), until, lost}
+				}, showAllHint)
 		}
 		p.addStepsSection("What to do", r.Steps)
 		p.addGaps(r.Gaps)
@@ -51,11 +52,11 @@ func Recovered(r *recovery.Outcome) Answer {
 	return jsonAnswerCase(r, func(p *page, r *recovery.Outcome) {
 		p.addInventory(r.ClusterName, &r.Inventory)
 		p.addParagraph(r.Headline.String())
-		var tell []string
+		var announcements []string
 		for _, sentence := range r.Tell {
-			tell = append(tell, sentence.String())
+			announcements = append(announcements, sentence.String())
 		}
-		p.addListSection("What to tell", tell)
+		p.addListSection("What to tell", announcements)
 		p.addStepsSection("What to do", r.Steps)
 		p.addGaps(r.Gaps)
 	})

@@ -26,8 +26,9 @@ func Removable(r *whatif.Removable, brief bool) Answer {
 			p.addBlankLine()
 			addTable(p, []string{"NODE", "NAME", "STORAGE", "WORKER", "VERDICT", "RESTATECTL", "IN-THE-WAY"}, r.Nodes,
 				func(n *whatif.NodeRemoval) []string {
-					does, _ := describeRestatectlOutcome(n)
-					return formatCells(n.Node, n.Name, n.StorageState, n.WorkerState, formatRemovalVerdict(n), does, summarizeBlockers(n))
+					outcome, _ := describeRestatectlOutcome(n)
+					return formatCells(n.Node, n.Name, n.StorageState, n.WorkerState, formatRemovalVerdict(n), outcome,
+						summarizeBlockers(n))
 				}, showAllHint)
 		} else {
 			for i := range r.Nodes {
@@ -72,16 +73,16 @@ func (p *page) addNodeRemoval(n *whatif.NodeRemoval) {
 		facts = append(facts, wording.Joined(n.Roles, ", "), "storage "+string(n.StorageState), "worker "+string(n.WorkerState))
 	}
 	p.addIndented(2, strings.Join(facts, " · "))
-	before, todo := "in the way:", "To remove it"
+	blockersTitle, stepsTitle := "in the way:", "To remove it"
 	if n.Verdict == whatif.RemovedTooEarly {
-		before, todo = "still there:", "To repair it"
+		blockersTitle, stepsTitle = "still there:", "To repair it"
 	}
-	p.addBlockers(before, n.Blockers)
+	p.addBlockers(blockersTitle, n.Blockers)
 	p.addBlankLine()
 	_, sentence := describeRestatectlOutcome(n)
 	p.addLabelled(2, codeStyle.span("restatectl nodes remove"), sentence)
 	p.addRemovalWarning(n.Afterwards)
-	p.addStepsSection(todo, n.Steps)
+	p.addStepsSection(stepsTitle, n.Steps)
 }
 
 func (p *page) addBlockers(title string, blockers []whatif.Blocker) {

@@ -41,8 +41,8 @@ const maxCommentProblems = 30
 func (p *page) addResult(r *analyze.Result) {
 	p.addLine(captureSummary(r.ClusterName, r))
 	problems, suppressed := p.visibleProblems(r), p.visibleSuppressed(r)
-	hasProblems, needsAttention := len(problems)+len(suppressed) > 0, statusRank(r.Condition)+len(r.Condition.Steps) > 0
-	if needsAttention || hasProblems {
+	hasFindings, needsAttention := len(problems)+len(suppressed) > 0, statusRank(r.Condition)+len(r.Condition.Steps) > 0
+	if needsAttention || hasFindings {
 		p.addBlankLine()
 	}
 	p.addStatus(r.Condition)
@@ -53,7 +53,7 @@ func (p *page) addResult(r *analyze.Result) {
 			findings = append(findings, problem.Findings()...)
 		}
 		p.addFullFindings(append(findings, suppressed...))
-	} else if hasProblems {
+	} else if hasFindings {
 		p.addSection("Problems")
 		p.addProblems(problems, suppressed)
 	}
@@ -63,10 +63,10 @@ func (p *page) addResult(r *analyze.Result) {
 		p.addUndecidedRules(r)
 	}
 	noNodeResponded := r.Condition.Service == health.Outage && r.Inventory.Nodes <= 0
-	if (len(r.Documents) == 0 || noNodeResponded) && r.Condition.Basis != health.Settings && !hasProblems {
+	if (len(r.Documents) == 0 || noNodeResponded) && r.Condition.Basis != health.Settings && !hasFindings {
 		return // there was nothing to check, so a count of findings would mislead
 	}
-	if hasProblems || p.All || needsAttention {
+	if hasFindings || p.All || needsAttention {
 		p.addBlankLine()
 	}
 	p.addFindingCounts(r)

@@ -54,16 +54,16 @@ func Rules(profile *analyze.Profile, list []*lint.Rule, total int) Answer {
 func (p *page) addProfile(profile *analyze.Profile, chosen, total int) {
 	p.addLine(boldStyle.span(profile.Name), ": ", profile.Summary).noWrap = true
 	p.addBlankLine()
-	fact := func(name string, words ...string) {
+	addField := func(name string, words ...string) {
 		p.addField(len("require-complete "), name, strings.Join(words, ", "))
 	}
-	fact("fail-on", profile.FailOn)
-	fact("show", profile.Show)
-	fact("require-complete", fmt.Sprint(profile.RequireComplete))
-	fact("rules", profile.Rules...)
-	fact("skip", profile.Skip...)
-	fact("only what needs", wording.Joined(profile.Documents, ", "))
-	fact("chooses", fmt.Sprintf("%d of %d rules", chosen, total))
+	addField("fail-on", profile.FailOn)
+	addField("show", profile.Show)
+	addField("require-complete", fmt.Sprint(profile.RequireComplete))
+	addField("rules", profile.Rules...)
+	addField("skip", profile.Skip...)
+	addField("only what needs", wording.Joined(profile.Documents, ", "))
+	addField("chooses", fmt.Sprintf("%d of %d rules", chosen, total))
 	p.addBlankLine()
 }
 

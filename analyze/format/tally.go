@@ -57,9 +57,9 @@ func (t *Tally) formatFindings(show lint.Severity) (found richText) {
 		}
 		found = richText{nothing}
 	}
-	beside := joinNonEmpty(", ", textIf(hidden > 0, wording.Thousands(hidden)+" not shown"),
+	suffix := joinNonEmpty(", ", textIf(hidden > 0, wording.Thousands(hidden)+" not shown"),
 		textIf(t.Suppressed > 0, wording.Thousands(t.Suppressed)+" suppressed"))
-	return joinSpans(found, parenthesize(beside))
+	return joinSpans(found, parenthesize(suffix))
 }
 
 var outcomeLabels = map[analyze.State]string{analyze.Found: "found something", analyze.Crashed: "CRASHED"}

@@ -145,14 +145,14 @@ const maxEventNameWidth, maxEventTextWidth = 12, 40
 
 // writeEvents writes one line for each timeline event. If the line is too long, the event's effect
 // moves to the next line.
-func (s *terminalWriter) writeEvents(h *timeline.Timeline, events []timeline.Event) {
+func (s *terminalWriter) writeEvents(tl *timeline.Timeline, events []timeline.Event) {
 	nameWidth, textWidth := 0, 0
 	for _, e := range events {
 		nameWidth, textWidth = max(nameWidth, min(displayWidth(e.Name), maxEventNameWidth)), max(textWidth,
 			min(displayWidth(e.What), maxEventTextWidth))
 	}
 	for _, e := range events {
-		clock, effect := "  "+h.Clock(e.Time)+"  ", e.Effect
+		clock, effect := "  "+tl.Clock(e.Time)+"  ", e.Effect
 		if e.Harm {
 			effect = s.Palette.paint(boldRedStyle, effect)
 		}

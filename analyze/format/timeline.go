@@ -15,51 +15,51 @@ const maxEventsShown = 35
 // events. version is the version of restate-lint, for the JSON header.
 func Timelines(version string, timelines []*timeline.Timeline) Answer {
 	a := Answer{buildPage: func(p *page) {
-		for i, h := range timelines {
+		for i, tl := range timelines {
 			if i > 0 {
 				p.addBlankLine()
 			}
-			p.addTimeline(sanitizedCopy(h))
+			p.addTimeline(sanitizedCopy(tl))
 		}
 	}}
-	for _, h := range timelines {
-		a.jsonValues = append(a.jsonValues, analyze.NewHappened(version, h))
+	for _, tl := range timelines {
+		a.jsonValues = append(a.jsonValues, analyze.NewHappened(version, tl))
 	}
 	return a
 }
 
-func (p *page) addTimeline(h *timeline.Timeline) {
-	nodes := textIf(len(h.Nodes) > 0, wording.Count(len(h.Nodes), "node"))
-	span := textIf(h.From != 0, h.Clock(h.From)+" to "+h.Clock(h.To)+" UTC")
+func (p *page) addTimeline(tl *timeline.Timeline) {
+	nodes := textIf(len(tl.Nodes) > 0, wording.Count(len(tl.Nodes), "node"))
+	span := textIf(tl.From != 0, tl.Clock(tl.From)+" to "+tl.Clock(tl.To)+" UTC")
 	limit := maxEventsShown
 	if p.All {
 		limit = 0
 	}
-	p.addLine(joinWithDots(h.Cluster, nodes, span))
+	p.addLine(joinWithDots(tl.Cluster, nodes, span))
 	p.addBlankLine()
-	p.addLine(boldStyle.span(h.Headline)).IsHeadline = true
-	if h.Cause != "" {
-		p.addLine(h.Cause)
+	p.addLine(boldStyle.span(tl.Headline)).IsHeadline = true
+	if tl.Cause != "" {
+		p.addLine(tl.Cause)
 	}
-	events := h.Told(limit)
+	events := tl.Told(limit)
 	if len(events) > 0 {
 		p.addBlankLine()
 	}
-	p.addBlock(block{Kind: eventsBlock, Timeline: h, Events: events})
-	p.addMetadataChanges(h)
-	if len(h.Holes) > 0 {
+	p.addBlock(block{Kind: eventsBlock, Timeline: tl, Events: events})
+	p.addMetadataChanges(tl)
+	if len(tl.Holes) > 0 {
 		p.addBlankLine()
 	}
-	for _, hole := range h.Holes {
+	for _, hole := range tl.Holes {
 		p.addLabelled(0, "Not known:", hole)
 	}
 }
 
 // addMetadataChanges lists the changes in the history of the metadata store. Without ShowAll it
 // lists only the newest, and only if there are no events from server logs.
-func (p *page) addMetadataChanges(h *timeline.Timeline) {
-	changes := h.Changes
-	if len(changes) == 0 || len(h.Events) > 0 && !p.All {
+func (p *page) addMetadataChanges(tl *timeline.Timeline) {
+	changes := tl.Changes
+	if len(changes) == 0 || len(tl.Events) > 0 && !p.All {
 		return
 	}
 	p.addSection("What changed in the metadata")

@@ -32,14 +32,14 @@ func upgradeVerdict(r *upgrade.Report) richText {
 	} else if len(r.Undecided) > 0 {
 		verdict += ", as far as the capture shows"
 	}
-	what := ": upgrade to " + r.To.String()
+	request := ": upgrade to " + r.To.String()
 	switch {
 	case r.To.IsZero():
-		what = ": rollback to " + r.RollbackTo.String()
+		request = ": rollback to " + r.RollbackTo.String()
 	case !r.RollbackTo.IsZero():
-		what += " with a way back to " + r.RollbackTo.String()
+		request += " with a way back to " + r.RollbackTo.String()
 	}
-	return joinSpans(colour.span(verdict), what)
+	return joinSpans(colour.span(verdict), request)
 }
 
 func (p *page) addUpgradeDetails(r *upgrade.Report) {

@@ -180,7 +180,7 @@ var (
 )
 
 func (p *page) addSelection(labels *selectionLabels, replication, without string, a *whatif.SelectionAnswer) {
-	fact := func(name, text string) { p.addField(12, name, text) }
+	addField := func(name, text string) { p.addField(12, name, text) }
 	verdict := greenStyle.span("possible")
 	switch effect := singleFailureImpact(a); {
 	case !a.Possible:
@@ -190,20 +190,21 @@ func (p *page) addSelection(labels *selectionLabels, replication, without string
 	}
 	p.addHeading(3, boldStyle.span("replication "+replication+" for "+labels.purpose), without, ": ", verdict).IsHeadline = true
 	if len(a.Missing) > 0 {
-		fact("missing", "there are only "+wording.And(a.Missing))
+		addField("missing", "there are only "+wording.And(a.Missing))
 	}
 	if len(a.Unlocated) > 0 {
-		fact("unlocated", wording.And(a.Unlocated)+": "+labels.noLocationEffect)
+		addField("unlocated", wording.And(a.Unlocated)+": "+labels.noLocationEffect)
 	}
 	if !a.Possible {
-		fact("means", labels.impossibleEffect)
+		addField("means", labels.impossibleEffect)
 	}
-	fact("candidates", wording.Count(len(a.Candidates), labels.candidateNoun)+textIf(len(a.Candidates) > 0, ": "+wording.And(a.Candidates)))
+	addField("candidates", wording.Count(len(a.Candidates), labels.candidateNoun)+
+		textIf(len(a.Candidates) > 0, ": "+wording.And(a.Candidates)))
 	if a.Possible {
-		fact(labels.setNoun, describeChosenSet(a))
-		addFaultTolerance(fact, a)
+		addField(labels.setNoun, describeChosenSet(a))
+		addFaultTolerance(addField, a)
 	}
-	fact("now", a.Now+textIf(a.Weaker, ", which promises more"))
+	addField("now", a.Now+textIf(a.Weaker, ", which promises more"))
 	if a.Possible && a.Now != "" && a.Now != replication {
 		p.addItem(2, 12, "to set it", codeStyle.span("restatectl config set --"+labels.flag+" '"+replication+"'"))
 	}
@@ -238,15 +239,15 @@ func singleFailureImpact(a *whatif.SelectionAnswer) string {
 	return ""
 }
 
-func addFaultTolerance(fact func(name, text string), a *whatif.SelectionAnswer) {
+func addFaultTolerance(addField func(name, text string), a *whatif.SelectionAnswer) {
 	switch s := a.Survives; {
 	case s != nil:
-		fact("writes", describeFaultTolerance("survive", s, func(l *whatif.FaultTolerance) int { return l.Writes }))
-		fact("sealing", describeFaultTolerance("survives", s, func(l *whatif.FaultTolerance) int { return l.Sealing }))
+		addField("writes", describeFaultTolerance("survive", s, func(l *whatif.FaultTolerance) int { return l.Writes }))
+		addField("sealing", describeFaultTolerance("survives", s, func(l *whatif.FaultTolerance) int { return l.Sealing }))
 	case a.Size == 1:
-		fact("leadership", "stops with the loss of the node that has the only replica")
+		addField("leadership", "stops with the loss of the node that has the only replica")
 	default:
-		fact("leadership", "survives the loss of any "+wording.Count(a.Size-1, "node")+": one replica is enough to lead")
+		addField("leadership", "survives the loss of any "+wording.Count(a.Size-1, "node")+": one replica is enough to lead")
 	}
 }
 

@@ -118,11 +118,11 @@ func Compare(before, after *State) *Difference {
 // log. after may be nil.
 func editedSegments(before, after *snapshots.Log) (changes []*FactChange) {
 	log := analyze.NumberedEntity("log", before.ID)
-	was, is := segmentPlacements(before), segmentPlacements(after)
+	oldPlacements, newPlacements := segmentPlacements(before), segmentPlacements(after)
 	var last [2]*snapshots.Placement // consecutive segments often share a placement
 	var change *FactChange
-	for _, index := range slices.Sorted(maps.Keys(was)) {
-		pair := [2]*snapshots.Placement{was[index], is[index]}
+	for _, index := range slices.Sorted(maps.Keys(oldPlacements)) {
+		pair := [2]*snapshots.Placement{oldPlacements[index], newPlacements[index]}
 		if pair[1] == nil || slices.Equal(pair[0].Nodeset, pair[1].Nodeset) {
 			continue
 		}
@@ -140,12 +140,12 @@ func editedSegments(before, after *snapshots.Log) (changes []*FactChange) {
 // fingerprints, the names do. A cluster never changes its fingerprint, but a server that starts on
 // an empty volume creates a new cluster. It returns "" if nothing indicates a different cluster.
 func identityWarning(before, after analyze.Facts) string {
-	was, is := before["fingerprint"].Text, after["fingerprint"].Text
+	oldFingerprint, newFingerprint := before["fingerprint"].Text, after["fingerprint"].Text
 	name, newName := before["name"].Text, after["name"].Text
 	switch {
-	case (was == "" || is == "") && name != "" && newName != "" && name != newName:
+	case (oldFingerprint == "" || newFingerprint == "") && name != "" && newName != "" && name != newName:
 		return "This is another cluster: its name differs."
-	case was == "" || is == "" || was == is:
+	case oldFingerprint == "" || newFingerprint == "" || oldFingerprint == newFingerprint:
 		return ""
 	case after["services"].Text == "0" && before["services"].Text != "0":
 		return "This is a new, empty cluster. The old data is on the old volume: do not delete it."

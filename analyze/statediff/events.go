@@ -235,15 +235,15 @@ func (f *factSpec) groupIntoEvents(changes []*FactChange, total int) (list []Eve
 	}
 	eventIndex := make(map[string]int)
 	for _, c := range changes {
-		what := f.describe(level, c.Before, c.After)
-		if what == "" {
+		description := f.describe(level, c.Before, c.After)
+		if description == "" {
 			continue
 		}
-		i, known := eventIndex[what]
+		i, known := eventIndex[description]
 		if !known {
 			i = len(list)
-			eventIndex[what] = i
-			list = append(list, Event{Kind: f.kind, Fact: f.name, What: what, Of: total, Weight: f.significance})
+			eventIndex[description] = i
+			list = append(list, Event{Kind: f.kind, Fact: f.name, What: description, Of: total, Weight: f.significance})
 		}
 		list[i].Entities = append(list[i].Entities, c)
 	}

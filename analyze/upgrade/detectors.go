@@ -161,18 +161,18 @@ func detectPartitionPolicies(s *snapshots.Snapshot) (a detection) {
 // experimental-enable-vqueues although some partition uses vqueues. Such a partition can be
 // assigned to any node.
 func nodesMissingVqueuesSetting(s *snapshots.Snapshot) map[cluster.NodeID]bool {
-	without := make(map[cluster.NodeID]bool)
+	missing := make(map[cluster.NodeID]bool)
 	if s.Captured(documents.LiveConfig) && len(processorsByFeature(s)["vqueues"]) > 0 {
 		for _, node := range registeredNodes(s) {
 			if !node.Release.AtLeast(1, 8, 0) {
-				without[node.ID] = true
+				missing[node.ID] = true
 			}
 		}
 		for _, on := range s.Live.Set("experimental-enable-vqueues") {
-			delete(without, on.Node)
+			delete(missing, on.Node)
 		}
 	}
-	return without
+	return missing
 }
 
 // detectUnmigratedPartitions finds the partitions that have not been migrated to vqueues, which

@@ -355,14 +355,14 @@ func (e *evaluator) nodesToRestart(target cluster.Release) (ids []cluster.NodeID
 }
 
 func (e *evaluator) addRestartStep(nodes []cluster.NodeID, target cluster.Release) {
-	who, how := wording.And(nodes), ", one after the other, in this order. Wait until each is back."
+	nodeList, ordering := wording.And(nodes), ", one after the other, in this order. Wait until each is back."
 	switch len(nodes) {
 	case 0:
-		who = "all nodes"
+		nodeList = "all nodes"
 	case 1:
-		how = "."
+		ordering = "."
 	}
-	do := message.New("Restart {} with Restate {}{}", who, target, how)
+	do := message.New("Restart {} with Restate {}{}", nodeList, target, ordering)
 	e.report.Steps = append(e.report.Steps, remediation.Step{Do: do, Command: message.New("restatectl status")})
 }
 
@@ -438,8 +438,8 @@ func (e *evaluator) evaluateRollback() {
 // checkPartitionFeatures adds a blocker for each enabled partition feature that target does not
 // support, or that is unknown to restate-lint.
 func (e *evaluator) checkPartitionFeatures(check string, target cluster.Release) {
-	seen := processorsByFeature(e.Snapshot)
-	for _, name := range slices.Sorted(maps.Keys(seen)) {
+	processors := processorsByFeature(e.Snapshot)
+	for _, name := range slices.Sorted(maps.Keys(processors)) {
 		feature, known := partitionFeatures[name]
 		reported := feature.gateID != "" && slices.ContainsFunc(e.report.Blockers, func(i Item) bool { return i.Row == feature.gateID })
 		if reported || known && target.Compare(feature.since) >= 0 {
@@ -455,7 +455,7 @@ func (e *evaluator) checkPartitionFeatures(check string, target cluster.Release)
 			g.message = fmt.Sprintf("Partitions have the feature %s. This version of restate-lint does not know which releases can open them.", name)
 			g.steps = []remediation.Step{{Do: message.New("Look for {} in the release notes of Restate, or ask a newer restate-lint.", name)}}
 		}
-		e.reportGate(&g, check, detection{}.withProcessors(seen[name]))
+		e.reportGate(&g, check, detection{}.withProcessors(processors[name]))
 	}
 }
 
