@@ -19,8 +19,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// Every command asks the same function what a cluster can do. None of them may say something else than the condition.
-func TestCommandsAgreeWithTheCondition(t *testing.T) {
+// All commands derive availability from the same simulation, so none may contradict the health
+// status.
+func TestCommands_AgreeWithHealthStatus(t *testing.T) {
 	paths, err := filepath.Glob("health/testdata/*/*.txtar")
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no captures", err)
@@ -28,79 +29,90 @@ func TestCommandsAgreeWithTheCondition(t *testing.T) {
 	for _, path := range paths {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".txtar"), func(t *testing.T) {
 			s := testcapture.ReadFile(t, path)
-			now := remediation.Diagnose(s)
-			nodesAgree(t, s, now)
-			logsAgree(t, s, now)
-			mapAgrees(t, s, now)
-			stepsAgree(t, s, now)
+			status := remediation.Diagnose(s)
+			checkRemovalsAgree(t, s, status)
+			checkLogsAgree(t, s, status)
+			checkLayoutAgrees(t, s, status)
+			checkStepsAgree(t, s, status)
 		})
 	}
 }
 
-// nodesAgree fails if a node may be removed, and something stops without it.
-func nodesAgree(t *testing.T, s *snapshots.Snapshot, now *remediation.Diagnosis) {
+// checkRemovalsAgree fails if removing a node is reported as safe although its loss causes an
+// outage.
+func checkRemovalsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Diagnosis) {
 	t.Helper()
 	answer, err := whatif.NewRemovable("", s, nil)
 	if err != nil {
-		return // it needs the nodes as stored
+		return // the stored nodes configuration was not captured
 	}
 	for _, node := range answer.Nodes {
 		without := remediation.Diagnose(s, node.Node)
-		stops := len(without.Logs.Stopped) > len(now.Logs.Stopped) || len(without.Partitions.Stopped) > len(now.Partitions.Stopped) || without.Metadata.State == health.Stopped
+		stops := len(without.Logs.Stopped) > len(status.Logs.Stopped) ||
+			len(without.Partitions.Stopped) > len(status.Partitions.Stopped) || without.Metadata.State == health.Stopped
 		if node.Verdict == whatif.Safe && stops {
 			t.Errorf("%s may be removed, and without it: %s", node.Node, without.Headline)
 		}
 	}
 }
 
-var calledDead = regexp.MustCompile(`((?:N\d+(?:, | and )?)+) (?:is|are) dead`)
+var deadNodesPattern = regexp.MustCompile(`((?:N\d+(?:, | and )?)+) (?:is|are) dead`)
 
-// stepsAgree fails if a finding or a removal calls a node dead that may run, starts or ends one, or restarts nodes while the network may be cut.
-func stepsAgree(t *testing.T, s *snapshots.Snapshot, now *remediation.Diagnosis) {
+// checkStepsAgree fails if a finding or a removal plan calls a possibly running node dead, starts
+// or kills such a node, or restarts nodes during a suspected network partition.
+func checkStepsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Diagnosis) {
 	t.Helper()
 	var plans [][]remediation.Step
 	for _, f := range analyze.Check(s, rules.All(), analyze.Options{}).Findings {
 		plans = append(plans, f.Steps)
-		if f.Rule == "metadata-quorum" && len(now.Unresponsive) == 0 && len(now.Impaired) > 0 && strings.Contains(f.Steps[0].Do.String(), "restart") {
-			t.Errorf("the network may be cut, and somebody is told: %s", f.Steps[0].Do)
+		if f.Rule == "metadata-quorum" && len(status.Unresponsive) == 0 && len(status.Impaired) > 0 &&
+			strings.Contains(f.Steps[0].Do.String(), "restart") {
+			t.Errorf("a network partition is suspected, and a step is: %s", f.Steps[0].Do)
 		}
-		for _, called := range calledDead.FindAllStringSubmatch(f.Title, -1) {
-			if slices.ContainsFunc(now.PossiblyRunning, func(id cluster.NodeID) bool { return strings.Contains(called[1], id.String()) }) {
-				t.Errorf("%s says %q, and the condition %q", f.Rule, f.Title, now.Headline)
+		for _, called := range deadNodesPattern.FindAllStringSubmatch(f.Title, -1) {
+			if slices.ContainsFunc(status.PossiblyRunning, func(id cluster.NodeID) bool {
+				return strings.Contains(called[1], id.String())
+			}) {
+				t.Errorf("%s says %q, but the headline is %q", f.Rule, f.Title, status.Headline)
 			}
 		}
 	}
-	looks := func(step remediation.Step) bool {
+	investigatesNetwork := func(step remediation.Step) bool {
 		return step.Action == remediation.ProbeNodes || step.Action == remediation.RestoreNetwork
 	}
 	if answer, err := whatif.NewRemovable("", s, nil); err == nil {
 		for _, node := range answer.Nodes {
 			plans = append(plans, node.Steps)
-			if node.Verdict != whatif.Safe && slices.ContainsFunc(node.Steps, func(step remediation.Step) bool { return step.Action == remediation.RemoveNodes }) {
+			if node.Verdict != whatif.Safe &&
+				slices.ContainsFunc(node.Steps, func(step remediation.Step) bool { return step.Action == remediation.RemoveNodes }) {
 				t.Errorf("%v is %s, and is to be removed", node.Node, node.Verdict)
 			}
-			if node.Class == cluster.Active && slices.ContainsFunc(now.Steps, looks) && !looks(node.Steps[0]) {
-				t.Errorf("the network may be cut, and to remove %v somebody is told first: %s", node.Node, node.Steps[0].Do)
+			if node.Class == cluster.Active && slices.ContainsFunc(status.Steps, investigatesNetwork) &&
+				!investigatesNetwork(node.Steps[0]) {
+				t.Errorf("a network partition is suspected, and to remove %v the first step is: %s", node.Node, node.Steps[0].Do)
 			}
 		}
 	}
-	for _, step := range slices.Concat(append(plans, now.Steps)...) {
+	for _, step := range slices.Concat(append(plans, status.Steps)...) {
 		for _, id := range step.Args.Nodes {
-			touches := step.Action == remediation.StartNodes || step.Action == remediation.StartAnyNode || step.Action == remediation.KillHungProcess
-			if touches && now.Evidence().Node(id).Runs != sim.No {
-				t.Errorf("%v may run, and somebody is told: %s", id, step.Do)
+			touches := step.Action == remediation.StartNodes || step.Action == remediation.StartAnyNode ||
+				step.Action == remediation.KillHungProcess
+			if touches && status.Evidence().Node(id).Runs != sim.No {
+				t.Errorf("%v may run, and a step is: %s", id, step.Do)
 			}
 		}
 	}
 }
 
-// logsAgree fails if the open segment of a log takes records and the log does not, or the other way round.
-func logsAgree(t *testing.T, s *snapshots.Snapshot, now *remediation.Diagnosis) {
+// checkLogsAgree fails if the described write quorum of a log's open segment contradicts the log's
+// health.
+func checkLogsAgree(t *testing.T, s *snapshots.Snapshot, status *remediation.Diagnosis) {
 	t.Helper()
 	for log := range s.Logs.All() {
 		tail := log.Tail()
-		if used := s.EffectiveMetadata().Logs.Get(log.ID); tail == nil || tail.Placement == nil || used == nil || used.Tail().Loglet != tail.Loglet || used.Tail().Kind != tail.Kind {
-			continue // the nodes know of a newer chain
+		if used := s.EffectiveMetadata().Logs.Get(log.ID); tail == nil || tail.Placement == nil || used == nil ||
+			used.Tail().Loglet != tail.Loglet || used.Tail().Kind != tail.Kind {
+			continue // the nodes have cached a newer chain
 		}
 		described, err := analyze.Describe("", s, analyze.View{Loglet: &tail.Loglet})
 		if err != nil {
@@ -110,35 +122,39 @@ func logsAgree(t *testing.T, s *snapshots.Snapshot, now *remediation.Diagnosis) 
 		if quorums == nil || quorums.Now == nil {
 			continue
 		}
-		moves := slices.ContainsFunc(tail.Placement.Nodeset, func(id cluster.NodeID) bool { // the next write opens a new segment
+		// the next write opens a new segment
+		moves := slices.ContainsFunc(tail.Placement.Nodeset, func(id cluster.NodeID) bool {
 			node := s.Nodes.Get(id)
 			return node == nil || node.Removed || !node.IsNodesetCandidate()
 		})
-		if writes := now.Logs.State(log.ID) != health.Stopped; quorums.Now.WriteQuorum != writes && !(writes && moves) {
+		if writes := status.Logs.State(log.ID) != health.Stopped; quorums.Now.WriteQuorum != writes && !(writes && moves) {
 			t.Errorf("log %d: the open segment takes records: %t, the log: %t", log.ID, quorums.Now.WriteQuorum, writes)
 		}
 	}
 }
 
-// mapAgrees fails if the map of the cluster has other states, or if something stops without a node that the condition can spare.
-func mapAgrees(t *testing.T, s *snapshots.Snapshot, now *remediation.Diagnosis) {
+// checkLayoutAgrees fails if the layout's partition states differ from the health status, or if the
+// layout forecasts an outage for a node failure that the status tolerates.
+func checkLayoutAgrees(t *testing.T, s *snapshots.Snapshot, status *remediation.Diagnosis) {
 	t.Helper()
-	result := &analyze.Result{Snapshot: s, Condition: now}
+	result := &analyze.Result{Snapshot: s, Condition: status}
 	result.FillLayout()
 	for _, p := range result.Layout.Partitions {
-		if state := now.Partitions.State(p.Partition); now.Partitions.Total > 0 && p.State != state {
-			t.Errorf("partition %d is %s on the map, and %s", p.Partition, p.State, state)
+		if state := status.Partitions.State(p.Partition); status.Partitions.Total > 0 && p.State != state {
+			t.Errorf("partition %d is %s in the layout, but %s in the status", p.Partition, p.State, state)
 		}
 	}
 	for _, failure := range result.Layout.Failures {
-		if failure.Domain == "" && len(failure.Nodes) == 1 && now.ToleratesNodeFailure() && (failure.Metadata || len(failure.Partitions) > 0) {
-			t.Errorf("without %s partitions %v stop, and the condition says: %s", failure.Nodes[0], failure.Partitions, now.Headline)
+		if failure.Domain == "" && len(failure.Nodes) == 1 && status.ToleratesNodeFailure() &&
+			(failure.Metadata || len(failure.Partitions) > 0) {
+			t.Errorf("without %s partitions %v stop, and the status is: %s", failure.Nodes[0], failure.Partitions, status.Headline)
 		}
 	}
 }
 
-// N1 cannot open connections to N3. Nobody can tell what goes on without N1, and check says that it must keep running.
-func TestWhatIfPromisesNoMoreThanCheck(t *testing.T) {
+// N1 cannot open connections to N3. The effect of losing N1 is unknown, and check reports that N1
+// must keep running.
+func TestWhatIf_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
 	w, err := whatif.NewWhatIf("", testcapture.ReadFile(t, "health/testdata/network/one-way-1-asked-n1.txtar"), rules.All(), []string{"N1"})
 	if err != nil {
 		t.Fatal(err)
@@ -148,18 +164,19 @@ func TestWhatIfPromisesNoMoreThanCheck(t *testing.T) {
 	}
 }
 
-// Only N1 and N2 do not reach each other. N3 answered for all partitions, and N1 did not.
-func TestOneCutLinkIsToldAsOne(t *testing.T) {
+// Only the link between N1 and N2 is broken. N3 served requests for all partitions, and N1 did not.
+func TestCheck_ReportsSingleBrokenLink(t *testing.T) {
 	r := analyze.Check(testcapture.ReadFile(t, "health/testdata/network/one-link-cut-only-admin.txtar"), rules.All(), analyze.Options{})
 	cause := r.Problems()[0].Causes[0]
-	said := strings.Join(append(remediation.FormatSteps(slices.Concat(r.Condition.Steps, cause.Steps), ""), cause.Title), "\n")
-	if strings.Contains(said, "other nodes") || strings.Count(said, "between N1 and N2") != 2 || !strings.Contains(said, "send requests to N3") {
-		t.Error(said)
+	output := strings.Join(append(remediation.FormatSteps(slices.Concat(r.Condition.Steps, cause.Steps), ""), cause.Title), "\n")
+	if strings.Contains(output, "other nodes") || strings.Count(output, "between N1 and N2") != 2 ||
+		!strings.Contains(output, "send requests to N3") {
+		t.Error(output)
 	}
 }
 
-// Nobody can tell what goes on without N1. A survey must not read as if one node could be lost.
-func TestASurveyPromisesNoMoreThanCheck(t *testing.T) {
+// The effect of losing N1 is unknown, so the survey must not claim that any one node can be lost.
+func TestSurvey_ClaimsNoMoreToleranceThanCheck(t *testing.T) {
 	v, err := whatif.NewSurvey("", testcapture.ReadFile(t, "health/testdata/network/one-way-1-asked-n1.txtar"), rules.All(), nil)
 	if err != nil {
 		t.Fatal(err)

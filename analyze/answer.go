@@ -13,44 +13,47 @@ import (
 
 const toolName = "restate-lint"
 
-// A Heading says what an answer is about.
+// A Header identifies the tool and the capture at the top of a command's JSON output.
 type Heading struct {
 	SchemaVersion int            `json:"schema_version"`
 	Tool          Tool           `json:"tool"`
 	Name          text.Untrusted `json:"name"`
 	ClusterName   text.Untrusted `json:"cluster_name"`
 
-	// Inventory is for people.
+	// Inventory counts the nodes, logs and partitions of the capture. Only text output shows it.
 	Inventory Inventory `json:"-"`
 }
 
-// NewHeading is that of an answer about a capture.
+// NewHeader returns the header for output about the capture s. version is that of restate-lint.
 func NewHeading(version string, s *snapshots.Snapshot) Heading {
 	return Heading{
 		SchemaVersion: SchemaVersion,
 		Tool:          Tool{Name: toolName, Version: version},
 		Name:          s.Name,
 		ClusterName:   s.ClusterName(),
-		Inventory:     inventory(s),
+		Inventory:     countInventory(s),
 	}
 }
 
-// An UndecidedPart is a part of an answer that lacks evidence. That is not the same as nothing being wrong there.
+// An UndecidedPart is a section of a command's output that could not be computed, because the
+// capture lacks the evidence. It does not mean that the section has no problems.
 type UndecidedPart struct {
-	// Part is the field that is null or incomplete: "segments", "partitions", "metadata", …
+	// Part names the JSON field that is null or incomplete, such as "segments" or "partitions".
 	Part string `json:"part"`
-	// Missing are the documents that were not captured as a whole.
+	// Missing lists the required documents that are absent or incomplete.
 	Missing []documents.Kind `json:"missing"`
 	Reason  string           `json:"reason"`
 }
 
+// UndecidedParts lists the sections of a command's output that could not be computed.
 type UndecidedParts []UndecidedPart
 
+// Add appends the section named part, with the reason shown to the user and the missing documents.
 func (parts *UndecidedParts) Add(part, reason string, missing ...documents.Kind) {
 	*parts = append(*parts, UndecidedPart{Part: part, Missing: OrEmpty(missing), Reason: reason})
 }
 
-// GapsOf lists what a capture lacks.
+// ListGaps returns the missing and unreadable documents of the capture, sorted by kind and source.
 func GapsOf(s *snapshots.Snapshot) []Gap {
 	gaps := make([]Gap, len(s.Gaps))
 	for i, gap := range s.Gaps {
@@ -60,7 +63,7 @@ func GapsOf(s *snapshots.Snapshot) []Gap {
 	return gaps
 }
 
-func documentsOf(s *snapshots.Snapshot) []Document {
+func listDocuments(s *snapshots.Snapshot) []Document {
 	documents := make([]Document, len(s.Documents))
 	for i, d := range s.Documents {
 		documents[i] = Document{Kind: d.Key(), Source: d.Source.Name, Bytes: d.Source.Size, Version: uint32(d.Version)}
@@ -68,7 +71,7 @@ func documentsOf(s *snapshots.Snapshot) []Document {
 	return documents
 }
 
-func inventory(s *snapshots.Snapshot) Inventory {
+func countInventory(s *snapshots.Snapshot) Inventory {
 	counts := Inventory{Nodes: -1, Logs: -1, Partitions: -1}
 	if s.Nodes != nil {
 		counts.Nodes = s.Nodes.Len()
@@ -95,13 +98,14 @@ func inventory(s *snapshots.Snapshot) Inventory {
 	return counts
 }
 
-func truth(b bool) int {
+func boolToInt(b bool) int {
 	if b {
 		return 1
 	}
 	return 0
 }
 
+// OrEmpty returns list, or an empty slice if list is nil, so that it encodes as [] in JSON.
 func OrEmpty[T any](list []T) []T {
 	if list == nil {
 		return []T{}
@@ -109,14 +113,14 @@ func OrEmpty[T any](list []T) []T {
 	return list
 }
 
-// TimelineReport is a timeline as programs get it.
+// A TimelineReport is the JSON output of the timeline command.
 type TimelineReport struct {
 	SchemaVersion int  `json:"schema_version"`
 	Tool          Tool `json:"tool"`
 	*timeline.Timeline
 }
 
-// NewHappened says who made a timeline.
+// NewTimelineReport wraps the timeline t for JSON output. version is that of restate-lint.
 func NewHappened(version string, t *timeline.Timeline) *TimelineReport {
 	return &TimelineReport{SchemaVersion, Tool{Name: toolName, Version: version}, t}
 }

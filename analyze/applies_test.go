@@ -10,8 +10,8 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// A store that was asked for the schema registry and has none is not the same as a registry that nobody captured.
-func TestRulesAboutServicesDoNotApplyWhereNothingIsDeployed(t *testing.T) {
+// A metadata store that has no schema registry differs from a registry that was not captured.
+func TestCheck_ServiceRulesNotApplicableWithoutDeployments(t *testing.T) {
 	nodes := &fstest.MapFile{Data: []byte(`{"version":1,"cluster_name":"c","name_lookup":{},"nodes":[]}`)}
 	for _, test := range []struct {
 		name  string

@@ -57,37 +57,37 @@ func linkCauses(e *sim.Evidence, rules []*lint.Rule, findings []lint.Finding) {
 	if e.Snapshot.Nodes == nil || len(findings) < 2 {
 		return
 	}
-	now := e.Scenarios()
+	scenarios := e.Scenarios()
 	byRule := make(map[string][]*lint.Finding)
 	for i := range findings {
 		byRule[findings[i].Rule] = append(byRule[findings[i].Rule], &findings[i])
 	}
-	of := func(ids []string) (found []*lint.Finding) {
+	findingsOf := func(ids []string) (causes []*lint.Finding) {
 		for _, id := range ids {
-			found = append(found, byRule[id]...)
+			causes = append(causes, byRule[id]...)
 		}
-		return found
+		return causes
 	}
-	for _, c := range collectExplanations(rules) {
-		found, effects := of(c.causes), of(c.Effects)
-		if len(found) == 0 || len(effects) == 0 {
+	for _, explanation := range collectExplanations(rules) {
+		causes, effects := findingsOf(explanation.causes), findingsOf(explanation.Effects)
+		if len(causes) == 0 || len(effects) == 0 {
 			continue
 		}
-		if c.Link == lint.FixedByRepair {
-			repair(now, rules, found[:min(len(found), maxCauses)], effects)
+		if explanation.Link == lint.FixedByRepair {
+			linkByRepair(scenarios, rules, causes[:min(len(causes), maxCauses)], effects)
 			continue
 		}
-		about := make(map[any][]string)
-		for _, f := range found {
-			for _, it := range things(now, f, c.Link) {
-				if len(about[it]) < maxCauses {
-					about[it] = append(about[it], f.Fingerprint)
+		causesByKey := make(map[any][]string)
+		for _, f := range causes {
+			for _, key := range linkKeys(scenarios, f, explanation.Link) {
+				if len(causesByKey[key]) < maxCauses {
+					causesByKey[key] = append(causesByKey[key], f.Fingerprint)
 				}
 			}
 		}
 		for _, f := range effects {
-			for _, it := range things(now, f, c.Link) {
-				f.CausedBy = append(f.CausedBy, about[it]...)
+			for _, key := range linkKeys(scenarios, f, explanation.Link) {
+				f.CausedBy = append(f.CausedBy, causesByKey[key]...)
 			}
 		}
 	}
@@ -97,44 +97,47 @@ func linkCauses(e *sim.Evidence, rules []*lint.Rule, findings []lint.Finding) {
 	}
 }
 
-// things are those of one kind that a finding is about.
-func things(now sim.Scenarios, f *lint.Finding, what lint.Link) (list []any) {
-	s, subject := now[0].Evidence().Snapshot, &f.Subject
+// linkKeys returns the comparable values, such as node ids or log ids, by which link matches the
+// finding f. A cause explains an effect if the two share a key.
+func linkKeys(scenarios sim.Scenarios, f *lint.Finding, link lint.Link) (keys []any) {
+	s, subject := scenarios[0].Evidence().Snapshot, &f.Subject
 	log := subject.Log
 	if subject.Partition != nil && s.Partitions.Get(*subject.Partition) != nil {
 		log = &s.Partitions.Get(*subject.Partition).Log
 	}
 	switch {
-	case what == lint.SameCluster:
+	case link == lint.SameCluster:
 		return []any{lint.SameCluster}
-	case what == lint.SamePosition:
+	case link == lint.SamePosition:
 		for _, related := range slices.Concat(f.Related, []lint.Related{{At: f.At}}) {
-			list = append(list, text.Position{File: related.At.File, Pointer: related.At.Pointer})
+			keys = append(keys, text.Position{File: related.At.File, Pointer: related.At.Pointer})
 		}
-	case what == lint.SameNode && subject.Node != nil:
+	case link == lint.SameNode && subject.Node != nil:
 		return []any{*subject.Node}
-	case what == lint.SameAddress && subject.Node != nil && s.Nodes.Get(*subject.Node) != nil:
+	case link == lint.SameAddress && subject.Node != nil && s.Nodes.Get(*subject.Node) != nil:
 		return []any{s.Nodes.Get(*subject.Node).Address}
-	case what == lint.SameNode && subject.Segment != nil:
-		for _, id := range nodeset(s.Logs.Get(*log), *subject.Segment) {
-			list = append(list, id)
+	case link == lint.SameNode && subject.Segment != nil:
+		for _, id := range segmentNodeset(s.Logs.Get(*log), *subject.Segment) {
+			keys = append(keys, id)
 		}
-	case what == lint.SameDocument && subject.Document != "":
+	case link == lint.SameDocument && subject.Document != "":
 		return []any{documents.Kind(subject.Document)}
-	case what == lint.SameDocument && subject.Log != nil:
+	case link == lint.SameDocument && subject.Log != nil:
 		return []any{documents.BifrostConfig}
-	case what == lint.SameDocument && subject.Partition != nil:
+	case link == lint.SameDocument && subject.Partition != nil:
 		return []any{documents.PartitionTable}
-	case what == lint.SameDocument && subject.Node != nil:
+	case link == lint.SameDocument && subject.Node != nil:
 		return []any{documents.NodesConfig}
-	case log != nil && (what == lint.SameLog || what == lint.SameUnwritableLog && !writes(now, *log) || what == lint.SameWritableLog && writes(now, *log)):
+	case log != nil && (link == lint.SameLog || link == lint.SameUnwritableLog && !mayBeWritable(scenarios, *log) ||
+		link == lint.SameWritableLog && mayBeWritable(scenarios, *log)):
 		return []any{*log}
 	}
-	return list
+	return keys
 }
 
-// nodeset is that of a segment; nil where it is not known.
-func nodeset(log *snapshots.Log, index cluster.SegmentIndex) []cluster.NodeID {
+// segmentNodeset returns the nodeset of the segment with the given index, or nil if log is nil or
+// the segment is absent or has no placement.
+func segmentNodeset(log *snapshots.Log, index cluster.SegmentIndex) []cluster.NodeID {
 	if log == nil {
 		return nil
 	}
@@ -145,30 +148,32 @@ func nodeset(log *snapshots.Log, index cluster.SegmentIndex) []cluster.NodeID {
 	return log.Segments[i].Placement.Nodeset
 }
 
-// repair finds the causes without which the effects are gone. A cause counts if its repair is enough, or if the others are not enough without it.
-// Where neither holds for any of them, all count: of four dead servers, two have to return.
-func repair(now sim.Scenarios, rules []*lint.Rule, found, effects []*lint.Finding) {
-	all := now.After(combinedRepair(rules, found...))
-	var alone, without []sim.Scenarios
-	for i := range found {
-		alone = append(alone, now.After(combinedRepair(rules, found[i])))
-		without = append(without, now.After(combinedRepair(rules, slices.Concat(found[:i], found[i+1:])...)))
+// linkByRepair adds to each effect the causes whose simulated repair resolves that effect. A cause
+// is recorded if its repair alone is sufficient, or if the repair of all other causes is
+// insufficient. If no cause meets either test, all are recorded: for example, when any two of four
+// dead servers must return.
+func linkByRepair(scenarios sim.Scenarios, rules []*lint.Rule, causes, effects []*lint.Finding) {
+	allRepaired := scenarios.After(combinedRepair(rules, causes...))
+	var onlyRepaired, othersRepaired []sim.Scenarios
+	for i := range causes {
+		onlyRepaired = append(onlyRepaired, scenarios.After(combinedRepair(rules, causes[i])))
+		othersRepaired = append(othersRepaired, scenarios.After(combinedRepair(rules, slices.Concat(causes[:i], causes[i+1:])...)))
 	}
 	for _, effect := range effects {
-		if works(now, effect) || !works(all, effect) {
+		if mayBeAvailable(scenarios, effect) || !mayBeAvailable(allRepaired, effect) {
 			continue
 		}
-		var some, every []string
-		for i, f := range found {
-			every = append(every, f.Fingerprint)
-			if works(alone[i], effect) || !works(without[i], effect) {
-				some = append(some, f.Fingerprint)
+		var decisive, all []string
+		for i, f := range causes {
+			all = append(all, f.Fingerprint)
+			if mayBeAvailable(onlyRepaired[i], effect) || !mayBeAvailable(othersRepaired[i], effect) {
+				decisive = append(decisive, f.Fingerprint)
 			}
 		}
-		if len(some) == 0 {
-			some = every
+		if len(decisive) == 0 {
+			decisive = all
 		}
-		effect.CausedBy = append(effect.CausedBy, some...)
+		effect.CausedBy = append(effect.CausedBy, decisive...)
 	}
 }
 
@@ -189,9 +194,11 @@ func combinedRepair(rules []*lint.Rule, findings ...*lint.Finding) *sim.Repair {
 	return repair
 }
 
-// works reports whether what a finding is about works in some world.
-func works(in sim.Scenarios, f *lint.Finding) bool {
-	return in.Unanimous(func(w *sim.Scenario) sim.Tristate {
+// mayBeAvailable reports whether the subject of the finding f can be available in at least one of
+// the scenarios. For a whole document, it tests whether new segments or replicas can be placed, and
+// for any other subject the metadata quorum.
+func mayBeAvailable(scenarios sim.Scenarios, f *lint.Finding) bool {
+	return scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate {
 		switch s := &f.Subject; {
 		case s.Log != nil:
 			return w.LogWritable(*s.Log)
@@ -206,56 +213,61 @@ func works(in sim.Scenarios, f *lint.Finding) bool {
 	}) != sim.No
 }
 
-func writes(now sim.Scenarios, id cluster.LogID) bool {
-	return now.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.LogWritable(id) }) != sim.No
+func mayBeWritable(scenarios sim.Scenarios, id cluster.LogID) bool {
+	return scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.LogWritable(id) }) != sim.No
 }
 
-// A Problem is a cause with everything that it explains.
+// A Problem groups root-cause findings with all findings that they explain.
 type Problem struct {
-	// Causes are the findings of one rule that no other finding explains. There is at least one. Notes that cause nothing are a problem of their own,
-	// and so are settings that need different changes.
+	// Causes are findings of one rule that no other finding explains. There is at least one. Notes
+	// without effects form a separate problem, and so do settings that need different changes.
 	Causes []*lint.Finding
-	// Effects are the findings that they explain. Other problems may explain them as well.
+	// Effects are the findings that the causes explain, directly or indirectly. An effect can
+	// belong to several problems.
 	Effects  []*lint.Finding
 	Severity lint.Severity
-	// Outage is true when one of them says that something stopped.
+	// Outage is true if one of the findings is an error about an unavailable part of the cluster.
 	Outage bool
 }
 
-// Rule is the id of the rule that found the cause.
+// Rule returns the id of the rule that reported the causes.
 func (p *Problem) Rule() string { return p.Causes[0].Rule }
 
-// Findings are the causes, then the effects.
+// Findings returns the causes, followed by the effects.
 func (p *Problem) Findings() []*lint.Finding { return slices.Concat(p.Causes, p.Effects) }
 
-// Problems puts each finding that counts below its causes, as far as these are not suppressed, the most urgent problem first.
+// Problems groups the unsuppressed findings by root cause. Outages come first, then problems by
+// descending severity and rule priority. A finding whose causes are all suppressed becomes a root
+// cause itself.
 func (r *Result) Problems() (problems []*Problem) {
-	effects := make(effectsOf)
+	effects := make(effectIndex)
 	for i := range r.Findings {
 		for _, cause := range r.Findings[i].CausedBy {
 			effects[cause] = append(effects[cause], &r.Findings[i])
 		}
 	}
 	type group struct {
-		rule string
-		idle bool   // notes that cause nothing: nobody has to read them
-		todo string // what to do about a setting
+		rule         string
+		isolatedNote bool   // a note without effects, which output may hide
+		settingFix   string // the key of the first step, for findings about settings
 	}
-	place := make(map[*lint.Finding]int)
-	counting, groups := slices.Collect(r.Unsuppressed), make(map[group][]*lint.Finding)
-	explained := effects.follow(counting)
-	for i, f := range counting {
-		place[f] = i
-		of := group{rule: f.Rule, idle: f.Severity == lint.Note && len(effects[f.Fingerprint]) == 0}
+	reportIndex := make(map[*lint.Finding]int)
+	unsuppressed, groups := slices.Collect(r.Unsuppressed), make(map[group][]*lint.Finding)
+	explained := effects.transitiveEffects(unsuppressed)
+	for i, f := range unsuppressed {
+		reportIndex[f] = i
+		key := group{rule: f.Rule, isolatedNote: f.Severity == lint.Note && len(effects[f.Fingerprint]) == 0}
 		if f.Subject.Document == "restate.toml" && len(f.Steps) > 0 {
-			of.todo = f.Steps[0].Do.Key()
+			key.settingFix = f.Steps[0].Do.Key()
 		}
 		if !explained[f] {
-			groups[of] = append(groups[of], f)
+			groups[key] = append(groups[key], f)
 		}
 	}
 	for _, causes := range groups {
-		explained := slices.SortedFunc(maps.Keys(effects.follow(causes)), func(a, b *lint.Finding) int { return place[a] - place[b] })
+		explained := slices.SortedFunc(maps.Keys(effects.transitiveEffects(causes)), func(a, b *lint.Finding) int {
+			return reportIndex[a] - reportIndex[b]
+		})
 		p := &Problem{Causes: causes, Effects: slices.DeleteFunc(explained, func(f *lint.Finding) bool { return f.Suppressed != nil })}
 		for _, f := range p.Findings() {
 			p.Severity = max(p.Severity, f.Severity)
@@ -264,25 +276,26 @@ func (r *Result) Problems() (problems []*Problem) {
 		problems = append(problems, p)
 	}
 	slices.SortFunc(problems, func(a, b *Problem) int {
-		return cmp.Or(truth(b.Outage)-truth(a.Outage), -cmp.Compare(a.Severity, b.Severity),
+		return cmp.Or(boolToInt(b.Outage)-boolToInt(a.Outage), -cmp.Compare(a.Severity, b.Severity),
 			-cmp.Compare(a.Causes[0].Urgency.Priority, b.Causes[0].Urgency.Priority), cmp.Compare(a.Rule(), b.Rule()),
 			cmp.Compare(a.Causes[0].Fingerprint, b.Causes[0].Fingerprint))
 	})
 	return problems
 }
 
-// effectsOf has the findings that each fingerprint explains.
-type effectsOf map[string][]*lint.Finding
+// An effectIndex maps the fingerprint of a finding to the findings that it directly explains.
+type effectIndex map[string][]*lint.Finding
 
-// follow marks what some findings explain, and what that explains in turn.
-func (effects effectsOf) follow(from []*lint.Finding) map[*lint.Finding]bool {
-	marks := make(map[*lint.Finding]bool)
-	for next := slices.Clone(from); len(next) > 0; next = next[1:] {
-		for _, f := range effects[next[0].Fingerprint] {
-			if !marks[f] {
-				marks[f], next = true, append(next, f)
+// transitiveEffects returns the set of findings that the given causes explain, directly or
+// indirectly.
+func (effects effectIndex) transitiveEffects(causes []*lint.Finding) map[*lint.Finding]bool {
+	reached := make(map[*lint.Finding]bool)
+	for queue := slices.Clone(causes); len(queue) > 0; queue = queue[1:] {
+		for _, f := range effects[queue[0].Fingerprint] {
+			if !reached[f] {
+				reached[f], queue = true, append(queue, f)
 			}
 		}
 	}
-	return marks
+	return reached
 }

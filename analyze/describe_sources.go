@@ -11,56 +11,62 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A SourceDescription is a document that was read, or another file that says something about the cluster.
+// A SourceDescription describes an input of the capture: a document, a server configuration or a
+// directory listing.
 type SourceDescription struct {
 	Source text.Untrusted `json:"source"`
-	// Kind is the metadata key, the table, or what else it is, such as "server configuration".
+	// Kind is the metadata key, the SQL table, or a description such as "server configuration".
 	Kind    string `json:"kind"`
 	Version uint32 `json:"version,omitempty"`
 	Bytes   int64  `json:"bytes"`
-	// Store is what the source is a value of; empty for a file.
+	// Store is the kind of store from which the document was read, or empty for a plain file.
 	Store string `json:"store,omitempty"`
-	// Instead names the source that is used instead of this one; empty for one that is used.
+	// SupersededBy names the source that is used in place of this duplicate. It is empty if this
+	// source is used.
 	Instead text.Untrusted `json:"used_instead,omitempty"`
-	// Complete is false when a part could not be read; the gaps say which.
+	// Complete is false if a part of the source could not be read. The gaps have the details.
 	Complete bool `json:"complete"`
 }
 
-// A StoreDescription is a store of metadata.
+// A StoreDescription describes a captured store, such as an etcd database or the data directories
+// of metadata servers.
 type StoreDescription struct {
 	Store  text.Untrusted `json:"store"`
 	Kind   string         `json:"kind"`
 	Format string         `json:"format"`
 	Bytes  int64          `json:"bytes"`
-	// Values counts the keys of Restate's metadata, Others all that are not; History the older values that are still there.
+	// Values counts the keys of Restate's metadata, OlderValues the overwritten and deleted values
+	// that the store retains, and OtherKeys the keys that are not Restate's.
 	Values  int `json:"values"`
 	History int `json:"older_values"`
 	Others  int `json:"other_keys"`
-	// Problems counts what could not be read, or is not as Restate writes it: each is a gap.
+	// Problems counts the unreadable or malformed parts of the store. Each is also listed as a gap.
 	Problems int `json:"problems"`
-	// Loglets counts those that a log server has something of.
+	// Loglets counts the loglets in a log server's store.
 	Loglets int `json:"loglets,omitempty"`
-	// Members are the metadata servers whose directories were read, in the order of these.
+	// Members are the metadata servers whose data directories were read, in directory order.
 	Members []MetadataServerDescription `json:"members,omitempty"`
 }
 
-// A MetadataServerDescription is the directory of one metadata server.
+// A MetadataServerDescription describes the data directory of one metadata server.
 type MetadataServerDescription struct {
 	Directory text.Untrusted `json:"directory"`
-	// Node is the node's id and NodeName its name, where the directory says so.
+	// Node and NodeName identify the node. They are zero if the directory does not record them.
 	Node     cluster.NodeID `json:"node,omitempty"`
 	NodeName text.Untrusted `json:"node_name,omitempty"`
-	// ClusterName and Fingerprint are by the member's own nodes_config.
+	// ClusterName and Fingerprint come from this member's own copy of nodes_config.
 	ClusterName text.Untrusted `json:"cluster_name"`
 	Fingerprint uint64         `json:"cluster_fingerprint,omitempty,string"`
 	Bytes       int64          `json:"bytes"`
-	// LastEntry and Term are those of the last entry of the member's log.
+	// LastEntry and Term are the index and the term of the last entry in the member's Raft log.
 	LastEntry uint64 `json:"last_entry"`
 	Term      uint64 `json:"term"`
-	// Behind counts the entries that the used member has and this one does not; it is 0 for one that is not compared.
+	// EntriesBehind is the number of Raft log entries by which this member trails the used member.
+	// It is 0 if the two logs are not comparable.
 	Behind uint64 `json:"behind,omitempty"`
-	// Used is true for the member whose values are shown. Foreign is one of another cluster, Differs one that contradicts the
-	// used one, Torn one whose write-ahead log ends within a record, and Standby one that is none of those who decide.
+	// Used marks the member whose values are shown. OtherCluster marks a member of a different
+	// cluster, Diverged one whose log contradicts that of the used member, TornWAL one whose
+	// write-ahead log ends within a record, and Standby one that is not a voter.
 	Used    bool `json:"used,omitempty"`
 	Foreign bool `json:"foreign,omitempty"`
 	Differs bool `json:"differs,omitempty"`
@@ -70,9 +76,10 @@ type MetadataServerDescription struct {
 
 func describeSources(s *snapshots.Snapshot) []SourceDescription {
 	sources := []SourceDescription{}
-	document := func(d *documents.Document, instead text.Untrusted) {
+	addDocument := func(d *documents.Document, supersededBy text.Untrusted) {
 		described := SourceDescription{
-			Source: d.Source.Name, Kind: d.Key(), Version: uint32(d.Version), Bytes: d.Source.Size, Instead: instead, Complete: d.Complete,
+			Source: d.Source.Name, Kind: d.Key(), Version: uint32(d.Version), Bytes: d.Source.Size,
+			Instead: supersededBy, Complete: d.Complete,
 		}
 		if store := s.StoreOf(d.Source); store != nil {
 			described.Store = string(store.Kind)
@@ -81,30 +88,31 @@ func describeSources(s *snapshots.Snapshot) []SourceDescription {
 	}
 	used := make(map[string]*documents.Document, len(s.Documents))
 	for _, d := range s.Documents {
-		document(d, "")
+		addDocument(d, "")
 		if !d.Kind.Live() {
 			used[d.Key()] = d
 		}
 	}
-	told := make(map[*documents.Document]bool)
-	for _, rival := range s.Rivals {
-		for _, d := range []*documents.Document{rival.Kept, rival.Other} {
-			if kept := used[d.Key()]; kept != nil && kept != d && !told[d] {
-				told[d] = true
-				document(d, kept.Source.Name)
+	listed := make(map[*documents.Document]bool)
+	for _, duplicate := range s.Rivals {
+		for _, d := range []*documents.Document{duplicate.Kept, duplicate.Other} {
+			if kept := used[d.Key()]; kept != nil && kept != d && !listed[d] {
+				listed[d] = true
+				addDocument(d, kept.Source.Name)
 			}
 		}
 	}
-	other := func(source *text.Source, kind string) {
+	addOther := func(source *text.Source, kind string) {
 		sources = append(sources, SourceDescription{Source: source.Name, Kind: kind, Bytes: source.Size, Complete: true})
 	}
 	for i, config := range s.Configs {
-		if i == 0 || config.Source != s.Configs[i-1].Source { // a compose file starts several servers
-			other(config.Source, "server configuration")
+		// a compose file can define several servers
+		if i == 0 || config.Source != s.Configs[i-1].Source {
+			addOther(config.Source, "server configuration")
 		}
 	}
 	for _, listing := range s.Listings {
-		other(listing.Source, "listing of data directories")
+		addOther(listing.Source, "listing of data directories")
 	}
 	slices.SortStableFunc(sources, func(a, b SourceDescription) int {
 		return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Version, b.Version))
@@ -123,21 +131,23 @@ func describeStores(s *snapshots.Snapshot) []StoreDescription {
 			d.Loglets = len(store.LogServer.Loglets)
 		}
 		if store.Raft != nil {
-			d.Members = describeServers(s, store)
+			d.Members = describeMetadataServers(s, store)
 		}
 		described = append(described, d)
 	}
 	return described
 }
 
-func describeServers(s *snapshots.Snapshot, store *stores.Store) (described []MetadataServerDescription) {
+func describeMetadataServers(s *snapshots.Snapshot, store *stores.Store) (described []MetadataServerDescription) {
 	raft := store.Raft
 	used := &raft.Members[raft.Used]
 	for i := range raft.Members {
 		m := &raft.Members[i]
 		d := MetadataServerDescription{
-			Directory: s.StoreName(&stores.Store{Name: m.Directory}), NodeName: text.Untrusted(m.NodeName), ClusterName: text.Untrusted(m.Cluster), Fingerprint: m.Fingerprint,
-			Node: cluster.NodeID(m.NodeID), Bytes: m.Size, LastEntry: m.Last.Index, Term: m.Last.Term, Used: i == raft.Used, Torn: m.Torn != nil, Standby: m.Standby,
+			Directory: s.StoreName(&stores.Store{Name: m.Directory}), NodeName: text.Untrusted(m.NodeName),
+			ClusterName: text.Untrusted(m.Cluster), Fingerprint: m.Fingerprint,
+			Node: cluster.NodeID(m.NodeID), Bytes: m.Size, LastEntry: m.Last.Index, Term: m.Last.Term,
+			Used: i == raft.Used, Torn: m.Torn != nil, Standby: m.Standby,
 		}
 		for _, conflict := range raft.Conflicts {
 			if conflict.Member == i {

@@ -11,36 +11,43 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A describer describes what refers to nodes.
+// A describer builds the descriptions of logs, partitions and nodes, and resolves their node ids
+// against the nodes configuration.
 type describer struct {
 	snapshot *snapshots.Snapshot
 	evidence *sim.Evidence
-	// nodesets are remembered: segments with the same placement share the answer.
-	nodesets map[*snapshots.Placement][]MemberDescription
+	// nodesetCache holds the described nodeset of each placement, since many segments share one.
+	nodesetCache map[*snapshots.Placement][]MemberDescription
 }
 
-// log describes a log without its chain.
-func (w *describer) log(log *snapshots.Log) LogDescription {
+// describeLog describes a log and its tail segment, without the rest of the chain.
+func (w *describer) describeLog(log *snapshots.Log) LogDescription {
 	described := LogDescription{Log: log.ID, Segments: len(log.Segments)}
 	if head := log.Head(); head != nil {
-		described.HeadLSN, described.Tail = new(head.BaseLSN), new(w.segment(log, len(log.Segments)-1))
+		described.HeadLSN, described.Tail = new(head.BaseLSN), new(w.describeSegment(log, len(log.Segments)-1))
 	}
 	return described
 }
 
-// chain describes a log with its chain.
-func (w *describer) chain(log *snapshots.Log) *LogDescription {
-	described := w.log(log)
+// describeChain describes a log with all its segments.
+func (w *describer) describeChain(log *snapshots.Log) *LogDescription {
+	described := w.describeLog(log)
 	described.Chain = make([]SegmentDescription, len(log.Segments))
 	for i := range log.Segments {
-		described.Chain[i] = w.segment(log, i)
+		described.Chain[i] = w.describeSegment(log, i)
 	}
 	return &described
 }
 
-func (w *describer) segment(log *snapshots.Log, i int) SegmentDescription {
+func (w *describer) describeSegment(log *snapshots.Log, i int) SegmentDescription {
 	segment := &log.Segments[i]
-	described := SegmentDescription{Segment: segment.Index, FromLSN: segment.BaseLSN, State: SealedSegment, Kind: segment.Kind, Defect: log.Defect(i)}
+	described := SegmentDescription{
+		Segment: segment.Index,
+		FromLSN: segment.BaseLSN,
+		State:   SealedSegment,
+		Kind:    segment.Kind,
+		Defect:  log.Defect(i),
+	}
 	if i+1 < len(log.Segments) {
 		described.ToLSN = new(max(log.Segments[i+1].BaseLSN, 1) - 1)
 	}
@@ -49,19 +56,19 @@ func (w *describer) segment(log *snapshots.Log, i int) SegmentDescription {
 	} else if log.Open(i) {
 		described.State = OpenSegment
 	}
-	if statesLoglet(log, i) {
+	if hasLogletID(log, i) {
 		described.Loglet = new(segment.Loglet)
 	}
 	if segment.Placement != nil {
-		described.Replication = replicationOf(segment.Placement)
-		described.Sequencer = w.run(segment.Sequencer)
-		described.Nodeset = w.nodeset(segment.Placement)
+		described.Replication = formatReplication(segment.Placement)
+		described.Sequencer = w.describeGeneration(segment.Sequencer)
+		described.Nodeset = w.describeNodeset(segment.Placement)
 	}
 	return described
 }
 
-// statesLoglet reports whether a segment has the id of a loglet that can be read.
-func statesLoglet(log *snapshots.Log, i int) bool {
+// hasLogletID reports whether segment i of the log has a loglet id that could be decoded.
+func hasLogletID(log *snapshots.Log, i int) bool {
 	kind := log.Segments[i].Kind
 	if kind == snapshots.Replicated {
 		return log.Segments[i].Placement != nil
@@ -69,17 +76,19 @@ func statesLoglet(log *snapshots.Log, i int) bool {
 	return (kind == snapshots.Local || kind == snapshots.InMemory) && log.Defect(i) == ""
 }
 
-// replicationOf is the replication property as it is printed, or why it cannot be used.
-func replicationOf(placement *snapshots.Placement) string {
+// formatReplication returns the replication property of placement as text, or the reason why the
+// property is invalid.
+func formatReplication(placement *snapshots.Placement) string {
 	if placement.Invalid != nil {
 		return "invalid: " + placement.Invalid.Error()
 	}
 	return placement.Replication.String()
 }
 
-// run relates a process run of a node to the nodes configuration.
-func (w *describer) run(id cluster.GenerationalNodeID) *SequencerDescription {
-	if class := w.member(id.ID).Class; class != cluster.Active {
+// describeGeneration compares a node generation, as named by a segment or an epoch, with the
+// generation in the nodes configuration.
+func (w *describer) describeGeneration(id cluster.GenerationalNodeID) *SequencerDescription {
+	if class := w.lookupMember(id.ID).Class; class != cluster.Active {
 		return &SequencerDescription{Node: id, Relation: Relation(class.String())}
 	}
 	switch configured := w.snapshot.Nodes.Get(id.ID).Generation; {
@@ -91,8 +100,9 @@ func (w *describer) run(id cluster.GenerationalNodeID) *SequencerDescription {
 	return &SequencerDescription{Node: id, Relation: CurrentGeneration}
 }
 
-// member says nothing of a node without an entry, where the nodes configuration was not captured as a whole.
-func (w *describer) member(id cluster.NodeID) cluster.Member {
+// lookupMember returns the nodeset member with the given id. Its class is undetermined if the node
+// has no entry and the nodes configuration is missing or incomplete.
+func (w *describer) lookupMember(id cluster.NodeID) cluster.Member {
 	nodes := w.snapshot.Nodes
 	if nodes == nil || nodes.Get(id) == nil && !w.snapshot.Captured(documents.NodesConfig) {
 		return cluster.Member{Node: id}
@@ -100,23 +110,24 @@ func (w *describer) member(id cluster.NodeID) cluster.Member {
 	return nodes.Member(id)
 }
 
-func (w *describer) nodeset(placement *snapshots.Placement) []MemberDescription {
-	if w.nodesets[placement] == nil {
+func (w *describer) describeNodeset(placement *snapshots.Placement) []MemberDescription {
+	if w.nodesetCache[placement] == nil {
 		described := make([]MemberDescription, len(placement.Nodeset))
 		for i, id := range placement.Nodeset {
-			member := w.member(id)
+			member := w.lookupMember(id)
 			described[i] = MemberDescription{Node: id, Class: member.Class, Label: member.Label(), StorageState: member.State}
 		}
-		w.nodesets[placement] = described
+		w.nodesetCache[placement] = described
 	}
-	return w.nodesets[placement]
+	return w.nodesetCache[placement]
 }
 
-// replicas describes the members of a replica set, for which the state of the worker matters.
-func (w *describer) replicas(ids []cluster.NodeID) []MemberDescription {
+// describeReplicas describes the members of a replica set. Their labels show the worker state
+// instead of the storage state.
+func (w *describer) describeReplicas(ids []cluster.NodeID) []MemberDescription {
 	described := make([]MemberDescription, len(ids))
 	for i, id := range ids {
-		class, node := w.member(id).Class, w.snapshot.Nodes.Get(id)
+		class, node := w.lookupMember(id).Class, w.snapshot.Nodes.Get(id)
 		described[i] = MemberDescription{Node: id, Class: class, Label: class.String()}
 		if class == cluster.Active && node.Worker != cluster.WorkerActive {
 			described[i].Label = "worker " + string(node.Worker)
@@ -125,12 +136,13 @@ func (w *describer) replicas(ids []cluster.NodeID) []MemberDescription {
 	return described
 }
 
-// loglet describes a loglet by the segments that state it, or imply it where they cannot be decoded; nil without any.
-func (w *describer) loglet(id cluster.LogletID) (described *LogletDescription) {
+// findLoglet describes the loglet id and the segments that use it, or returns nil if no segment
+// does. An undecodable replicated segment matches if its log id and index imply the loglet id.
+func (w *describer) findLoglet(id cluster.LogletID) (described *LogletDescription) {
 	for log := range w.snapshot.Logs.All() {
 		for i := range log.Segments {
 			found := log.Segments[i].Kind == snapshots.Replicated && cluster.NewLogletID(log.ID, log.Segments[i].Index) == id
-			if statesLoglet(log, i) {
+			if hasLogletID(log, i) {
 				found = log.Segments[i].Loglet == id
 			}
 			if !found {
@@ -139,7 +151,7 @@ func (w *describer) loglet(id cluster.LogletID) (described *LogletDescription) {
 			if described == nil {
 				described = w.describeLoglet(log, i, id)
 			}
-			segment := w.segment(log, i)
+			segment := w.describeSegment(log, i)
 			described.Uses = append(described.Uses, LogletUse{log.ID, segment.Segment, segment.State, segment.FromLSN, segment.ToLSN})
 		}
 	}
@@ -147,7 +159,7 @@ func (w *describer) loglet(id cluster.LogletID) (described *LogletDescription) {
 }
 
 func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletID) *LogletDescription {
-	segment := w.segment(log, i)
+	segment := w.describeSegment(log, i)
 	described := &LogletDescription{
 		Loglet:      id,
 		Raw:         uint64(id),
@@ -165,7 +177,7 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 	writes := func(member cluster.Member) bool { return member.AcceptsWrites(w.snapshot.Release()) }
 	effective, known := cluster.IDs(checker.Effective()), true
 	for k, id := range placement.Nodeset {
-		member, m := w.member(id), &described.Nodeset[k]
+		member, m := w.lookupMember(id), &described.Nodeset[k]
 		if member.Class == cluster.Undetermined {
 			known = false
 			continue
@@ -178,31 +190,33 @@ func (w *describer) describeLoglet(log *snapshots.Log, i int, id cluster.LogletI
 	}
 	if known && placement.Invalid == nil {
 		described.Quorums = &QuorumDescription{
-			Effective: effective, Missing: ShortfallWords(checker.Missing()), WriteQuorum: checker.WriteQuorum(writes), FMajority: checker.FMajority(cluster.Member.MayAnswer),
+			Effective: effective, Missing: ShortfallWords(checker.Missing()), WriteQuorum: checker.WriteQuorum(writes),
+			FMajority: checker.FMajority(cluster.Member.MayAnswer),
 		}
-		described.Quorums.Now = w.quorumsNow(log, i)
+		described.Quorums.Now = w.observedQuorums(log, i)
 	}
 	return described
 }
 
-// quorumsNow says which members of a nodeset store records now; nil where the capture does not show it. A log that waits, or that
-// nobody can finish to seal, takes no records.
-func (w *describer) quorumsNow(log *snapshots.Log, i int) *QuorumsNow {
-	now, placement := w.evidence.Scenarios(), log.Segments[i].Placement
-	stopped := log.Open(i) && now.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.LogWritable(log.ID) }) == sim.No
-	writes := now.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.HasWriteQuorum(placement) })
-	seals := now.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.CanSeal(placement) })
+// observedQuorums evaluates the quorums of segment i of the log with the observed node liveness. An
+// open segment has no write quorum if its log is unwritable for any other reason, such as an
+// unfinished seal. The result is nil if the capture does not determine the quorums.
+func (w *describer) observedQuorums(log *snapshots.Log, i int) *QuorumsNow {
+	scenarios, placement := w.evidence.Scenarios(), log.Segments[i].Placement
+	stopped := log.Open(i) && scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.LogWritable(log.ID) }) == sim.No
+	writes := scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.HasWriteQuorum(placement) })
+	seals := scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.CanSeal(placement) })
 	if !w.evidence.Observed || w.snapshot.ClusterMismatch() != nil || writes == sim.Unknown || seals == sim.Unknown {
 		return nil
 	}
-	return &QuorumsNow{OrEmpty(now[0].Storing(placement)), writes == sim.Yes && !stopped, seals == sim.Yes}
+	return &QuorumsNow{OrEmpty(scenarios[0].Storing(placement)), writes == sim.Yes && !stopped, seals == sim.Yes}
 }
 
-// ShortfallWords are "1 of 2 zones" for each shortfall.
+// FormatShortfalls formats each shortfall as a phrase such as "1 of 2 zones".
 func ShortfallWords(shortfalls []cluster.Shortfall) []string {
-	words := make([]string, len(shortfalls))
+	phrases := make([]string, len(shortfalls))
 	for i, shortfall := range shortfalls {
-		words[i] = fmt.Sprintf("%d of %s", shortfall.Have, wording.Count(shortfall.Want, shortfall.Scope.String()))
+		phrases[i] = fmt.Sprintf("%d of %s", shortfall.Have, wording.Count(shortfall.Want, shortfall.Scope.String()))
 	}
-	return words
+	return phrases
 }

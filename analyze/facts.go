@@ -10,51 +10,60 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// An Entity is a part of a cluster, of which facts are known.
+// An Entity identifies a part of a cluster, such as a node or a log, that facts are recorded for.
 type Entity struct {
-	Kind string // "node", "log", "partition", …
-	Name string // "N4", "3"; empty for the cluster and its condition
-	ID   uint32 // of a node, a log or a partition
+	Kind string // such as "node", "log" or "partition"
+	Name string // such as "N4" or "3"; empty for the cluster and its health
+	ID   uint32 // the numeric id of a node, log or partition
 }
 
-// WholeCluster has the facts that are about no single part.
+// WholeCluster is the entity for facts about the cluster as a whole.
 var WholeCluster = Entity{Kind: "cluster"}
 
+// NamedEntity returns the entity of the given kind whose name is the printed form of name, trimmed
+// and converted to valid UTF-8.
 func NamedEntity(kind string, name any) Entity {
 	return Entity{Kind: kind, Name: strings.ToValidUTF8(strings.TrimSpace(fmt.Sprint(name)), "\uFFFD")}
 }
 
+// NumberedEntity returns the entity of the given kind for a node, log or partition id.
 func NumberedEntity[ID ~uint32](kind string, id ID) Entity {
 	return Entity{kind, fmt.Sprint(id), uint32(id)}
 }
 
-// String is "node N4".
+// String returns the kind and the name, as in "node N4".
 func (e Entity) String() string { return strings.TrimSpace(e.Kind + " " + e.Name) }
 
-// MarshalText prints the entity in saved reports.
+// MarshalText encodes the entity in the form of String, for use as a JSON key.
 func (e Entity) MarshalText() ([]byte, error) { return []byte(e.String()), nil }
 
-// Facts are what is true of an entity, by name.
+// Facts maps property names to their values for one entity. Comparing the facts of two captures
+// yields the changes between them.
 type Facts map[string]Value
 
-// A Value is what a fact says. Two values are the same if their texts and secrets are.
+// A FactValue is the value of one property of an entity.
 type Value struct {
-	// Text is how people and goldens get it. A fact that is known to be nothing is "none".
+	// Text is the form that is displayed and stored in golden files. It is NoneText if the property
+	// is known to be empty.
 	Text string
-	// Nodes are the members of a set of nodes, and Number is what counts upwards.
+	// Nodes holds the members if the value is a set of nodes, and Number the count if the value is
+	// an increasing counter.
 	Nodes  []cluster.NodeID
 	Number uint64
-	// On are the nodes on which a setting changed, unless it did on all.
+	// ChangedOn lists the nodes on which a setting changed. It is empty if the setting changed on
+	// all nodes.
 	On []cluster.NodeID
-	// Secret tells values apart of which the text shows a part, or nothing.
+	// SecretHash distinguishes values whose Text is partly or fully redacted.
 	Secret uint64
 }
 
+// NoneText is the text of a fact that is known to be empty.
 const None = "none"
 
+// Equal reports whether the two values have the same text and the same secret hash.
 func (v Value) Same(other Value) bool { return v.Text == other.Text && v.Secret == other.Secret }
 
-// String is "200", or "200 on N1".
+// String returns the text and any nodes in ChangedOn, as in "200" or "200 on N1".
 func (v Value) String() string {
 	if len(v.On) == 0 {
 		return v.Text
@@ -62,30 +71,33 @@ func (v Value) String() string {
 	return v.Text + " on " + wording.Joined(v.On, ", ")
 }
 
-// MarshalText prints the value in answers.
+// MarshalText encodes the value in the form of String.
 func (v Value) MarshalText() ([]byte, error) { return []byte(v.String()), nil }
 
+// NodeSetValue returns the value for a set of nodes, sorted and without duplicates.
 func NodeSet(ids []cluster.NodeID) Value {
 	ids = slices.Clone(ids)
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
-	names := make([]string, len(ids)) // without fmt: large clusters have some hundred thousand sets
+	// avoid fmt: large clusters have several hundred thousand sets
+	names := make([]string, len(ids))
 	for i, id := range ids {
 		names[i] = id.String()
 	}
 	return Value{Text: cmp.Or(strings.Join(names, " "), None), Nodes: ids}
 }
 
-// Add adds a fact as it prints itself.
+// Add sets the fact name to the printed form of value.
 func (f Facts) Add(name string, value any) {
 	f[name] = Value{Text: strings.ToValidUTF8(fmt.Sprint(value), "\uFFFD")}
 }
 
-// Known adds a fact unless its value is empty: that says nothing of the cluster.
+// AddIfNotEmpty sets the fact name, unless value is empty and thus unknown.
 func (f Facts) Known(name, value string) {
 	if value != "" {
 		f.Add(name, value)
 	}
 }
 
+// AddCounter sets the fact name to the value n of an increasing counter.
 func (f Facts) Count(name string, n uint64) { f[name] = Value{Text: fmt.Sprint(n), Number: n} }

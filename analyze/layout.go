@@ -7,47 +7,53 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Layout says where everything runs, and what stops if nodes fail.
+// A Layout describes where partitions and logs are placed, and the simulated impact of node
+// failures and restarts.
 type Layout struct {
-	// Nodes are those of the nodes configuration, then the unknown ones that logs name.
+	// Nodes lists the entries of the nodes configuration, then the unknown nodes that logs
+	// reference.
 	Nodes []NodeDescription `json:"nodes"`
-	// Partitions are in ascending order. Without a partition table they have the numbers of their logs.
+	// Partitions is sorted by id. Without a partition table, there is one entry per log, with the
+	// log's id.
 	Partitions []PlacedPartition `json:"partitions"`
-	// Failures are those of each living node, of each zone and region, and of two nodes if that stops more than each failure alone. What had
-	// stopped before is in none of them. They are left out for very large clusters.
+	// Failures has a forecast for each responsive node, each zone and region, and each pair of
+	// nodes that causes a larger outage than the two single failures. Forecasts exclude what is
+	// already unavailable. The list is nil for very large clusters.
 	Failures []Forecast `json:"failures,omitzero"`
-	// Returns say what works again if a silent node starts.
+	// Restarts has, for each unresponsive node, what becomes available again if the node restarts.
 	Returns []Forecast `json:"returns,omitzero"`
 }
 
-// A PlacedPartition is a partition with its log, and the nodes that they are on.
+// A PartitionPlacement lists the nodes that hold a partition and its log.
 type PlacedPartition struct {
 	Partition cluster.PartitionID `json:"partition"`
 	Log       cluster.LogID       `json:"log"`
-	// State is that of the log if there is no partition table.
+	// State is the partition's health, or the log's if no partition table was captured.
 	State    health.State     `json:"state"`
 	Leader   cluster.NodeID   `json:"leader,omitzero"`
 	Replicas []cluster.NodeID `json:"replicas,omitempty"`
-	// Nodeset has the copies of the open segment.
+	// Nodeset is the nodeset of the log's tail segment.
 	Nodeset     []cluster.NodeID `json:"nodeset,omitempty"`
 	Replication string           `json:"replication,omitempty"`
 }
 
-// A Forecast is what happens when some nodes fail, or start again.
+// A Forecast is the simulated impact of some nodes failing or restarting.
 type Forecast struct {
-	// Domain is "zone:eu.a" or "region:eu" where all of it fails.
+	// Domain names the failure domain, such as "zone:eu.a" or "region:eu", if a whole one fails.
 	Domain string           `json:"domain,omitempty"`
 	Nodes  []cluster.NodeID `json:"nodes"`
 	health.Impact
-	// Undecided counts the partitions of which the capture does not show whether they go on.
+	// Undecided counts the additional partitions whose availability the capture does not determine.
 	Undecided int `json:"undecided,omitempty"`
 }
 
-// A NodeDescription is a node as the nodes configuration and the logs see it. Only a registered node has all fields.
+// A NodeDescription combines a node's entry in the nodes configuration with its use by logs. For a
+// node that is not registered, most fields are unset.
 type NodeDescription struct {
-	Node          cluster.NodeID              `json:"node"`
-	Class         cluster.Class               `json:"class"`
-	Liveness      snapshots.NodeState         `json:"liveness,omitempty"` // "alive" or "dead", where the capture says it
+	Node  cluster.NodeID `json:"node"`
+	Class cluster.Class  `json:"class"`
+	// "alive" or "dead"; empty without liveness data
+	Liveness      snapshots.NodeState         `json:"liveness,omitempty"`
 	Name          text.Untrusted              `json:"name,omitempty"`
 	Generation    uint32                      `json:"generation,omitempty"`
 	Address       text.Untrusted              `json:"address,omitempty"`
@@ -58,14 +64,14 @@ type NodeDescription struct {
 	MetadataState cluster.MetadataServerState `json:"metadata_server_state,omitempty"`
 	Release       cluster.Release             `json:"release,omitzero"`
 
-	// Use is what the logs use the node for; nil when they were not captured or not asked for.
+	// Usage counts the segments that reference the node. It is nil if the logs were not captured.
 	Use *NodeUse `json:"use,omitempty"`
 }
 
-// A NodeUse counts the segments whose nodeset or sequencer is a node.
+// A NodeUsage counts the segments that have a node in their nodeset or as their sequencer.
 type NodeUse struct {
 	Open   int `json:"open_segments"`
 	Sealed int `json:"sealed_segments"`
-	// Sequencer counts the open segments that the node sequences, whatever its generation.
+	// Sequencer counts the open segments whose sequencer is any generation of the node.
 	Sequencer int `json:"sequencer_of_open_segments"`
 }

@@ -14,15 +14,16 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// What a layout says of one and of two nodes that fail is what the condition says without them.
-func TestForecastsAreWhatTheConditionSays(t *testing.T) {
+// The layout's forecasts for one and two failed nodes must match a full health assessment without
+// those nodes.
+func TestFillLayout_ForecastsMatchAssessment(t *testing.T) {
 	paths, err := filepath.Glob("health/testdata/captures/*.txtar")
 	if err != nil || len(paths) == 0 {
 		t.Fatal("no captures", err)
 	}
 	for _, path := range paths {
 		t.Run(filepath.Base(path), func(t *testing.T) {
-			snapshot := captured(t, path)
+			snapshot := readEditedCapture(t, path)
 			result := analyze.Check(snapshot, nil, analyze.Options{})
 			if result.FillLayout(); result.Layout == nil {
 				t.Fatal("no layout")
@@ -36,7 +37,8 @@ func TestForecastsAreWhatTheConditionSays(t *testing.T) {
 			now := result.Condition
 			for i, a := range alone {
 				for _, b := range alone[i:] {
-					// The page takes all that stops without one of them, and what only both of them stop.
+					// The HTML report combines the impact of each single failure with the
+					// additional impact of the pair.
 					stops := slices.Concat(now.Partitions.Stopped, a.Partitions, b.Partitions)
 					majority := now.Metadata.State != health.Stopped && !a.Metadata && !b.Metadata
 					for _, f := range result.Layout.Failures {
@@ -49,10 +51,10 @@ func TestForecastsAreWhatTheConditionSays(t *testing.T) {
 					after := remediation.Diagnose(snapshot, a.Nodes[0], b.Nodes[0])
 					want := after.Partitions.Stopped
 					if majority != (after.Metadata.State != health.Stopped) {
-						t.Errorf("without %v and %v: majority %v, and the condition says %+v", a.Nodes, b.Nodes, majority, after.Metadata)
+						t.Errorf("without %v and %v: majority %v, and the status is %+v", a.Nodes, b.Nodes, majority, after.Metadata)
 					}
 					if after.Partitions.Total > 0 && !slices.Equal(stops, want) {
-						t.Errorf("without %v and %v: %v stop, and the condition says %v", a.Nodes, b.Nodes, stops, want)
+						t.Errorf("without %v and %v: %v stop, and the status is %v", a.Nodes, b.Nodes, stops, want)
 					}
 				}
 			}
@@ -60,8 +62,9 @@ func TestForecastsAreWhatTheConditionSays(t *testing.T) {
 	}
 }
 
-// Eight times as many partitions take about eight times as long, and not 64 times. No cluster takes minutes.
-func TestTheTimeForForecastsIsBounded(t *testing.T) {
+// Eight times as many partitions must take about 8 times as long, not 64 times. Very large clusters
+// get no forecasts.
+func TestFillLayout_ScalesLinearly(t *testing.T) {
 	took := func(c testcluster.Cluster, want bool) time.Duration {
 		s, err := load.Read("made up", c.FS(), c.MetadataFiles()...)
 		if err != nil {
@@ -76,7 +79,7 @@ func TestTheTimeForForecastsIsBounded(t *testing.T) {
 	}
 	few, many := testcluster.Cluster{Nodes: 9, Logs: 64}, testcluster.Cluster{Nodes: 9, Logs: 512}
 	least, most := took(few, true), took(many, true)
-	for range 5 { // whatever else the machine does only ever adds to a time
+	for range 5 { // retry, because other load on the machine can only increase the time
 		if most >= 32*least {
 			most = min(most, took(many, true))
 		}

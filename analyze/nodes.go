@@ -15,10 +15,12 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// ErrNoNodes says that the nodes configuration was not captured as a whole, which every question about quorums needs.
+// ErrNoNodes is returned when the nodes configuration, which every quorum calculation needs, is
+// missing or incomplete.
 var ErrNoNodes = errors.New("no answer without the whole nodes_config")
 
-// ReadNodes refuses a nodes configuration with an entry that cannot be read.
+// CheckNodesReadable returns an error that wraps ErrNoNodes if any entry of the nodes configuration
+// is unreadable.
 func ReadNodes(s *snapshots.Snapshot) error {
 	if ids, _ := s.Nodes.Unreadable(); len(ids) > 0 {
 		return fmt.Errorf("%w: %s", ErrNoNodes, CannotBeRead(ids))
@@ -26,19 +28,22 @@ func ReadNodes(s *snapshots.Snapshot) error {
 	return nil
 }
 
-// CannotBeRead is "what nodes_config says of N3 cannot be read".
+// UnreadableNodesMessage returns the message that reports the nodes_config entries of ids as
+// unreadable.
 func CannotBeRead(ids []cluster.NodeID) string {
 	return "what nodes_config says of " + wording.And(ids) + " cannot be read"
 }
 
-// A NodeList is some nodes, ascending.
+// A NodeList is a list of node ids in ascending order.
 type NodeList []cluster.NodeID
 
+// Has reports whether the list contains id.
 func (list NodeList) Has(id cluster.NodeID) bool {
 	_, ok := slices.BinarySearch(list, id)
 	return ok
 }
 
+// NodeIDs returns the ids of nodes, which must be sorted by id.
 func IdsOf(nodes []*snapshots.Node) (ids NodeList) {
 	for _, node := range nodes {
 		ids = append(ids, node.ID)
@@ -46,14 +51,19 @@ func IdsOf(nodes []*snapshots.Node) (ids NodeList) {
 	return ids
 }
 
-// ListedNodes are all that the nodes configuration has, also the removed ones.
+// ConfiguredNodes returns the ids of all entries in the nodes configuration, including removed
+// nodes.
 func ListedNodes(s *snapshots.Snapshot) NodeList { return IdsOf(slices.Collect(s.Nodes.All())) }
 
-// scopes are those by which people name many nodes.
-var scopes = []cluster.Scope{cluster.ZoneScope, cluster.RegionScope}
+// selectorScopes are the location scopes that a node selector can name.
+var selectorScopes = []cluster.Scope{cluster.ZoneScope, cluster.RegionScope}
 
-// NodesOf reads the words by which a user names nodes: "N3", a name, "zone:eu.a" or "region:eu".
-func NodesOf(s *snapshots.Snapshot, words []string) ([]cluster.NodeID, error) {
+// ResolveNodeSelectors returns the sorted ids of the selected nodes. Each selector is a node id
+// ("N3"), a node name, "zone:eu.a" or "region:eu".
+//
+// The error wraps ErrNoNodes if the nodes configuration is missing, or if a zone or region is
+// selected and an entry is unreadable. Any other error lists the selectors that match no node.
+func NodesOf(s *snapshots.Snapshot, selectors []string) ([]cluster.NodeID, error) {
 	listed := false
 	if s.Nodes != nil {
 		_, listed = s.Nodes.Unreadable()
@@ -63,13 +73,13 @@ func NodesOf(s *snapshots.Snapshot, words []string) ([]cluster.NodeID, error) {
 	}
 	var ids NodeList
 	var problems []string
-	there := ""
-	for _, word := range words {
-		scope, name, many := domainOf(s.Nodes, word)
-		if !many {
-			id, err := nodeOf(s.Nodes, word)
+	knownNodesHint := ""
+	for _, selector := range selectors {
+		scope, name, isDomain := parseDomainSelector(s.Nodes, selector)
+		if !isDomain {
+			id, err := resolveNode(s.Nodes, selector)
 			if err != nil {
-				problems, there = append(problems, err.Error()), "; there are "+wording.And(ListedNodes(s))
+				problems, knownNodesHint = append(problems, err.Error()), "; there are "+wording.And(ListedNodes(s))
 			}
 			ids = append(ids, id)
 			continue
@@ -77,59 +87,65 @@ func NodesOf(s *snapshots.Snapshot, words []string) ([]cluster.NodeID, error) {
 		if err := ReadNodes(s); err != nil {
 			return nil, err
 		}
-		domains := domainsOf(s.Nodes, scope)
+		domains := nodesByDomain(s.Nodes, scope)
 		if len(domains) == 0 {
-			problems = append(problems, fmt.Sprintf("%s: no node has a %v", word, scope))
+			problems = append(problems, fmt.Sprintf("%s: no node has a %v", selector, scope))
 		} else if len(domains[name]) == 0 {
-			problems = append(problems, fmt.Sprintf("%s: no node is in that %v; there are %s", word, scope, wording.And(slices.Sorted(maps.Keys(domains)))))
+			problems = append(problems,
+				fmt.Sprintf("%s: no node is in that %v; there are %s", selector, scope, wording.And(slices.Sorted(maps.Keys(domains)))))
 		}
 		ids = append(ids, domains[name]...)
 	}
 	if len(problems) > 0 {
-		return nil, errors.New(strings.Join(problems, "; ") + there)
+		return nil, errors.New(strings.Join(problems, "; ") + knownNodesHint)
 	}
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
-	if strangers := strangers(s, ids); len(strangers) > 0 {
-		return nil, fmt.Errorf("%s: neither the nodes configuration nor a nodeset names it; there are %s", wording.And(strangers), wording.And(ListedNodes(s)))
+	if unknown := unreferencedUnknownNodes(s, ids); len(unknown) > 0 {
+		return nil, fmt.Errorf("%s: neither the nodes configuration nor a nodeset names it; there are %s",
+			wording.And(unknown), wording.And(ListedNodes(s)))
 	}
 	return ids, nil
 }
 
-// domainOf is the zone or region that a word means: "zone:eu.a", or its name alone unless a node is called so.
-func domainOf(nodes *snapshots.NodesConfiguration, word string) (scope cluster.Scope, name string, ok bool) {
-	_, noNode := nodeOf(nodes, word)
-	for _, scope := range scopes {
-		if name, said := strings.CutPrefix(word, scope.String()+":"); said || noNode != nil && len(domainsOf(nodes, scope)[name]) > 0 {
+// parseDomainSelector returns the zone or region that selector names, either with a prefix, as in
+// "zone:eu.a", or as a bare name that matches no node. ok is false for any other selector.
+func parseDomainSelector(nodes *snapshots.NodesConfiguration, selector string) (scope cluster.Scope, name string, ok bool) {
+	_, nodeErr := resolveNode(nodes, selector)
+	for _, scope := range selectorScopes {
+		if name, hasPrefix := strings.CutPrefix(selector, scope.String()+":"); hasPrefix ||
+			nodeErr != nil && len(nodesByDomain(nodes, scope)[name]) > 0 {
 			return scope, name, true
 		}
 	}
 	return 0, "", false
 }
 
-// nodeOf is the node that a word means: its id, "N3", "3" or "N3:2", or the name that no other registered node has.
-func nodeOf(nodes *snapshots.NodesConfiguration, word string) (cluster.NodeID, error) {
-	if id, err := cluster.ParseNodeID(word); err == nil {
+// resolveNode returns the node that selector names: an id such as "N3", "3" or "N3:2", or the name
+// of exactly one registered node.
+func resolveNode(nodes *snapshots.NodesConfiguration, selector string) (cluster.NodeID, error) {
+	if id, err := cluster.ParseNodeID(selector); err == nil {
 		return id, nil
 	}
-	if process, err := cluster.ParseGenerationalNodeID(word); err == nil {
+	if process, err := cluster.ParseGenerationalNodeID(selector); err == nil {
 		if node := nodes.Get(process.ID); node != nil && !node.Removed && process.Generation > node.Generation.Generation {
-			return 0, fmt.Errorf("%s never ran: the last start of %v is %v", word, process.ID, node.Generation)
+			return 0, fmt.Errorf("%s never ran: the last start of %v is %v", selector, process.ID, node.Generation)
 		}
 		return process.ID, nil
 	}
-	named := IdsOf(nodes.Registered(func(node *snapshots.Node) bool { return string(node.Name) == word && word != "" }))
+	named := IdsOf(nodes.Registered(func(node *snapshots.Node) bool { return string(node.Name) == selector && selector != "" }))
 	switch len(named) {
 	case 0:
-		return 0, fmt.Errorf("%q is not a node such as N3, zone:eu.a, region:eu or @FILE, nor the name of one", word)
+		return 0, fmt.Errorf("%q is not a node such as N3, zone:eu.a, region:eu or @FILE, nor the name of one", selector)
 	case 1:
 		return named[0], nil
 	}
-	return 0, fmt.Errorf("%q is the name of %s: give one of these", word, wording.And(named))
+	return 0, fmt.Errorf("%q is the name of %s: give one of these", selector, wording.And(named))
 }
 
-// domainsOf has the registered nodes of each zone or region by its name.
-func domainsOf(nodes *snapshots.NodesConfiguration, scope cluster.Scope) map[string]NodeList {
+// nodesByDomain groups the nodes by the name of their zone or region, depending on scope. Nodes
+// without a location at that scope are omitted.
+func nodesByDomain(nodes *snapshots.NodesConfiguration, scope cluster.Scope) map[string]NodeList {
 	domains := make(map[string]NodeList)
 	for node := range nodes.All() {
 		if domain, ok := node.Location.Domain(scope); ok {
@@ -139,19 +155,20 @@ func domainsOf(nodes *snapshots.NodesConfiguration, scope cluster.Scope) map[str
 	return domains
 }
 
-// LivingNodes are the registered nodes that are not silent.
-func LivingNodes(s *snapshots.Snapshot, now *remediation.Diagnosis) NodeList {
-	return IdsOf(s.EffectiveMetadata().Nodes.Registered(func(node *snapshots.Node) bool { return !now.IsUnresponsive(node.ID) }))
+// ResponsiveNodes returns the registered nodes that status does not consider unresponsive.
+func LivingNodes(s *snapshots.Snapshot, status *remediation.Diagnosis) NodeList {
+	return IdsOf(s.EffectiveMetadata().Nodes.Registered(func(node *snapshots.Node) bool { return !status.IsUnresponsive(node.ID) }))
 }
 
-// Domains yields the listed nodes of each zone, then of each region: "zone:eu.a".
+// Domains yields the nodes of the list by zone and then by region, with keys such as "zone:eu.a".
+// It skips domains that contain none of the nodes.
 func (list NodeList) Domains(nodes *snapshots.NodesConfiguration) iter.Seq2[string, NodeList] {
 	return func(yield func(string, NodeList) bool) {
-		for _, scope := range scopes {
-			domains := domainsOf(nodes, scope)
+		for _, scope := range selectorScopes {
+			domains := nodesByDomain(nodes, scope)
 			for _, name := range slices.Sorted(maps.Keys(domains)) {
-				in := slices.DeleteFunc(domains[name], func(id cluster.NodeID) bool { return !list.Has(id) })
-				if len(in) > 0 && !yield(scope.String()+":"+name, in) {
+				members := slices.DeleteFunc(domains[name], func(id cluster.NodeID) bool { return !list.Has(id) })
+				if len(members) > 0 && !yield(scope.String()+":"+name, members) {
 					return
 				}
 			}
@@ -159,7 +176,9 @@ func (list NodeList) Domains(nodes *snapshots.NodesConfiguration) iter.Seq2[stri
 	}
 }
 
-func strangers(s *snapshots.Snapshot, ids NodeList) NodeList {
+// unreferencedUnknownNodes returns those of ids that have no entry in the nodes configuration and
+// that no other metadata uses.
+func unreferencedUnknownNodes(s *snapshots.Snapshot, ids NodeList) NodeList {
 	unregistered := slices.DeleteFunc(slices.Clone(ids), func(id cluster.NodeID) bool { return s.Nodes.Get(id) != nil })
 	if len(unregistered) == 0 {
 		return nil

@@ -12,8 +12,9 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// The nodeset rules find every fault that was planted in a made-up cluster, and nothing else.
-func TestPlantedReferencesAreFoundAndNothingElse(t *testing.T) {
+// The nodeset rules find every bad node reference that was injected into a generated cluster, and
+// nothing else.
+func TestCheck_FindsExactlyTheInjectedNodeReferences(t *testing.T) {
 	for _, c := range []testcluster.Cluster{
 		{Seed: 1, Nodes: 12, Zones: 3, Logs: 200, Segments: 30, Members: 5, Unknown: 300},
 		{Seed: 2, Nodes: 9, Removed: 3, Logs: 100, Segments: 25, Members: 7, Kept: 2, Unknown: 17},
@@ -24,25 +25,28 @@ func TestPlantedReferencesAreFoundAndNothingElse(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			snapshot.Size = lint.FindingsOfRule * lint.BytesOfFinding // so that all findings are kept
-			result := analyze.Check(snapshot, []*lint.Rule{rules.Find("nodeset-unknown-node"), rules.Find("nodeset-removed-node")}, analyze.Options{})
-			planted := make(map[string][]string)
+			// raise the limit so that no finding is dropped
+			snapshot.Size = lint.FindingsOfRule * lint.BytesOfFinding
+			result := analyze.Check(snapshot,
+				[]*lint.Rule{rules.Find("nodeset-unknown-node"), rules.Find("nodeset-removed-node")}, analyze.Options{})
+			injected := make(map[string][]string)
 			for log := range snapshot.Logs.All() {
 				for i, segment := range log.Segments {
 					for k := 0; segment.Placement != nil && k < len(segment.Placement.Nodeset); k++ {
-						node, rule := int(segment.Placement.Nodeset[k]), "" // ids tell which nodes there are
+						// the id range determines a node's class
+						node, rule := int(segment.Placement.Nodeset[k]), ""
 						if node > c.Nodes+c.Removed {
 							rule = "nodeset-unknown-node"
 						} else if node > c.Nodes {
 							rule = "nodeset-removed-node"
 						}
-						planted[rule] = append(planted[rule], fmt.Sprintf("%d/%d/N%d", log.ID, i, node))
+						injected[rule] = append(injected[rule], fmt.Sprintf("%d/%d/N%d", log.ID, i, node))
 					}
 				}
 			}
 			for _, rule := range []string{"nodeset-unknown-node", "nodeset-removed-node"} {
 				var got []string
-				want := planted[rule]
+				want := injected[rule]
 				for _, f := range result.Findings {
 					if f.Rule == rule {
 						var place int

@@ -10,14 +10,20 @@ import (
 	"restate-lint/analyze/message"
 )
 
-// A saved report may have any number of problems. Twenty times as many take about twenty times as long, and not 400 times.
+// A saved report can have any number of problems, so Problems must scale linearly: 20 times as many
+// must take about 20 times as long, not 400 times.
 func BenchmarkManyProblems(b *testing.B) {
 	each := func(problems int) float64 {
 		var result analyze.Result
 		for i := range problems {
 			cause := fmt.Sprint("setting-ignored@", i)
 			result.Findings = append(result.Findings,
-				lint.Finding{Rule: "setting-ignored", Fingerprint: cause, Subject: lint.Subject{Document: "restate.toml"}, Steps: []lint.Step{{Do: message.New("Take {} out.", i)}}},
+				lint.Finding{
+					Rule:        "setting-ignored",
+					Fingerprint: cause,
+					Subject:     lint.Subject{Document: "restate.toml"},
+					Steps:       []lint.Step{{Do: message.New("Take {} out.", i)}},
+				},
 				lint.Finding{Rule: "node-dead", Fingerprint: fmt.Sprint("node-dead@", i), CausedBy: []string{cause}})
 		}
 		fastest := time.Hour

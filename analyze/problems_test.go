@@ -17,8 +17,8 @@ import (
 	"restate-lint/snapshots"
 )
 
-// captured reads a capture from an archive, after some edits.
-func captured(t *testing.T, path string, edits ...edit) *snapshots.Snapshot {
+// readEditedCapture loads the capture in the txtar archive at path after applying the edits.
+func readEditedCapture(t *testing.T, path string, edits ...edit) *snapshots.Snapshot {
 	t.Helper()
 	archive, err := txtar.ParseFile(path)
 	if err != nil {
@@ -28,16 +28,18 @@ func captured(t *testing.T, path string, edits ...edit) *snapshots.Snapshot {
 	for _, e := range edits {
 		changed := regexp.MustCompile(e.old).ReplaceAll(text, []byte(e.new))
 		if string(changed) == string(text) {
-			t.Fatalf("nothing is like %s", e.old)
+			t.Fatalf("the edit %s matches nothing", e.old)
 		}
 		text = changed
 	}
-	archive = txtar.Parse(regexp.MustCompile(`,\s*\]`).ReplaceAll(text, []byte("]"))) // a last row may be gone
+	// an edit may have removed the last row
+	archive = txtar.Parse(regexp.MustCompile(`,\s*\]`).ReplaceAll(text, []byte("]")))
 	return testcapture.ReadArchive(t, filepath.Base(path), archive)
 }
 
-// worth are the rules that found the causes of all problems but notes.
-func worth(r *analyze.Result) (ids []string) {
+// significantCauses returns the rule id of the root cause of each problem that is more severe than
+// a note.
+func significantCauses(r *analyze.Result) (ids []string) {
 	for _, problem := range r.Problems() {
 		if problem.Severity > lint.Note {
 			ids = append(ids, problem.Rule())
@@ -46,20 +48,22 @@ func worth(r *analyze.Result) (ids []string) {
 	return ids
 }
 
-// An edit replaces what a pattern finds.
+// An edit replaces every match of a regular expression.
 type edit struct{ old, new string }
 
-// planted are faults of different causes, each by the rule that finds the cause.
-var planted = []struct {
+// injectedFaults are independent faults, each with the rule that must report its root cause.
+var injectedFaults = []struct {
 	rule  string
 	edits []edit
 }{
 	{"node-dead", []edit{{`("N2:1","state":)"alive"`, `$1"dead"`}, {`(?m)^\{"partition_id":\d+,"plain_node_id":"N2".*\n`, ""}}},
 	{"log-server-data-loss", []edit{
-		{`("N3:1","state":)"alive"`, `$1"dead"`}, {`(?m)^\{"partition_id":\d+,"plain_node_id":"N3".*\n`, ""}, {`("N3:1".*"storage_state":)"read-write"`, `$1"data-loss"`},
+		{`("N3:1","state":)"alive"`, `$1"dead"`}, {`(?m)^\{"partition_id":\d+,"plain_node_id":"N3".*\n`, ""},
+		{`("N3:1".*"storage_state":)"read-write"`, `$1"data-loss"`},
 		{`(\[3,\{"Node":[^]]*\][^]]*"storage_state":)"read-write"`, `$1"data-loss"`},
 	}},
-	{"removed-too-early", []edit{{`\[4,\{"Node":.*?"worker_state":"\w+"\}\}\}\]`, `[4,"Tombstone"]`}, {`,"n4":4`, ""}, {`(?m)^\{.*"plain_node_id":"N4".*\n`, ""}}},
+	{"removed-too-early", []edit{{`\[4,\{"Node":.*?"worker_state":"\w+"\}\}\}\]`, `[4,"Tombstone"]`}, {`,"n4":4`, ""},
+		{`(?m)^\{.*"plain_node_id":"N4".*\n`, ""}}},
 	{"replication-unsatisfiable", []edit{{`("replication_property":)"\{node: 2\}"`, `$1"{node: 7}"`}}},
 	{"key-ranges-broken", []edit{{`"start":4611686018427387904`, `"start":4611686018427386904`}}},
 	{"node-name-conflict", []edit{{`"n1":1`, `"n1":2`}}},
@@ -68,18 +72,18 @@ var planted = []struct {
 	{"role-missing", []edit{{`"admin",`, ``}}},
 }
 
-func TestTwoFaultsAreTwoProblems(t *testing.T) {
+func TestProblems_TwoInjectedFaultsAreTwoProblems(t *testing.T) {
 	healthy := "health/testdata/captures/faults-1.8.1-0-healthy.txtar"
-	for i, one := range planted {
-		for _, other := range planted[:i+1] {
+	for i, one := range injectedFaults {
+		for _, other := range injectedFaults[:i+1] {
 			want := []string{one.rule}
 			edits := one.edits
 			if other.rule != one.rule {
 				want, edits = append(want, other.rule), slices.Concat(one.edits, other.edits)
 			}
 			t.Run(strings.Join(want, " and "), func(t *testing.T) {
-				result := analyze.Check(captured(t, healthy, edits...), rules.All(), analyze.Options{})
-				got := worth(result)
+				result := analyze.Check(readEditedCapture(t, healthy, edits...), rules.All(), analyze.Options{})
+				got := significantCauses(result)
 				slices.Sort(want)
 				slices.Sort(got)
 				if !slices.Equal(got, want) {
@@ -95,18 +99,20 @@ func TestTwoFaultsAreTwoProblems(t *testing.T) {
 	}
 }
 
-// newNode edits a healthy capture: a node N5 has joined, which nothing uses yet, and is dead.
-func newNode(name, address string) []edit {
+// addDeadNode returns the edits that add a dead, unused node N5 to the healthy capture.
+func addDeadNode(name, address string) []edit {
 	return []edit{
-		{`"nodes":\[\[3,`, `"nodes":[[5,{"Node":{"address":"` + address + `","binary_version":"1.8.1","current_generation":[5,1],"location":"",` +
+		{`"nodes":\[\[3,`, `"nodes":[[5,{"Node":{"address":"` + address +
+			`","binary_version":"1.8.1","current_generation":[5,1],"location":"",` +
 			`"log_server_config":{"storage_state":"read-write"},"metadata_server_config":{"metadata_server_state":"standby"},"name":"` + name +
 			`","roles":["worker","log-server"],"worker_config":{"worker_state":"active"}}}],[3,`},
 		{`"n4":4\}`, `"n4":4,"` + name + `":5}`},
-		{`(?m)^\{"plain_node_id":"N2"`, `{"plain_node_id":"N5","gen_node_id":"N5:1","state":"dead","nodes_configuration_version":15},` + "\n$0"},
+		{`(?m)^\{"plain_node_id":"N2"`,
+			`{"plain_node_id":"N5","gen_node_id":"N5:1","state":"dead","nodes_configuration_version":15},` + "\n$0"},
 	}
 }
 
-func TestEachFaultIsOneProblem(t *testing.T) {
+func TestProblems_InjectedFaultIsOneProblem(t *testing.T) {
 	storage := func(state string) []edit {
 		return []edit{{`(\[4,\{"Node":[^]]*\][^]]*"storage_state":)"read-write"`, `$1"` + state + `"`}}
 	}
@@ -122,34 +128,38 @@ func TestEachFaultIsOneProblem(t *testing.T) {
 			[]edit{follower, {`("partition_id":2\},"next":null)`, `$1,"leadership_policy":{"freeze":{"reason":"x"}}`}}},
 		{"two nodes lead a partition", "partition-not-working", health.Working,
 			[]edit{{`("partition_id":2,"plain_node_id":"N4".*"effective_mode":)"follower"`, `$1"leader"`}}},
-		{"a leader stopped", "partition-not-working", health.Outage, []edit{{`("partition_id":2,"plain_node_id":"N4".*"applied_log_lsn":)319`, `${1}900319`}}},
-		{"a copy does not start", "replica-not-ready", health.Working, []edit{{`("partition_id":2,"plain_node_id":"N4".*"replay_status":)"active"`, `$1"starting"`}}},
-		{"a partition without copies", "replica-not-ready", health.Working, []edit{{`"replica_set":\[4,3\]`, `"replica_set":[]`}}},
+		{"a leader stopped", "partition-not-working", health.Outage,
+			[]edit{{`("partition_id":2,"plain_node_id":"N4".*"applied_log_lsn":)319`, `${1}900319`}}},
+		{"a replica does not start", "replica-not-ready", health.Working,
+			[]edit{{`("partition_id":2,"plain_node_id":"N4".*"replay_status":)"active"`, `$1"starting"`}}},
+		{"a partition without replicas", "replica-not-ready", health.Working, []edit{{`"replica_set":\[4,3\]`, `"replica_set":[]`}}},
 		{"an unknown node in a nodeset", "unknown-node", health.Working, []edit{{`\[3,4,2\]`, `[3,4,2,9]`}}},
 		{"an unknown node in a replica set", "unknown-node", health.Working, []edit{{`"replica_set":\[4,3\]`, `"replica_set":[4,9]`}}},
-		{"a node leads the others to themselves", "advertised-address-unreachable", health.Degraded,
+		{"a node advertises a loopback address", "advertised-address-unreachable", health.Degraded,
 			append(dead, edit{`http://127.0.0.1:302([124])0/`, `http://10.0.0.$1:5122/`})},
-		{"a container left an entry", "ghost-node", health.Degraded, newNode("3f2a9c01b7de", "http://127.0.0.1:30250/")},
-		{"a container registered again", "duplicate-address", health.Degraded, newNode("3f2a9c01b7de", "http://127.0.0.1:30210/")},
+		{"a container left an entry", "ghost-node", health.Degraded, addDeadNode("3f2a9c01b7de", "http://127.0.0.1:30250/")},
+		{"a container registered again", "duplicate-address", health.Degraded, addDeadNode("3f2a9c01b7de", "http://127.0.0.1:30210/")},
 		{"a log server leaves", "drain-incomplete", health.Working, storage("read-only")},
 		{"a log server is gone", "log-server-data-loss", health.Working, storage("gone")},
 		{"a log server was disabled", "removed-too-early", health.Working, storage("disabled")},
-		{"a log was deleted", "partition-without-log", health.UndecidedService, []edit{{`,\[2,\{"chain":\[\[1,[^]]*nodeset\\":\[3,4,2\]\}"\}\]\]\}\]`, ``}}},
+		{"a log was deleted", "partition-without-log", health.UndecidedService,
+			[]edit{{`,\[2,\{"chain":\[\[1,[^]]*nodeset\\":\[3,4,2\]\}"\}\]\]\}\]`, ``}}},
 		{"no node is an admin", "role-missing", health.Working, []edit{{`"admin",`, ``}}},
 		{"two nodes have one name", "node-name-conflict", health.Working, []edit{{`"name":"n3"`, `"name":"n2"`}}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			result := analyze.Check(captured(t, "health/testdata/captures/faults-1.8.1-0-healthy.txtar", test.edits...), rules.All(), analyze.Options{})
-			if got := strings.Join(worth(result), ", "); got != test.want || result.Condition.Service != test.service {
+			result := analyze.Check(readEditedCapture(t, "health/testdata/captures/faults-1.8.1-0-healthy.txtar", test.edits...), rules.All(), analyze.Options{})
+			if got := strings.Join(significantCauses(result), ", "); got != test.want || result.Condition.Service != test.service {
 				t.Errorf("got %s, %s: %s", got, result.Condition.Service, result.Condition.Headline)
 			}
 		})
 	}
 }
 
-// Partitions 0 and 1 are frozen on N1 alone: they stop with it, and so two things could be done about it. It is one problem.
-func TestAFrozenPartitionStopsWithItsNode(t *testing.T) {
-	snapshot := captured(t, "health/testdata/trials/frozen.txtar", edit{`("N1:\d","state":)"alive"`, `$1"dead"`},
+// Partitions 0 and 1 are frozen on N1 and go down with it. Restarting N1 or unfreezing would each
+// help, but the report must show one problem.
+func TestProblems_DeadNodeExplainsFrozenPartition(t *testing.T) {
+	snapshot := readEditedCapture(t, "health/testdata/trials/frozen.txtar", edit{`("N1:\d","state":)"alive"`, `$1"dead"`},
 		edit{`\{"partition_id":\d+,"plain_node_id":"N1"[^}]*\},?`, ""}, edit{`\{"plain_node_id":"N1"[^}]*"loglet_id"[^}]*\},?`, ""})
 	problems := analyze.Check(snapshot, rules.All(), analyze.Options{}).Problems()
 	if problems[0].Rule() != "node-dead" || problems[0].Severity != lint.Error || len(problems[0].Causes) != 1 {
@@ -166,8 +176,9 @@ func TestAFrozenPartitionStopsWithItsNode(t *testing.T) {
 	}
 }
 
-// madeUpFindings reads findings such as "error node-dead@N3 < first@N1", with what causes them. A "-" before one means that it is suppressed.
-func madeUpFindings(t *testing.T, lines ...string) *analyze.Result {
+// parseFindings builds a result from lines such as "error node-dead@N3 < first@N1": a severity, a
+// fingerprint and, after "<", the causes. A leading "-" marks a suppressed finding.
+func parseFindings(t *testing.T, lines ...string) *analyze.Result {
 	t.Helper()
 	r := &analyze.Result{}
 	for _, line := range lines {
@@ -190,7 +201,7 @@ func madeUpFindings(t *testing.T, lines ...string) *analyze.Result {
 	return r
 }
 
-func TestProblemsAreCausesWithAllTheyExplain(t *testing.T) {
+func TestProblems_GroupsEffectsUnderCauses(t *testing.T) {
 	for _, test := range []struct {
 		name     string
 		findings []string
@@ -198,20 +209,26 @@ func TestProblemsAreCausesWithAllTheyExplain(t *testing.T) {
 	}{
 		{"nothing", nil, ""},
 		{"findings without a cause", []string{"warning b@1", "error a@1", "note a@2"}, "error a@1; warning b@1; note a@2"},
-		{"one cause is as severe as its worst effect", []string{"error log-not-writable@0 < node-dead@3", "warning b@1", "warning node-dead@3"},
+		{"one cause is as severe as its worst effect",
+			[]string{"error log-not-writable@0 < node-dead@3", "warning b@1", "warning node-dead@3"},
 			"error node-dead@3 -> log-not-writable@0; warning b@1"},
-		{"causes of one rule are one problem", []string{"error x@0 < node-dead@3 node-dead@5", "warning node-dead@3", "warning node-dead@5"},
+		{"causes of one rule are one problem",
+			[]string{"error x@0 < node-dead@3 node-dead@5", "warning node-dead@3", "warning node-dead@5"},
 			"error node-dead@3 node-dead@5 -> x@0"},
-		{"an effect belongs to each of its causes", []string{"error x@0 < a@1 b@1", "warning a@1", "warning b@1"}, "error a@1 -> x@0; error b@1 -> x@0"},
+		{"an effect belongs to each of its causes", []string{"error x@0 < a@1 b@1", "warning a@1", "warning b@1"},
+			"error a@1 -> x@0; error b@1 -> x@0"},
 		{"effects have effects", []string{"warning c@1 < b@1", "warning b@1 < a@1", "warning a@1"}, "warning a@1 -> c@1 b@1"},
-		{"the effects of a suppressed cause stay", []string{"warning c@1 < a@1", "warning b@1 < a@1", "-error a@1"}, "warning b@1; warning c@1"},
-		{"a suppressed effect hides nothing behind it", []string{"warning c@1 < b@1", "-warning b@1 < a@1", "warning a@1"}, "warning a@1 -> c@1"},
+		{"the effects of a suppressed cause stay", []string{"warning c@1 < a@1", "warning b@1 < a@1", "-error a@1"},
+			"warning b@1; warning c@1"},
+		{"a suppressed effect hides nothing behind it",
+			[]string{"warning c@1 < b@1", "-warning b@1 < a@1", "warning a@1"}, "warning a@1 -> c@1"},
 		{"a cause that is not in the report", []string{"warning c@1 < b@1"}, "warning c@1"},
-		{"an outage comes first, then what happened to nodes", []string{"error a@1", "error removed-too-early@4", "warning z@1", "error metadata-quorum@c < z@1"},
+		{"an outage comes first, then node failures",
+			[]string{"error a@1", "error removed-too-early@4", "warning z@1", "error metadata-quorum@c < z@1"},
 			"error z@1 -> metadata-quorum@c; error removed-too-early@4; error a@1"},
 	} {
 		var got []string
-		for _, p := range madeUpFindings(t, test.findings...).Problems() {
+		for _, p := range parseFindings(t, test.findings...).Problems() {
 			words := []string{p.Severity.String()}
 			for _, f := range p.Causes {
 				words = append(words, f.Fingerprint)
@@ -230,8 +247,9 @@ func TestProblemsAreCausesWithAllTheyExplain(t *testing.T) {
 	}
 }
 
-// onCaptures has the problems of real clusters that something was done to, and nothing for healthy ones. Notes are left out.
-var onCaptures = map[string]string{
+// wantCausesByCapture lists the expected root causes, apart from notes, in the captures of real
+// clusters with injected faults. Healthy captures have no entry.
+var wantCausesByCapture = map[string]string{
 	"faults-1.8.1-1-n2-killed":                                   "node-dead",
 	"faults-1.8.1-9-n3-n5-dead":                                  "node-dead",
 	"faults-1.8.1-10-log-store-wiped":                            "log-server-data-loss",
@@ -263,17 +281,17 @@ var onCaptures = map[string]string{
 	"zone-aware-1.7.12/1-reconfigured":                           "replication-drift",
 }
 
-func TestOneFaultIsOneProblem(t *testing.T) {
+func TestProblems_RealCapturesHaveExpectedCause(t *testing.T) {
 	all := testcapture.ReadAll(t, "..")
 	for name, s := range all {
 		t.Run(name, func(t *testing.T) {
 			result := analyze.Check(s, rules.All(), analyze.Options{})
-			if got := strings.Join(worth(result), ", "); got != onCaptures[name] {
-				t.Errorf("got %q, want %q", got, onCaptures[name])
+			if got := strings.Join(significantCauses(result), ", "); got != wantCausesByCapture[name] {
+				t.Errorf("got %q, want %q", got, wantCausesByCapture[name])
 			}
 		})
 	}
-	for name := range onCaptures {
+	for name := range wantCausesByCapture {
 		if all[name] == nil {
 			t.Errorf("there is no capture %s", name)
 		}
@@ -292,7 +310,7 @@ func TestDecodeReport_RestoresOrderOfProblems(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []string{"partition-not-working", "node-dead", "log-server-data-loss", "a-retired-rule"}
-	if got := worth(report.Captures[0]); !slices.Equal(got, want) {
+	if got := significantCauses(report.Captures[0]); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

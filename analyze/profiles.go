@@ -8,22 +8,24 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// A Profile is a choice of rules and thresholds for one kind of work.
+// A Profile is a named selection of rules and severity thresholds for one use case.
 type Profile struct {
 	Name    string `json:"name"`
 	Summary string `json:"summary"`
-	// Rules and Skip are patterns of rule ids; no Rules means all.
+	// Rules and Skip are glob patterns of the rule ids to include and to exclude. An empty Rules
+	// includes all.
 	Rules []string `json:"rules,omitempty"`
 	Skip  []string `json:"skip,omitempty"`
-	// Documents keeps only the rules that need nothing but these; none means any.
+	// Documents, if not empty, restricts the profile to rules that require no other documents.
 	Documents []documents.Kind `json:"documents,omitempty"`
-	// FailOn and Show are severities, FailOn also "never".
+	// FailOn is the lowest severity that fails the run, or "never". Show is the lowest severity
+	// that is printed.
 	FailOn          string `json:"fail_on"`
 	Show            string `json:"show"`
 	RequireComplete bool   `json:"require_complete"`
 }
 
-var profiles = []Profile{
+var builtinProfiles = []Profile{
 	{
 		Name:    "post-mortem",
 		Summary: "for the dump of a dead cluster: everything that it can tell",
@@ -38,9 +40,10 @@ var profiles = []Profile{
 		Show:    "warning",
 	},
 	{
-		Name:            "ci",
-		Summary:         "for a CI job: only what the metadata itself shows; a missing document fails",
-		Documents:       []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.EpochMetadata, documents.SchemaRegistry},
+		Name:    "ci",
+		Summary: "for a CI job: only what the metadata itself shows; a missing document fails",
+		Documents: []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable,
+			documents.EpochMetadata, documents.SchemaRegistry},
 		Skip:            []string{"metadata-views-differ", "no-snapshot-repository"},
 		FailOn:          "error",
 		Show:            "warning",
@@ -48,22 +51,24 @@ var profiles = []Profile{
 	},
 }
 
-// Profiles returns all profiles, in the order in which they are listed.
-func Profiles() []Profile { return slices.Clone(profiles) }
+// Profiles returns the built-in profiles in display order.
+func Profiles() []Profile { return slices.Clone(builtinProfiles) }
 
-// FindProfile returns the profile of a name, or nil.
+// FindProfile returns the built-in profile with the given name, or nil.
 func FindProfile(name string) *Profile {
-	if i := slices.IndexFunc(profiles, func(p Profile) bool { return p.Name == name }); i >= 0 {
-		return &profiles[i]
+	if i := slices.IndexFunc(builtinProfiles, func(p Profile) bool { return p.Name == name }); i >= 0 {
+		return &builtinProfiles[i]
 	}
 	return nil
 }
 
-// Selects reports whether a rule belongs to the profile.
+// Selects reports whether the profile includes the rule.
 func (p *Profile) Selects(rule *lint.Rule) bool {
 	matches := func(pattern string) bool { ok, _ := path.Match(pattern, rule.ID); return ok }
 	if len(p.Rules) > 0 && !slices.ContainsFunc(p.Rules, matches) || slices.ContainsFunc(p.Skip, matches) {
 		return false
 	}
-	return len(p.Documents) == 0 || !slices.ContainsFunc(rule.Requires, func(kind documents.Kind) bool { return !slices.Contains(p.Documents, kind) })
+	return len(p.Documents) == 0 || !slices.ContainsFunc(rule.Requires, func(kind documents.Kind) bool {
+		return !slices.Contains(p.Documents, kind)
+	})
 }

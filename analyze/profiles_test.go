@@ -8,7 +8,7 @@ import (
 	"restate-lint/rules"
 )
 
-func TestEveryPatternOfAProfileMeansSomeRule(t *testing.T) {
+func TestProfiles_EveryPatternMatchesARule(t *testing.T) {
 	for _, profile := range analyze.Profiles() {
 		chosen := 0
 		for _, rule := range rules.All() {

@@ -10,37 +10,41 @@ import (
 	"restate-lint/analyze/lint"
 )
 
-// A Remark is about a configuration that came with a capture, or an entry that does nothing. It does not change the exit code.
+// A ConfigNotice warns about restate-lint's own configuration: an entry that has no effect, or a
+// file that was found inside a capture. It does not affect the exit code.
 type Remark struct {
 	Kind RemarkKind      `json:"kind"`
 	By   lint.Suppressor `json:"by"`
-	// File is the name of the file, without the directories above it, and Line where the entry begins; 0 where that is not known.
+	// File is the base name of the configuration file. Line is the first line of the entry, or 0 if
+	// unknown.
 	File string `json:"file"`
 	Line int    `json:"line,omitempty"`
-	// Entry is what the entry is about: the pattern of rules, "@", and that of entities.
+	// Entry identifies the suppression as its rule pattern, "@" and its entity pattern.
 	Entry string `json:"entry,omitempty"`
-	// Message says the rest, in the words of an operator.
+	// Message is the text shown to the user.
 	Message string `json:"message"`
 }
 
-// A RemarkKind says what a remark is about.
+// A ConfigNoticeKind is the reason for a ConfigNotice.
 type RemarkKind string
 
-// The kinds of remarks.
+// The reasons for a ConfigNotice.
 const (
-	UnusedEntry  RemarkKind = "unused"  // it matches nothing, though its rules were decided
-	ExpiredEntry RemarkKind = "expired" // its last day has passed: what it is about counts again
-	Brought      RemarkKind = "brought" // the whole file came with a capture, and can hide what is wrong with it
+	// the entry matched no finding, although its rules were decided
+	UnusedEntry  RemarkKind = "unused"
+	ExpiredEntry RemarkKind = "expired" // the entry has expired and no longer suppresses findings
+	Brought      RemarkKind = "brought" // the file came with a capture, and could hide its problems
 )
 
-var remarkKinds = []RemarkKind{UnusedEntry, ExpiredEntry, Brought}
+var configNoticeKinds = []RemarkKind{UnusedEntry, ExpiredEntry, Brought}
 
-// NewRemark is a remark about a file at a path.
+// NewConfigNotice returns a notice about the configuration file at the path file. The notice keeps
+// only the base name.
 func NewRemark(kind RemarkKind, file string) Remark {
 	return Remark{Kind: kind, By: lint.ByConfiguration, File: path.Base(strings.ReplaceAll(file, `\`, "/"))}
 }
 
-// String is the remark in one line, which may hold text from a capture.
+// String formats the notice as one line. The line can contain untrusted text from a capture.
 func (r Remark) String() string {
 	if r.Line > 0 {
 		return fmt.Sprintf("%s:%d: %s", r.File, r.Line, r.Message)
@@ -48,11 +52,12 @@ func (r Remark) String() string {
 	return r.File + ": " + r.Message
 }
 
-// SortRemarks puts remarks into an order that does not depend on where files lie, and returns them.
-func SortRemarks(remarks []Remark) []Remark {
-	slices.SortStableFunc(remarks, func(a, b Remark) int {
+// SortConfigNotices sorts notices in place, independently of the files' directories, and returns
+// them.
+func SortRemarks(notices []Remark) []Remark {
+	slices.SortStableFunc(notices, func(a, b Remark) int {
 		return cmp.Or(cmp.Compare(a.By, b.By), cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line),
 			cmp.Compare(a.Entry, b.Entry), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Message, b.Message))
 	})
-	return remarks
+	return notices
 }

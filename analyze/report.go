@@ -1,4 +1,10 @@
-// Package analyze runs rules over captures and gathers what they find into a report.
+// Package analyze is the engine of restate-lint. Check assesses the health of a captured cluster,
+// runs lint rules on the capture, and links their findings into problems by root cause. The engine
+// contains no checks: the caller passes them in, usually from package rules.
+//
+// The package also defines the JSON report (Report, ReadReport) and describes the content of a
+// capture (Describe). Package format renders these values. Other subpackages simulate the cluster
+// (sim) and implement the remaining commands.
 package analyze
 
 import (
@@ -16,36 +22,39 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// SchemaVersion is the version of the JSON report. Additions keep it; anything else raises it.
+// SchemaVersion is the version of the JSON report format. Adding a field keeps the version; any
+// other change increments it.
 const SchemaVersion = 1
 
-// A Report is every outcome and finding of one run. The only time in its JSON form is when a capture was taken, and it holds
-// no absolute paths: the same captures give the same bytes.
+// A Report holds the results of one run on any number of captures. Its JSON form is deterministic:
+// it contains neither absolute paths nor the time of the run.
 type Report = ReportOf[*Result]
 
-// A ReportOf has its results in some form. Those of a fleet take less memory as text.
+// A ReportOf is a report whose results have the type R. A run on a large fleet saves memory by
+// keeping the results in encoded form.
 type ReportOf[R any] struct {
 	SchemaVersion int  `json:"schema_version"`
 	Tool          Tool `json:"tool"`
 	Captures      []R  `json:"snapshots"`
-	// Failures are the captures that could not be checked.
+	// Failures lists the captures that could not be checked.
 	Failures []Failure `json:"failures,omitempty"`
-	// Remarks are about entries of configurations that do nothing, or not any more.
+	// ConfigNotices lists warnings about restate-lint's configuration files.
 	Remarks []Remark `json:"remarks,omitempty"`
 	Summary Summary  `json:"summary"`
 }
 
-// A Failure is a capture that could not be checked: nothing of it could be read, or the program stopped on it.
+// A CaptureFailure records a capture that could not be checked, because it was unreadable or
+// restate-lint crashed on it.
 type Failure struct {
 	Capture text.Untrusted `json:"snapshot"`
-	// Path is as that of a Result.
+	// Path has the same meaning as Result.Path.
 	Path   string `json:"path,omitempty"`
 	Reason string `json:"reason"`
-	// Crashed is true when it is a mistake of this program.
+	// Crashed is true if the failure is a bug in restate-lint.
 	Crashed bool `json:"crashed"`
 }
 
-// SortFailures sorts failures by capture, and returns them.
+// SortFailures sorts failures in place by capture name and reason, and returns them.
 func SortFailures(failures []Failure) []Failure {
 	slices.SortStableFunc(failures, func(a, b Failure) int {
 		return cmp.Or(cmp.Compare(a.Capture, b.Capture), cmp.Compare(a.Reason, b.Reason))
@@ -53,15 +62,15 @@ func SortFailures(failures []Failure) []Failure {
 	return failures
 }
 
-// A Tool says what made a report.
+// A Tool identifies the program that produced a report.
 type Tool struct {
 	Name    string `json:"name"`
 	Version string `json:"version"`
 }
 
-// A Summary counts findings by severity, and the rules that could not speak.
+// A Summary counts findings by severity, and the rules that were undecided or crashed.
 type Summary struct {
-	// Error, Warning and Note count the findings that nothing suppresses.
+	// Error, Warning and Note count the unsuppressed findings of each severity.
 	Error      int `json:"error"`
 	Warning    int `json:"warning"`
 	Note       int `json:"note"`
@@ -70,62 +79,66 @@ type Summary struct {
 	Crashed    int `json:"crashed"`
 }
 
-// A Result is the report on one capture.
+// A Result holds the health status, rule outcomes and findings of one capture.
 type Result struct {
 	Name text.Untrusted `json:"name"`
-	// Path is where the capture lies below the root of its repository, with forward slashes; empty if that is not known.
+	// Path is the capture's path relative to the root of its repository, with forward slashes. It
+	// is empty if unknown.
 	Path string `json:"path,omitempty"`
-	// Archive is the file that holds the whole capture, below that root if it is known; empty where the documents are files of their own.
+	// Archive is the path of the file that contains the whole capture, relative to the repository
+	// root if that is known. It is empty if the documents are separate files.
 	Archive     string         `json:"archive,omitempty"`
 	ClusterName text.Untrusted `json:"cluster_name"`
-	// CapturedAt is when the capture began, in UTC and in whole seconds. It is zero when nothing says it.
+	// CapturedAt is the start time of the capture in UTC, truncated to seconds. It is zero if
+	// unknown.
 	CapturedAt time.Time              `json:"captured_at,omitzero"`
 	Condition  *remediation.Diagnosis `json:"condition"`
-	// Layout says where everything runs. Only Arrange fills it in.
+	// Layout describes the placement of partitions and logs. It is nil until FillLayout is called.
 	Layout *Layout `json:"layout,omitempty"`
-	// Timeline says what happened. Only Arrange fills it in, if there are server logs.
+	// Timeline holds the events from the server logs. It is nil until FillLayout is called, and
+	// without server logs.
 	Timeline  *timeline.Timeline `json:"timeline,omitempty"`
 	Documents []Document         `json:"documents"`
 	Gaps      []Gap              `json:"gaps"`
-	// Outcomes has every rule that was asked for, sorted by id.
+	// Outcomes has one entry for every selected rule, sorted by rule id.
 	Outcomes []Outcome `json:"outcomes"`
-	// Findings are sorted by severity (worst first), rule and entity.
+	// Findings is sorted by descending severity, then by rule and subject.
 	Findings []lint.Finding `json:"findings"`
 
-	// Only a golden has Facts: it is compared without its capture.
+	// Facts is set only in a golden file, which must be comparable without its capture.
 	Facts map[Entity]Facts `json:"facts,omitempty"`
 
-	// Inventory is what the capture holds, for people.
+	// Inventory counts the nodes, logs and partitions of the capture.
 	Inventory Inventory           `json:"inventory"`
 	Snapshot  *snapshots.Snapshot `json:"-"`
 }
 
-// A Document is one document of a capture.
+// A Document identifies one document of a capture and its source file.
 type Document struct {
 	Kind   string         `json:"kind"` // the metadata key, such as "pp_epoch_0"
 	Source text.Untrusted `json:"source"`
-	// SHA256 is that of the source, in hexadecimal. It is empty until somebody called Hash.
+	// SHA256 is the hash of the source in hexadecimal. It is empty until HashSources is called.
 	SHA256  string `json:"sha256"`
 	Bytes   int64  `json:"bytes"`
 	Version uint32 `json:"version"`
 }
 
-// A Gap is something that was not captured, or could not be read.
+// A Gap is a document, or a part of one, that was not captured or could not be read.
 type Gap struct {
 	Kind   string         `json:"kind"`
 	Source text.Untrusted `json:"source"`
 	Reason string         `json:"reason"`
-	// Null is true if the metadata store was asked for the document and has none.
+	// Null is true if the metadata store was queried and has no such document.
 	Null bool `json:"null,omitempty"`
-	// Damaged is true for what was captured and cannot be read, or not as a whole.
+	// Damaged is true if the document was captured but is partly or wholly unreadable.
 	Damaged bool               `json:"damaged,omitempty"`
 	Cause   documents.GapCause `json:"cause,omitempty"`
 }
 
-// A State is what became of a rule on a capture.
+// An OutcomeState classifies the result of running one rule on one capture.
 type State string
 
-// The states of an outcome.
+// The possible states of an Outcome.
 const (
 	Passed        State = "passed"
 	Found         State = "found"
@@ -135,34 +148,38 @@ const (
 	Crashed       State = "crashed"
 )
 
-// States are all states, in the order in which they are listed.
+// OutcomeStates lists all states in display order.
 var States = []State{Passed, Found, Undecided, NotApplicable, Suppressed, Crashed}
 
-// An Outcome is what became of one rule on a capture.
+// An Outcome is the result of running one rule on one capture.
 type Outcome struct {
 	Rule     string        `json:"rule"`
 	Severity lint.Severity `json:"severity"`
 	State    State         `json:"state"`
-	// Findings is how many there were. Of each log the report has the first rules.FindingsOfLog of a rule.
+	// Findings is the total number of findings, including those that were dropped from the report
+	// because of limits such as lint.MaxFindingsPerLog.
 	Findings   int `json:"findings"`
 	Suppressed int `json:"suppressed,omitempty"`
-	// Missing are the documents that an undecided rule would have needed.
+	// Missing lists the documents that an undecided or crashed rule lacked.
 	Missing []documents.Kind `json:"missing"`
-	// Crash is what a crashed rule panicked with.
+	// Crash is the panic message of a crashed rule.
 	Crash string `json:"crash,omitempty"`
 }
 
-// An Inventory counts what a capture holds. A count of something that was not captured is -1.
+// An Inventory counts the nodes, logs and partitions of a capture. A count is -1 if its document
+// was not captured.
 type Inventory struct {
-	Nodes           int               `json:"nodes"` // with the removed ones
-	Removed         int               `json:"removed"`
-	Logs            int               `json:"logs"`
-	Partitions      int               `json:"partitions"`
-	Releases        []cluster.Release `json:"releases,omitempty"`         // distinct, ascending
-	ReleasesUnknown bool              `json:"releases_unknown,omitempty"` // some registered node does not say its release
+	Nodes      int `json:"nodes"` // including removed nodes
+	Removed    int `json:"removed"`
+	Logs       int `json:"logs"`
+	Partitions int `json:"partitions"`
+	// distinct, in ascending order
+	Releases []cluster.Release `json:"releases,omitempty"`
+	// a registered node does not report its release
+	ReleasesUnknown bool `json:"releases_unknown,omitempty"`
 }
 
-// Unsuppressed yields the findings that count, in their order: those that nothing suppresses.
+// Unsuppressed yields the findings that are not suppressed, in report order.
 func (r *Result) Unsuppressed(yield func(*lint.Finding) bool) {
 	for i := range r.Findings {
 		if r.Findings[i].Suppressed == nil && !yield(&r.Findings[i]) {
@@ -171,7 +188,8 @@ func (r *Result) Unsuppressed(yield func(*lint.Finding) bool) {
 	}
 }
 
-// Locate fills in the line and column of every position, and reads each source once.
+// ResolvePositions fills in the line and column of every position in the findings. It reads each
+// source once, and returns the joined read errors.
 func (r *Result) Locate() error {
 	var all []*text.Position
 	for i := range r.Findings {
@@ -181,7 +199,7 @@ func (r *Result) Locate() error {
 	return err
 }
 
-// Places are all positions that some findings name.
+// FindingPositions returns pointers to the primary and related positions of the findings.
 func Places(findings ...*lint.Finding) (all []*text.Position) {
 	for _, f := range findings {
 		all = append(all, &f.At)
@@ -192,7 +210,9 @@ func Places(findings ...*lint.Finding) (all []*text.Position) {
 	return all
 }
 
-// Locate fills in the line and column of positions, and returns the lines that it could read. It reads each source once.
+// ResolvePositions fills in the line and column of the given positions, and returns their source
+// lines, keyed by the resolved position. It reads each source once. If a source is unreadable, the
+// other positions are still resolved, and the errors are joined.
 func Locate(all []*text.Position) (map[text.Position]text.Line, error) {
 	bySource, found := make(map[*text.Source][]*text.Position), make(map[text.Position]text.Line)
 	for _, at := range all {
@@ -200,14 +220,14 @@ func Locate(all []*text.Position) (map[text.Position]text.Line, error) {
 			bySource[at.Source] = append(bySource[at.Source], at)
 		}
 	}
-	var problems error
+	var errs error
 	for source, positions := range bySource {
 		wanted := make([]text.Position, len(positions))
 		for i, at := range positions {
 			wanted[i] = *at
 		}
 		lines, err := source.Lines(wanted)
-		problems = errors.Join(problems, err)
+		errs = errors.Join(errs, err)
 		for i, at := range positions {
 			if lines[i].At.Line > 0 {
 				*at = lines[i].At
@@ -215,21 +235,22 @@ func Locate(all []*text.Position) (map[text.Position]text.Line, error) {
 			}
 		}
 	}
-	return found, problems
+	return found, errs
 }
 
-// Hash fills in the hash of every document's source.
+// HashSources fills in the SHA-256 hash of every document's source file, and returns the joined
+// errors of the sources that could not be read.
 func (r *Result) Hash() error {
-	var problems error
+	var errs error
 	hashes := make(map[text.Untrusted]string)
 	for i, d := range r.Snapshot.Documents {
 		hash, known := hashes[d.Source.Name]
 		if !known {
 			var err error
 			hash, err = d.Source.SHA256()
-			problems, hashes[d.Source.Name] = errors.Join(problems, err), hash
+			errs, hashes[d.Source.Name] = errors.Join(errs, err), hash
 		}
 		r.Documents[i].SHA256 = hash
 	}
-	return problems
+	return errs
 }

@@ -18,21 +18,27 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// mostSaved bounds a saved report, in bytes. That of a cluster with everything wrong has some 100 MB.
-const mostSaved = 1 << 30
+// maxSavedReportBytes limits the size of a saved report. The report on a cluster in which
+// everything is broken has about 100 MB.
+const maxSavedReportBytes = 1 << 30
 
-// ErrNotReport says that a text is no report. The errors of DecodeReport and ReadReport wrap it.
+// ErrNotReport is wrapped by the errors that DecodeReport and ReadReport return for malformed
+// input.
 var ErrNotReport = errors.New("not a report of restate-lint")
 
-// DecodeReport reads a report that was saved as JSON, or as a page. It asks only for what two reports are compared by, since a golden has no
-// more: the names of the captures, and the fingerprints and severities of the findings. Properties that are not known are passed over.
+// DecodeReport decodes a report that was saved as JSON or embedded in an HTML report. It validates
+// only what comparisons need, because a golden file contains no more: capture names, and the
+// fingerprints and severities of findings. Unknown JSON fields are ignored.
+//
+// rules supplies the urgency of each finding, which the JSON form does not store. Findings of other
+// rules keep the zero urgency.
 func DecodeReport(content []byte, rules []*lint.Rule) (*Report, error) {
-	content, err := unpack(content)
+	content, err := extractEmbeddedReport(content)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotReport, err)
 	}
-	if len(content) > mostSaved {
-		return nil, fmt.Errorf("%w: it is larger than %d MiB", ErrNotReport, mostSaved>>20)
+	if len(content) > maxSavedReportBytes {
+		return nil, fmt.Errorf("%w: it is larger than %d MiB", ErrNotReport, maxSavedReportBytes>>20)
 	}
 	saved := &Report{SchemaVersion: math.MinInt}
 	err = json.Unmarshal(content, saved)
@@ -57,7 +63,7 @@ func DecodeReport(content []byte, rules []*lint.Rule) (*Report, error) {
 		if result == nil {
 			return nil, fmt.Errorf("%w: capture %d is null", ErrNotReport, i)
 		}
-		if err := identify(result.Findings); err != nil {
+		if err := validateFindings(result.Findings); err != nil {
 			return nil, fmt.Errorf("%w: capture %d: %w", ErrNotReport, i, err)
 		}
 		if names[result.Name] {
@@ -73,19 +79,21 @@ func DecodeReport(content []byte, rules []*lint.Rule) (*Report, error) {
 	return saved, nil
 }
 
-// identify makes sure that findings can be told apart and weighed. A finding that names no rule is of the one in its fingerprint.
-func identify(findings []lint.Finding) error {
+// validateFindings checks that every finding has a valid severity and a unique, well-formed
+// fingerprint. If a finding has no rule id, it derives the rule and the subject from the
+// fingerprint.
+func validateFindings(findings []lint.Finding) error {
 	seen := make(map[string]bool)
 	for i := range findings {
 		f := &findings[i]
 		rule, entity, ok := strings.Cut(f.Fingerprint, "@")
-		if f.Rule == "" { // a golden says no more than the fingerprint
-			f.Rule, f.Subject = rule, outermost(entity)
+		if f.Rule == "" { // golden files store only the fingerprint
+			f.Rule, f.Subject = rule, parseOutermostEntity(entity)
 		}
 		switch {
 		case !ok:
 			return fmt.Errorf("%q is not the fingerprint of a finding", f.Fingerprint)
-		case !ruleID().MatchString(f.Rule):
+		case !ruleIDPattern().MatchString(f.Rule):
 			return fmt.Errorf("%q is not the id of a rule", f.Rule)
 		case rule != f.Rule:
 			return fmt.Errorf("%q is not the fingerprint of a finding of the rule %s", f.Fingerprint, f.Rule)
@@ -99,12 +107,14 @@ func identify(findings []lint.Finding) error {
 	return nil
 }
 
-// outermost reads the first entity in a path such as "log/3/segment/0", if it is one that can come and go.
-func outermost(path string) (s lint.Subject) {
+// parseOutermostEntity returns the subject for the first entity of a path such as
+// "log/3/segment/0". The subject is empty unless that entity is a node, log, partition or
+// deployment.
+func parseOutermostEntity(path string) (s lint.Subject) {
 	kind, rest, _ := strings.Cut(path, "/")
 	name, _, _ := strings.Cut(rest, "/")
 	name, _, _ = strings.Cut(name, "#")
-	switch id, err := cluster.ParseNodeID(name); { // which reads plain numbers, too
+	switch id, err := cluster.ParseNodeID(name); { // ParseNodeID also accepts plain numbers
 	case kind == "deployment":
 		s.Deployment = name
 	case err != nil:
@@ -118,7 +128,7 @@ func outermost(path string) (s lint.Subject) {
 	return s
 }
 
-// UnmarshalText reads "node N4" from a saved report.
+// UnmarshalText parses an entity such as "node N4" from a saved report.
 func (e *Entity) UnmarshalText(content []byte) error {
 	kind, name, _ := strings.Cut(strings.TrimSpace(string(content)), " ")
 	*e = NamedEntity(kind, name)
@@ -128,7 +138,8 @@ func (e *Entity) UnmarshalText(content []byte) error {
 	return nil
 }
 
-// UnmarshalText reads a value from a saved report. That has no numbers that count upwards, and of sets of nodes only their names.
+// UnmarshalText parses a value from a saved report. It recovers Nodes from the node ids in the
+// text, and leaves Number zero.
 func (v *Value) UnmarshalText(content []byte) error {
 	*v = Value{Text: string(content)}
 	for word := range strings.FieldsSeq(v.Text) {
@@ -139,10 +150,12 @@ func (v *Value) UnmarshalText(content []byte) error {
 	return nil
 }
 
-// ReadReport is DecodeReport for a report that is to be printed again: it has to be whole, and what it says has to be possible. The sources
-// are not there any more, so that positions have lines and columns only. The summary is that of the findings and outcomes that were read.
+// ReadReport reads a saved report for rendering. In addition to the checks of DecodeReport, to
+// which it passes rules, it requires the report to be complete and consistent, so it rejects golden
+// files. Positions have a line and a column but no source. The summary is recomputed from the
+// findings and outcomes.
 func ReadReport(r io.Reader, rules []*lint.Rule) (*Report, error) {
-	content, err := io.ReadAll(io.LimitReader(r, mostSaved+1))
+	content, err := io.ReadAll(io.LimitReader(r, maxSavedReportBytes+1))
 	if err != nil {
 		return nil, err
 	}
@@ -154,12 +167,12 @@ func ReadReport(r io.Reader, rules []*lint.Rule) (*Report, error) {
 		return nil, fmt.Errorf("%w: it names no tool. A golden is too short to be printed", ErrNotReport)
 	}
 	for i, result := range saved.Captures {
-		if err := result.restore(); err != nil {
+		if err := result.validateAndNormalize(); err != nil {
 			return nil, fmt.Errorf("%w: capture %d: %w", ErrNotReport, i, err)
 		}
 	}
 	for _, remark := range saved.Remarks {
-		if !slices.Contains(remarkKinds, remark.Kind) || remark.Message == "" {
+		if !slices.Contains(configNoticeKinds, remark.Kind) || remark.Message == "" {
 			return nil, fmt.Errorf("%w: a remark has no kind or no text", ErrNotReport)
 		}
 	}
@@ -169,8 +182,9 @@ func ReadReport(r io.Reader, rules []*lint.Rule) (*Report, error) {
 	return report, nil
 }
 
-// unpack returns the report that is in a page. Any other text stays as it is.
-func unpack(content []byte) ([]byte, error) {
+// extractEmbeddedReport returns the JSON report that is embedded in an HTML report. It returns any
+// other content unchanged.
+func extractEmbeddedReport(content []byte) ([]byte, error) {
 	_, packed, found := bytes.Cut(content, []byte(`<script type="application/gzip" id="report">`))
 	if !found || content[0] != '<' {
 		return content, nil
@@ -180,13 +194,14 @@ func unpack(content []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return io.ReadAll(io.LimitReader(unpacker, mostSaved+1))
+	return io.ReadAll(io.LimitReader(unpacker, maxSavedReportBytes+1))
 }
 
-var ruleID = text.LazyRegexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
+var ruleIDPattern = text.LazyRegexp(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 
-// restore puts a result that was read from JSON into the form of one that was just made.
-func (r *Result) restore() error {
+// validateAndNormalize checks a decoded result for impossible values and cyclic causes, and
+// restores the invariants that Check guarantees: non-nil lists and sorted findings.
+func (r *Result) validateAndNormalize() error {
 	r.Facts = nil
 	r.Documents, r.Gaps = OrEmpty(r.Documents), OrEmpty(r.Gaps)
 	r.Outcomes, r.Findings = OrEmpty(r.Outcomes), OrEmpty(r.Findings)
@@ -203,7 +218,7 @@ func (r *Result) restore() error {
 		o := &r.Outcomes[i]
 		o.Missing = OrEmpty(o.Missing)
 		switch {
-		case !ruleID().MatchString(o.Rule):
+		case !ruleIDPattern().MatchString(o.Rule):
 			return fmt.Errorf("%q is not the id of a rule", o.Rule)
 		case !slices.Contains(States, o.State):
 			return fmt.Errorf("%q is not a state of the rule %s", o.State, o.Rule)
@@ -225,15 +240,15 @@ func (r *Result) restore() error {
 			return fmt.Errorf("the finding %q is on a line or column below 0", f.Fingerprint)
 		}
 	}
-	r.sort()
-	told := make(map[*lint.Finding]bool)
+	r.sortBySeverity()
+	reachable := make(map[*lint.Finding]bool)
 	for _, problem := range r.Problems() {
 		for _, f := range problem.Findings() {
-			told[f] = true
+			reachable[f] = true
 		}
 	}
 	for f := range r.Unsuppressed {
-		if !told[f] {
+		if !reachable[f] {
 			return fmt.Errorf("the finding %q is among its own causes", f.Fingerprint)
 		}
 	}

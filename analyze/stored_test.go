@@ -16,11 +16,13 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// sourceNames are the two ways in which the source of a document is called.
-var sourceNames = regexp.MustCompile(`"(?:[A-Za-z0-9._/-]*#|metadata/)?([a-z_]+(?:_[0-9]+)?)(?:\.json)?"`)
+// sourceNamePattern matches both forms of a document's source name: a key within a store, and a
+// JSON file.
+var sourceNamePattern = regexp.MustCompile(`"(?:[A-Za-z0-9._/-]*#|metadata/)?([a-z_]+(?:_[0-9]+)?)(?:\.json)?"`)
 
-// A store gives the findings of the documents that were captured of the same cluster, at the same lines and columns.
-func TestStoresGiveTheFindingsOfTheirDocuments(t *testing.T) {
+// Reading a metadata store directly yields the same findings, at the same lines and columns, as
+// reading the documents exported from the same cluster.
+func TestCheck_StoreMatchesExportedDocuments(t *testing.T) {
 	const etcdCapture, bucketCapture = "../snapshots/testdata/captures/etcd-backend-1.7.12/1-healthy", "../snapshots/testdata/stores/object-store-metadata-1.7.12"
 	unpacked := filepath.Join(t.TempDir(), "etcd.db")
 	packed, err := os.Open("../snapshots/internal/etcd/testdata/capture/snapshot.db.gz")
@@ -52,12 +54,15 @@ func TestStoresGiveTheFindingsOfTheirDocuments(t *testing.T) {
 				t.Fatal(err)
 			}
 			result := Check(snapshot, rules.All(), Options{})
-			result.Name, result.CapturedAt = "", time.Time{}                                         // only a capture has a date
-			result.Condition.Headline, result.Condition.Topic, result.Condition.Steps = nil, "", nil // with data directories, the cluster may be down
+			// only an exported capture has a timestamp
+			result.Name, result.CapturedAt = "", time.Time{}
+			// data directories suggest that the cluster may be down
+			result.Condition.Headline, result.Condition.Topic, result.Condition.Steps = nil, "", nil
 			if err := result.Hash(); err != nil {
 				t.Fatal(err)
 			}
-			for i, gap := range result.Gaps { // that a key does not exist is said by a file, or by a whole store
+			// a missing key is attributed to a file in one case and to the store in the other
+			for i, gap := range result.Gaps {
 				if strings.HasPrefix(gap.Reason, "null: ") {
 					result.Gaps[i].Source = ""
 				}
@@ -66,7 +71,7 @@ func TestStoresGiveTheFindingsOfTheirDocuments(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			reports[i] = sourceNames.ReplaceAllString(string(text), `"$1"`)
+			reports[i] = sourceNamePattern.ReplaceAllString(string(text), `"$1"`)
 		}
 		if reports[0] != reports[1] {
 			t.Errorf("%s:\n%s\nis not\n%s", store, reports[0], reports[1])

@@ -7,7 +7,7 @@ import (
 	"restate-lint/analyze/lint"
 )
 
-func TestSuppressedFindingsStayAndDoNotCount(t *testing.T) {
+func TestSuppress_KeepsFindingsButExcludesThemFromCounts(t *testing.T) {
 	result := &analyze.Result{
 		Outcomes: []analyze.Outcome{
 			{Rule: "all", State: analyze.Found, Findings: 2},
@@ -42,12 +42,12 @@ func TestSuppressedFindingsStayAndDoNotCount(t *testing.T) {
 	if len(result.Findings) != 5 || result.Findings[0].Suppressed != first {
 		t.Errorf("a finding is gone, or lost its suppression: %+v", result.Findings)
 	}
-	counting := ""
+	unsuppressed := ""
 	for f := range result.Unsuppressed {
-		counting += f.Fingerprint
+		unsuppressed += f.Fingerprint
 	}
-	if counting != "some@2" {
-		t.Errorf("%s counts", counting)
+	if unsuppressed != "some@2" {
+		t.Errorf("%s counts", unsuppressed)
 	}
 	for i, want := range []analyze.Outcome{
 		{State: analyze.Suppressed, Findings: 2, Suppressed: 2},

@@ -56,6 +56,7 @@ type Urgency struct {
 	// Problems with such an error are listed before all others.
 	Outage bool
 	// Priority orders problems of equal severity by the rule of their root cause, highest first.
-	// Rules about failed nodes set it, so that they precede rules about configuration, which have 0.
+	// Rules about failed nodes set it, so that they precede rules about configuration, which have
+	// 0.
 	Priority int
 }

@@ -14,46 +14,55 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A Finding is one report of one rule about one entity, from the rule that makes it to the golden that keeps it.
+// A Finding is one diagnostic that a rule reports about one subject.
 type Finding struct {
-	// Rule, Fingerprint and Message are filled in by the engine.
+	// Rule is the id of the reporting rule. The engine sets it.
 	Rule string `json:"rule"`
-	// Severity is the rule's where it is left out.
+	// Severity defaults to the rule's severity if the rule leaves it zero.
 	Severity Severity `json:"severity"`
-	// Fingerprint is "rule@entity". It survives that the cluster is captured again.
+	// Fingerprint is "rule@entity", which identifies the finding across captures of the same
+	// cluster. The engine sets it.
 	Fingerprint string  `json:"fingerprint"`
 	Subject     Subject `json:"subject"`
-	// Title is one line: which entity, and what is wrong with it. The engine makes it of the subject and Says, unless a rule has a better one.
+	// Title names the subject and its problem in one line. If the rule leaves it empty, Pass.Report
+	// builds it from the subject and Phrase.
 	Title string `json:"title"`
-	// Phrase is what is wrong with the subject: "is dead".
+	// Phrase is the predicate of the title, such as "is dead".
 	Phrase string `json:"-"`
-	// PluralPhrase says it of several subjects at once: "are dead". It is empty where each has a sentence of its own.
+	// PluralPhrase is Phrase for several subjects, such as "are dead". If it is empty, findings are
+	// not merged into one sentence.
 	PluralPhrase string `json:"together,omitempty"`
-	// Message says the whole finding in one paragraph. It repeats what other fields say.
+	// Message repeats the main fields as one paragraph. The engine sets it; see FullMessage.
 	Message string `json:"message"`
-	// Nodeset is the whole nodeset with each member's class, where the finding is about one.
+	// Nodeset lists the members of the affected nodeset with their classes, if the finding is about
+	// a nodeset.
 	Nodeset string `json:"nodeset,omitempty"`
-	// Observed is what was found and Expected what should be there.
+	// Observed is the value found in the capture, and Expected is what a healthy cluster would
+	// have.
 	Observed string `json:"observed"`
 	Expected string `json:"expected"`
-	// Why says what it means for the data.
+	// Why explains the consequences for the cluster and its data.
 	Why string        `json:"why,omitempty"`
 	At  text.Position `json:"location"`
-	// SortKey orders findings about one subject: a damaged chain may have an index twice.
+	// SortKey orders findings with equal subjects, which occur when a corrupt chain repeats a
+	// segment index.
 	SortKey int `json:"-"`
 	// Urgency is copied from the rule by the engine, also when a saved report is decoded.
 	Urgency Urgency `json:"-"`
-	// CausedBy are the fingerprints of the findings that explain this one. The engine fills them in.
+	// CausedBy lists the fingerprints of the findings that explain this one. The engine sets it
+	// from Rule.Explains.
 	CausedBy []string `json:"caused_by,omitempty"`
-	// Related are other places that explain the finding, usually in another document.
+	// Related lists other positions that support the finding, usually in another document.
 	Related []Related `json:"related"`
-	// Steps are what to do, in this order. They never write metadata by hand.
+	// Steps are the remediation steps, in order. They never tell the operator to edit metadata by
+	// hand.
 	Steps []Step `json:"steps"`
-	// Suppressed is nil for a finding that counts.
+	// Suppressed is nil unless the finding is suppressed.
 	Suppressed *Suppression `json:"suppressed,omitempty"`
 }
 
-// Paragraph is the message of the finding.
+// FullMessage joins the title, the nodeset, the observed value and the explanation into one
+// paragraph.
 func (f *Finding) Paragraph() string {
 	text := f.Title
 	for _, part := range []struct{ before, text string }{{"; nodeset ", f.Nodeset}, {"; ", f.Observed}, {"; ", f.Why}} {
@@ -64,47 +73,51 @@ func (f *Finding) Paragraph() string {
 	return text
 }
 
-// A Step says what to do.
+// A Step is one remediation step for the operator.
 type Step = remediation.Step
 
-// Related is a place that explains a finding.
+// Related is a secondary position of a finding, with a message that describes it.
 type Related struct {
 	Message string        `json:"message"`
 	At      text.Position `json:"location"`
 }
 
-// A Suppression says by what, and why, a finding does not count.
+// A Suppression records the source of and the reason for suppressing a finding.
 type Suppression struct {
 	By Suppressor `json:"by"`
-	// Reason is never empty: nothing is suppressed without one.
+	// Reason is the operator's justification. It is never empty.
 	Reason string `json:"reason"`
-	// Owner is who answers for it; empty where nobody is named.
+	// Owner is the person or team responsible for the suppression, or empty.
 	Owner string `json:"owner,omitempty"`
-	// Expires is the last day on which it holds, as 2006-01-02; empty where it has no end.
+	// Expires is the last day on which the suppression applies, in the form 2006-01-02. It is empty
+	// if the suppression never expires.
 	Expires string `json:"expires,omitempty"`
 }
 
-// A Suppressor is what suppresses findings.
+// A SuppressionSource is the mechanism that suppressed a finding.
 type Suppressor string
 
-// ByConfiguration stands for an entry of the configuration file.
+// ByConfiguration means that an entry in the configuration file suppressed the finding.
 const ByConfiguration Suppressor = "configuration"
 
-// A Subject names the entity that a finding is about. Pointers are nil for what does not apply.
+// A Subject identifies the part of the cluster that a finding is about. Fields that do not apply
+// are nil or empty.
 type Subject struct {
-	Log        *cluster.LogID        `json:"log,omitempty"`
-	Segment    *cluster.SegmentIndex `json:"segment,omitempty"`
-	Loglet     *cluster.LogletID     `json:"loglet,omitempty"`
-	Node       *cluster.NodeID       `json:"node,omitempty"`
-	NodeName   text.Untrusted        `json:"name,omitempty"` // "restate-3"; it tells nothing apart
-	Partition  *cluster.PartitionID  `json:"partition,omitempty"`
-	Deployment string                `json:"deployment,omitempty"`
-	Document   string                `json:"document,omitempty"` // "nodes_config"
-	// Part tells several findings about one entity apart, such as the field they are about.
+	Log     *cluster.LogID        `json:"log,omitempty"`
+	Segment *cluster.SegmentIndex `json:"segment,omitempty"`
+	Loglet  *cluster.LogletID     `json:"loglet,omitempty"`
+	Node    *cluster.NodeID       `json:"node,omitempty"`
+	// such as "restate-3"; for display only
+	NodeName   text.Untrusted       `json:"name,omitempty"`
+	Partition  *cluster.PartitionID `json:"partition,omitempty"`
+	Deployment string               `json:"deployment,omitempty"`
+	Document   string               `json:"document,omitempty"` // such as "nodes_config"
+	// Part distinguishes several findings about one entity, for example by the affected field.
 	Part string `json:"part,omitempty"`
 }
 
-// Name is how a sentence names the subject: "log 0, segment 2", "partition 3", "N4 (restate-3)".
+// DisplayName returns the subject as it appears in a sentence: "log 0, segment 2", "partition 3" or
+// "N4 (restate-3)".
 func (s *Subject) Name() string {
 	switch {
 	case s.Segment != nil && s.Log != nil:
@@ -116,15 +129,16 @@ func (s *Subject) Name() string {
 	case s.Node != nil:
 		return wording.Node(*s.Node, s.NodeName)
 	case s.Document == "restate.toml" && s.Part != "":
-		return s.Part // a setting, or a server
+		return s.Part // the name of a setting or a server
 	}
 	return s.Entity()
 }
 
-// An Entity is a part of the cluster, such as a log, within another one.
+// An Entity is one element of a subject's path, such as a log or a segment within it.
 type Entity struct{ Kind, Name string }
 
-// Path is the subject from the outermost entity to the innermost; empty for the cluster as a whole.
+// Path returns the entities of the subject from the outermost to the innermost. It is empty for the
+// cluster as a whole.
 func (s Subject) Path() (path []Entity) {
 	add := func(kind, name string) {
 		if name != "" {
@@ -149,8 +163,8 @@ func (s Subject) Path() (path []Entity) {
 	return path
 }
 
-// Entity is the path as a text, such as "log/0/segment/0/node/N4". It is what makes a fingerprint survive re-capture and
-// re-ordering.
+// Key returns the path as text, such as "log/0/segment/0/node/N4", or "cluster" for an empty path.
+// Fingerprints are built from it, so they do not depend on positions in files.
 func (s Subject) Entity() string {
 	var words []string
 	for _, entity := range s.Path() {
@@ -159,28 +173,31 @@ func (s Subject) Entity() string {
 	return cmp.Or(strings.Join(words, "/"), "cluster")
 }
 
-// WholeDocument is the position of a finding that no single value is to blame for.
+// DocumentPos returns the position of the start of d, for a finding that concerns no single value.
 func WholeDocument(d *documents.Document) text.Position { return d.At(d.Offset, "") }
 
-// SubjectDocument is a whole document, or a part of it that is no entity.
+// DocumentSubject returns the subject for a document. part, which may be empty, names a section or
+// an aspect of it.
 func SubjectDocument(kind documents.Kind, part string) Subject {
 	return Subject{Document: string(kind), Part: part}
 }
 
-// SubjectSetting is a setting, or a server that is known by its settings alone.
+// SettingSubject returns the subject for a server setting, or for a server that is known only from
+// its configuration.
 func SubjectSetting(name string) Subject { return Subject{Document: "restate.toml", Part: name} }
 
-// See is one place that explains a finding.
-func See(at text.Position, format string, args ...any) []Related {
-	return []Related{{Message: fmt.Sprintf(format, args...), At: at}}
+// RelatedAt returns a list with one related position, whose message is formatted as by fmt.Sprintf.
+func See(pos text.Position, format string, args ...any) []Related {
+	return []Related{{Message: fmt.Sprintf(format, args...), At: pos}}
 }
 
-// AddRelated adds one more.
-func (f *Finding) AddRelated(at text.Position, format string, args ...any) {
-	f.Related = append(f.Related, See(at, format, args...)...)
+// AddRelated appends a related position, whose message is formatted as by fmt.Sprintf.
+func (f *Finding) AddRelated(pos text.Position, format string, args ...any) {
+	f.Related = append(f.Related, See(pos, format, args...)...)
 }
 
-// NoRestart is the danger that forbids to restart nodes; empty if none does.
+// RestartWarning returns the warning of the first step that forbids restarting nodes, or nil if no
+// step does.
 func (f *Finding) NoRestart() message.Message {
 	for _, step := range f.Steps {
 		if step.Risk == remediation.RiskRestart {

@@ -1,4 +1,6 @@
-// Package lint defines rules, passes and findings.
+// Package lint is the framework that checks are written against. A Rule declares a check, a Pass
+// gives the rule access to a capture and collects its findings, and a Finding is one diagnostic.
+// Package rules contains the checks, and package analyze runs them.
 package lint
 
 import (
@@ -16,10 +18,10 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A Category groups rules by what they are about.
+// A Category groups rules by topic.
 type Category string
 
-// The categories.
+// The rule categories.
 const (
 	Logs       Category = "logs"
 	Nodes      Category = "nodes"
@@ -29,21 +31,23 @@ const (
 	Capture    Category = "capture"
 )
 
-// A Rule is one check. Its ID is its only name.
+// A Rule is a single check with its documentation.
 type Rule struct {
-	// ID is in kebab case and never changes.
+	// ID is the rule's only name. It is in kebab case and never changes.
 	ID string
-	// Severity is that of a finding that states no other.
+	// Severity is the default severity of the rule's findings.
 	Severity Severity
 	Category Category
-	// Summary says in one line what is wrong when the rule finds something. It comes from the page of the rule, like Doc.
+	// Summary describes in one line the problem that the rule detects. Like Doc, it is loaded from
+	// the rule's page by WithDocs.
 	Summary string
 	Doc     Doc
-	// Requires are the documents without which the rule is undecided.
+	// Requires lists the documents that the rule needs. If one is missing, the rule is undecided.
 	Requires []documents.Kind
-	// Since is the first release of Restate that the rule applies to; the zero value means every one.
+	// Since is the first Restate release that the rule applies to. The zero value means all
+	// releases.
 	Since cluster.Release
-	// Options are what an operator may set.
+	// Options are the thresholds that the user can configure.
 	Options []Option
 	// Urgency orders the rule's problems in a report.
 	Urgency Urgency
@@ -53,43 +57,52 @@ type Rule struct {
 	// the link FixedByRepair. It may be nil: the engine already restores the node and unfreezes the
 	// partition that is the subject of f.
 	SimulateRepair func(f *Finding, repair *sim.Repair)
-	// Run checks one snapshot. It may panic on data that nobody thought of: the rule is then reported as crashed.
+	// Run checks one capture. If it panics, the engine reports the rule as crashed and continues.
 	Run func(*Pass)
 }
 
-// A Doc explains a rule to somebody who has its finding in front of them. Every field is required; texts are Markdown.
+// A Doc is the user documentation of a rule, in Markdown. Every field is required.
 type Doc struct {
-	// Checks says exactly when the rule reports, and with which severity.
+	// Checks states exactly when the rule reports a finding, and with which severity.
 	Checks string `json:"checks"`
-	// Why says what it means for the data and the operation of the cluster.
+	// Why explains the consequences for the cluster's data and availability.
 	Why string `json:"why"`
-	// Legal says when the situation is harmless.
+	// WhenHarmless describes the situations in which a finding can be ignored.
 	Legal string `json:"legal"`
-	// Fix says what to do.
+	// Fix describes the remediation.
 	Fix string `json:"fix"`
-	// Evidence names the source of the facts: issues of restatedev/restate, documentation, Restate versions.
+	// Evidence lists the sources of the facts: issues of restatedev/restate, documentation and
+	// Restate releases.
 	Evidence []string `json:"evidence"`
 }
 
-// An Option is a threshold of a rule that the operator of a cluster may set.
+// An Option is an integer threshold of a rule that the user can configure.
 type Option struct {
-	// Name is in kebab case, unique within the rule, and says what is counted: "max-segments".
+	// Name is in kebab case, is unique within the rule, and includes the unit, as in
+	// "max-segments".
 	Name string `json:"name"`
-	// Default is the value where nobody sets one. Every value is within Min and Max, inclusive.
+	// Default is the value if the option is not configured. Min and Max are inclusive bounds.
 	Default int64 `json:"default"`
 	Min     int64 `json:"min"`
 	Max     int64 `json:"max"`
-	// Doc is one sentence that says what the value does.
+	// Doc describes the option in one sentence.
 	Doc string `json:"doc"`
 }
 
-// Documented gives a rule the texts of its page in docs. The title is the summary, and each section is one paragraph, or the list of evidence.
+// WithDocs returns a copy of rule with Summary and Doc loaded from the file docs/<rule id>.md in
+// docs. The page's title becomes the summary, and each section fills one field of Doc. If the file
+// is missing, the fields stay empty.
 func Documented(docs fs.FS, rule Rule) *Rule {
-	page, _ := fs.ReadFile(docs, "docs/"+rule.ID+".md") // a test finds rules without one
+	page, _ := fs.ReadFile(docs, "docs/"+rule.ID+".md") // a test ensures that every rule has a page
 	title, rest, _ := strings.Cut(string(page), "\n")
 	rule.Summary = strings.TrimPrefix(title, "# ")
 	doc := &rule.Doc
-	paragraphs := map[string]*string{"What it checks": &doc.Checks, "Why it matters": &doc.Why, "When it is harmless": &doc.Legal, "What to do": &doc.Fix}
+	paragraphs := map[string]*string{
+		"What it checks":      &doc.Checks,
+		"Why it matters":      &doc.Why,
+		"When it is harmless": &doc.Legal,
+		"What to do":          &doc.Fix,
+	}
 	for section := range strings.SplitSeq(rest, "\n## ") {
 		heading, text, _ := strings.Cut(strings.TrimSpace(section), "\n")
 		if paragraph := paragraphs[heading]; paragraph != nil {
@@ -101,7 +114,7 @@ func Documented(docs fs.FS, rule Rule) *Rule {
 	return &rule
 }
 
-// Option returns the option of that name, or nil.
+// Option returns the rule's option with the given name, or nil.
 func (r *Rule) Option(name string) *Option {
 	if i := slices.IndexFunc(r.Options, func(o Option) bool { return o.Name == name }); i >= 0 {
 		return &r.Options[i]
@@ -109,113 +122,121 @@ func (r *Rule) Option(name string) *Option {
 	return nil
 }
 
-// Settings change a rule for one cluster. The zero value changes nothing.
+// Settings are the user's overrides for one rule. The zero value overrides nothing.
 type Settings struct {
-	// Severity replaces the rule's severity, unless it is 0; see Rule.Judge.
+	// Severity overrides the rule's severity unless it is 0. See Rule.SeverityFor.
 	Severity Severity
-	// Options are values of the rule's options, by name.
+	// Options overrides the defaults of the rule's options, by name.
 	Options map[string]int64
 }
 
-// SeverityFor returns the severity of a finding for which the rule states the given one. A severity that was set replaces the
-// rule's usual one. Findings that the rule reports as milder stay milder.
-func (r *Rule) SeverityFor(stated Severity, settings Settings) Severity {
+// SeverityFor returns the effective severity of a finding that the rule reported with the given
+// severity. An override in settings replaces that severity, except that it never raises a finding
+// reported below the rule's default severity.
+func (r *Rule) SeverityFor(reported Severity, settings Settings) Severity {
 	switch {
 	case settings.Severity == 0:
-		return stated
-	case stated < r.Severity:
-		return min(stated, settings.Severity)
+		return reported
+	case reported < r.Severity:
+		return min(reported, settings.Severity)
 	}
 	return settings.Severity
 }
 
-// How many findings of a rule are kept, for each log and in all, and how many other places each has.
+// Limits on the findings that a rule keeps per log and in total, and on the related positions per
+// finding.
 const (
 	FindingsOfLog  = 100
 	FindingsOfRule = 5_000
-	mostRelated    = 10
+	maxRelated     = 10
 )
 
-// BytesOfFinding is how much a capture must have for each finding of a rule that is kept beyond the first 2 * FindingsOfLog: a small one must not
-// make a report of any size.
+// CaptureBytesPerFinding ties the size of a report to the size of its capture. Beyond the first
+// 2*MaxFindingsPerLog findings, a rule keeps one finding per this many bytes of input.
 const BytesOfFinding = 256
 
-// A Pass is one rule at work on one snapshot.
+// A Pass is one run of a rule on one capture. It provides the input and collects the findings.
 type Pass struct {
 	Snapshot *snapshots.Snapshot
-	// Condition is what the cluster can do. Rules ask it instead of computing quorums.
+	// Health is the assessed status of the cluster. Rules query it instead of computing quorums
+	// themselves.
 	Condition *remediation.Diagnosis
-	// Target is the release that an upgrade aims at. The zero value means none: the cluster is then judged by what it runs.
+	// Target is the Restate release of a planned upgrade. If it is zero, rules check against the
+	// running release.
 	Target cluster.Release
 
-	rule    *Rule
-	options map[string]int64
-	most    int // findings
-	// Findings are what the rule reported, in its own order. What it found before it crashed counts.
+	rule        *Rule
+	options     map[string]int64
+	maxFindings int
+	// Findings holds the reported findings in order, including those reported before a panic.
 	Findings []Finding
-	// Dropped is how many more findings there were than are kept.
+	// Dropped counts the findings that were discarded because a limit was reached.
 	Dropped int
-	// Lacking are the kinds of documents that the rule missed while it ran.
+	// MissingDocuments lists the documents that the rule needed and found absent or incomplete.
 	Lacking []documents.Kind
-	// Crash says what the rule panicked with; empty when it did not.
+	// Crash is the panic message of the rule, or empty if the rule did not panic.
 	Crash string
 
-	ofLog  map[cluster.LogID]int
-	Places map[text.Position]bool // of settings that were reported
+	findingsPerLog map[cluster.LogID]int
+	Places         map[text.Position]bool // lets a rule report each setting's position only once
 }
 
-// Check runs the rule over a snapshot and its condition, for the given target and with the given values of its options. A panic ends
-// the rule and keeps what it found before.
-func (r *Rule) Check(snapshot *snapshots.Snapshot, now *remediation.Diagnosis, target cluster.Release, options map[string]int64) (pass *Pass) {
-	pass = &Pass{Snapshot: snapshot, Condition: now, Target: target, rule: r, options: options}
-	pass.ofLog, pass.Places = make(map[cluster.LogID]int), make(map[text.Position]bool)
-	pass.most = min(2*FindingsOfLog+int(snapshot.Size/BytesOfFinding), FindingsOfRule)
+// Check runs the rule on a capture and returns the finished pass. status is the capture's assessed
+// health, target the release of a planned upgrade or zero, and options the configured option
+// values. If the rule panics, the pass records the panic and keeps the earlier findings.
+func (r *Rule) Check(
+	snapshot *snapshots.Snapshot, status *remediation.Diagnosis, target cluster.Release, options map[string]int64,
+) (pass *Pass) {
+	pass = &Pass{Snapshot: snapshot, Condition: status, Target: target, rule: r, options: options}
+	pass.findingsPerLog, pass.Places = make(map[cluster.LogID]int), make(map[text.Position]bool)
+	pass.maxFindings = min(2*FindingsOfLog+int(snapshot.Size/BytesOfFinding), FindingsOfRule)
 	defer func() {
-		if problem := recover(); problem != nil {
-			pass.Crash = fmt.Sprint(problem)
+		if panicValue := recover(); panicValue != nil {
+			pass.Crash = fmt.Sprint(panicValue)
 		}
 	}()
 	r.Run(pass)
 	return pass
 }
 
-// Report adds a finding. Of each log the first FindingsOfLog are kept, of a rule at most FindingsOfRule, and the others counted: report
-// segments in their order.
+// Report adds a finding. Only the first MaxFindingsPerLog findings of each log and at most
+// MaxFindingsPerRule in total are kept, and the rest are counted, so rules should report segments
+// in chain order.
 func (p *Pass) Report(finding Finding) {
 	if finding.Title == "" {
 		finding.Title = wording.Sentence(finding.Subject.Name()) + " " + finding.Phrase
 	}
 	log := finding.Subject.Log
-	if len(p.Findings) == p.most || log != nil && p.ofLog[*log] == FindingsOfLog {
+	if len(p.Findings) == p.maxFindings || log != nil && p.findingsPerLog[*log] == FindingsOfLog {
 		p.Dropped++
 		return
 	}
 	if log != nil {
-		p.ofLog[*log]++
+		p.findingsPerLog[*log]++
 	}
-	finding.Related = finding.Related[:min(len(finding.Related), mostRelated)]
+	finding.Related = finding.Related[:min(len(finding.Related), maxRelated)]
 	p.Findings = append(p.Findings, finding)
 }
 
-// SkipIfAtLimit reports whether the findings about a log are as many as are kept. If so it counts more of them, so that the rule need
-// not write them.
-func (p *Pass) SkipIfAtLimit(log *snapshots.Log, more int) bool {
-	if p.ofLog[log.ID] < FindingsOfLog && len(p.Findings) < p.most {
+// SkipIfAtLimit reports whether further findings about the log would be dropped. If so, it adds
+// count to Dropped, so that the rule can skip building those findings.
+func (p *Pass) SkipIfAtLimit(log *snapshots.Log, count int) bool {
+	if p.findingsPerLog[log.ID] < FindingsOfLog && len(p.Findings) < p.maxFindings {
 		return false
 	}
-	p.Dropped += more
+	p.Dropped += count
 	return true
 }
 
-// MarkMissing says that a part of the check needs a document, or a part of one, that was not captured or cannot be decoded:
-// without a finding the rule is undecided.
+// MarkMissing records that the rule needs a document that is absent, incomplete or undecodable.
+// Unless the rule reports a finding, its outcome is then undecided.
 func (p *Pass) MarkMissing(kind documents.Kind) {
 	if !slices.Contains(p.Lacking, kind) {
 		p.Lacking = append(p.Lacking, kind)
 	}
 }
 
-// Requires reports whether a part of the check has what it needs of a document, and notes it if not.
+// Require returns known. If known is false, it also marks the document kind as missing.
 func (p *Pass) Requires(known bool, kind documents.Kind) bool {
 	if !known {
 		p.MarkMissing(kind)
@@ -223,39 +244,42 @@ func (p *Pass) Requires(known bool, kind documents.Kind) bool {
 	return known
 }
 
-// Has reports whether a part of the check can run. What it lacks is noted.
-func (p *Pass) Has(needs ...documents.Kind) bool {
-	missing, possible := Evidence(p.Snapshot, needs...)
+// RequireDocuments marks as missing each of the documents that is absent or incomplete, and reports
+// whether a check that needs them can run. See CheckRequirements.
+func (p *Pass) Has(kinds ...documents.Kind) bool {
+	missing, canRun := Evidence(p.Snapshot, kinds...)
 	for _, kind := range missing {
 		p.MarkMissing(kind)
 	}
-	return possible
+	return canRun
 }
 
-// Evidence returns those of some documents that were not captured as a whole, and whether a check that needs them can run at
-// all. It runs over the logs, the rows of a query's result and the files of a snapshot repository that could be read; without a
-// finding it is then undecided. It does not run over a nodes configuration with holes, which would make registered nodes look
-// unknown.
-func Evidence(snapshot *snapshots.Snapshot, needs ...documents.Kind) (missing []documents.Kind, possible bool) {
-	possible = true
-	for _, kind := range needs {
+// CheckRequirements returns the required documents that are absent or incomplete, and whether a
+// check that needs them can still run. A check can run on partial logs, partial query results and a
+// partial snapshot repository, and is then undecided unless it reports a finding. It cannot run on
+// a partial nodes configuration, in which registered nodes would appear unknown.
+func Evidence(snapshot *snapshots.Snapshot, required ...documents.Kind) (missing []documents.Kind, canRun bool) {
+	canRun = true
+	for _, kind := range required {
 		if snapshot.Captured(kind) {
 			continue
 		}
 		missing = append(missing, kind)
-		partly := kind == documents.BifrostConfig && snapshot.Logs != nil || (kind.Live() || kind == documents.SnapshotRepository) && snapshot.Document(kind) != nil
-		possible = possible && partly
+		usableIfPartial := kind == documents.BifrostConfig && snapshot.Logs != nil ||
+			(kind.Live() || kind == documents.SnapshotRepository) && snapshot.Document(kind) != nil
+		canRun = canRun && usableIfPartial
 	}
-	return missing, possible
+	return missing, canRun
 }
 
-// IsComplete reports whether a kind of document was captured as a whole, and the rule missed nothing of it so far. Only then does
-// the absence of something mean anything.
+// IsComplete reports whether the document was captured completely and has not been marked as
+// missing. Only then can a rule conclude anything from the absence of an entry.
 func (p *Pass) IsComplete(kind documents.Kind) bool {
 	return p.Snapshot.Captured(kind) && !slices.Contains(p.Lacking, kind)
 }
 
-// Option is the value of an option that the rule declares.
+// Option returns the configured value of the named option, or its default. It panics if the option
+// is neither configured nor declared by the rule.
 func (p *Pass) Option(name string) int64 {
 	if value, ok := p.options[name]; ok {
 		return value

@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// A Severity says how bad a finding is. The words are SARIF's.
+// A Severity ranks the importance of a finding. The names are those of SARIF's levels.
 type Severity uint8
 
-// The severities, from mild to bad. The zero value is none of them.
+// The severities in ascending order. The zero value means unset.
 const (
 	Note Severity = iota + 1
 	Warning
@@ -17,10 +17,10 @@ const (
 
 var severityNames = [...]string{Note: "note", Warning: "warning", Error: "error"}
 
-// String is the severity as it is printed.
+// String returns "note", "warning" or "error".
 func (s Severity) String() string { return severityNames[s] }
 
-// ParseSeverity reads a severity as it is printed.
+// ParseSeverity parses "note", "warning" or "error", and returns an error for any other name.
 func ParseSeverity(name string) (Severity, error) {
 	if i := slices.Index(severityNames[:], name); i > 0 {
 		return Severity(i), nil
@@ -28,10 +28,10 @@ func ParseSeverity(name string) (Severity, error) {
 	return 0, fmt.Errorf("%q is not a severity: use error, warning or note", name)
 }
 
-// MarshalText prints the severity in reports.
+// MarshalText encodes the severity as its name.
 func (s Severity) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// UnmarshalText reads the severity of a saved report.
+// UnmarshalText decodes a severity from its name.
 func (s *Severity) UnmarshalText(text []byte) (err error) {
 	*s, err = ParseSeverity(string(text))
 	return err

@@ -1,4 +1,5 @@
-// Package spelling guesses which word was meant. It knows nothing of the rest of the program.
+// Package spelling suggests corrections for misspelled names, such as rule ids and commands. It
+// depends on no other package of restate-lint.
 package spelling
 
 import (
@@ -7,26 +8,29 @@ import (
 	"github.com/xrash/smetrics"
 )
 
-// DidYouMean is the end of a message about a wrong word: the word that was probably meant, if there is one.
-func DidYouMean(written string, words []string) string {
-	if nearest := Nearest(written, words); nearest != "" {
+// DidYouMean returns the suffix "; did you mean X?" for an error message, where X is the candidate
+// nearest to input. It returns "" if no candidate is close.
+func DidYouMean(input string, candidates []string) string {
+	if nearest := Nearest(input, candidates); nearest != "" {
 		return "; did you mean " + nearest + "?"
 	}
 	return ""
 }
 
-// Nearest returns a word that begins with what was written, or the one with the fewest slips; empty if none is near.
-func Nearest(written string, words []string) string {
-	best, least := "", len(written)/3+2
-	for _, word := range words {
-		if written != "" && strings.HasPrefix(word, written) {
-			return word // cut off, not misspelt
+// Nearest returns the first candidate that has input as a prefix, or else the one with the smallest
+// edit distance. It returns "" if every distance exceeds len(input)/3+1. Input longer than 100
+// bytes is matched by prefix only.
+func Nearest(input string, candidates []string) string {
+	best, bestDistance := "", len(input)/3+2
+	for _, word := range candidates {
+		if input != "" && strings.HasPrefix(word, input) {
+			return word // abbreviated, not misspelled
 		}
-		if len(written) > 100 {
+		if len(input) > 100 {
 			continue
 		}
-		if slips := smetrics.WagnerFischer(written, word, 1, 1, 1); slips < least {
-			best, least = word, slips
+		if distance := smetrics.WagnerFischer(input, word, 1, 1, 1); distance < bestDistance {
+			best, bestDistance = word, distance
 		}
 	}
 	return best

@@ -8,8 +8,8 @@ import (
 )
 
 func TestNearest(t *testing.T) {
-	words := []string{"check", "describe", "rules", "rule", "suppressions"}
-	for written, want := range map[string]string{
+	candidates := []string{"check", "describe", "rules", "rule", "suppressions"}
+	for input, want := range map[string]string{
 		"chekc":                     "check",
 		"chec":                      "check",
 		"sup":                       "suppressions",
@@ -21,8 +21,8 @@ func TestNearest(t *testing.T) {
 		"x":                         "",
 		strings.Repeat("check", 30): "",
 	} {
-		if got := spelling.Nearest(written, words); got != want {
-			t.Errorf("%q: got %q, want %q", written, got, want)
+		if got := spelling.Nearest(input, candidates); got != want {
+			t.Errorf("%q: got %q, want %q", input, got, want)
 		}
 	}
 }

@@ -1,0 +1,27 @@
+package analyze_test
+
+import (
+	"fmt"
+	"log"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/rules"
+	"restate-lint/snapshots/load"
+)
+
+// This example checks a cluster from which a node was removed too early, and prints the root cause
+// of each problem.
+func ExampleCheck() {
+	capture, err := load.Open("../snapshots/testdata/captures/removed-node-1.7.12/3-disabled")
+	if err != nil {
+		log.Fatal(err)
+	}
+	result := analyze.Check(capture, rules.All(), analyze.Options{})
+	for _, problem := range result.Problems() {
+		if problem.Severity > lint.Note {
+			fmt.Println(problem.Severity, problem.Causes[0].Fingerprint)
+		}
+	}
+	// Output: error removed-too-early@node/N4
+}

@@ -1,0 +1,41 @@
+package lint_test
+
+import (
+	"fmt"
+	"log"
+
+	"restate-lint/analyze"
+	"restate-lint/analyze/lint"
+	"restate-lint/snapshots/documents"
+	"restate-lint/snapshots/load"
+)
+
+// This example declares a custom rule and runs it with the engine.
+func ExampleRule() {
+	rule := &lint.Rule{
+		ID:       "too-few-nodes",
+		Severity: lint.Warning,
+		Category: lint.Nodes,
+		Requires: []documents.Kind{documents.NodesConfig},
+		Options:  []lint.Option{{Name: "min-nodes", Default: 5, Min: 1, Max: 100}},
+		Run: func(pass *lint.Pass) {
+			nodes := pass.Snapshot.Nodes
+			if int64(nodes.Len()) < pass.Option("min-nodes") {
+				pass.Report(lint.Finding{
+					Subject: lint.SubjectDocument(documents.NodesConfig, ""),
+					Title:   fmt.Sprintf("The cluster has only %d nodes", nodes.Len()),
+					At:      lint.WholeDocument(nodes.Document),
+				})
+			}
+		},
+	}
+
+	capture, err := load.Open("../../snapshots/testdata/captures/healthy-3node-1.7.12")
+	if err != nil {
+		log.Fatal(err)
+	}
+	for _, finding := range analyze.Check(capture, []*lint.Rule{rule}, analyze.Options{}).Findings {
+		fmt.Printf("%s: %s\n", finding.Fingerprint, finding.Title)
+	}
+	// Output: too-few-nodes@document/nodes_config: The cluster has only 3 nodes
+}
