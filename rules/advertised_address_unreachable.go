@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/serverconfig"
@@ -28,7 +29,8 @@ var _ = register(lint.Rule{
 			if strings.ContainsAny(string(node.Address), "$<>{}%") {
 				f := addressFinding(pass, node, 0, "A placeholder in the address was not filled in.")
 				if found := serverconfig.Placeholder.FindString(string(node.Address)); found != "" {
-					f.Title = "Other nodes cannot reach " + node.String() + ": the placeholder " + serverconfig.ShownPlaceholder(found) + " in its address was not filled in"
+					f.Title = "Other nodes cannot reach " + node.String() + ": the placeholder " +
+						serverconfig.ShownPlaceholder(found) + " in its address was not filled in"
 				}
 				pass.Report(f)
 				continue
@@ -37,7 +39,7 @@ var _ = register(lint.Rule{
 			}
 			readable++
 			switch {
-			case address.local():
+			case address.isLoopback():
 				local = append(local, node)
 			case address.ip.IsUnspecified():
 				pass.Report(addressFinding(pass, node, 0, "Every other node connects to itself there, and considers this one dead."))
@@ -48,7 +50,7 @@ var _ = register(lint.Rule{
 			}
 		}
 		if len(local) == readable {
-			return // all run on one machine
+			return // all nodes run on one machine
 		}
 		for _, node := range local {
 			pass.Report(addressFinding(pass, node, 0, "Every other machine connects to itself there, and considers this node dead."))
@@ -63,12 +65,12 @@ func addressFinding(pass *lint.Pass, node *snapshots.Node, severity lint.Severit
 	}
 	return lint.Finding{
 		Severity: severity,
-		Subject:  subjectNode(node),
+		Subject:  nodeSubject(node),
 		Title:    fmt.Sprintf("Other nodes %s reach %v at %v", verb, node, node.Address),
 		Observed: "address " + node.Address.String(),
 		Expected: "an address that the other nodes reach, such as http://host:5122/",
 		Why:      why,
 		At:       node.AddressAt,
-		Steps:    []lint.Step{restart(pass, say("Set advertised-address of {} and restart it.", node), node)},
+		Steps:    []lint.Step{restartStep(pass, message.New("Set advertised-address of {} and restart it.", node), node)},
 	}
 }

@@ -21,10 +21,10 @@ var _ = register(lint.Rule{
 	Severity: lint.Warning,
 	Category: lint.Capture,
 	Run: func(pass *lint.Pass) {
-		reportRivals(pass)
-		reportTwoClusters(pass)
-		reportStores(pass)
-		reportLeftovers(pass)
+		reportDuplicateDocuments(pass)
+		reportClusterMismatch(pass)
+		reportUnreadableStores(pass)
+		reportOrphanedEpochs(pass)
 		titles := map[text.OddityKind]string{
 			text.DuplicateKey:     "the same key twice",
 			text.ControlCharacter: "a raw control character in a string",
@@ -32,36 +32,37 @@ var _ = register(lint.Rule{
 			text.ForeignText:      "other text before the document",
 		}
 		var rounded []snapshots.Anomaly
-		eachOddity(pass, func(oddity snapshots.Anomaly, subject lint.Subject) {
-			if oddity.Kind == text.RoundedNumber {
-				rounded = append(rounded, oddity)
+		forEachAnomaly(pass, func(anomaly snapshots.Anomaly, subject lint.Subject) {
+			if anomaly.Kind == text.RoundedNumber {
+				rounded = append(rounded, anomaly)
 			}
-			title, ok := titles[oddity.Kind]
+			title, ok := titles[anomaly.Kind]
 			if !ok {
 				return
 			}
 			f := lint.Finding{
 				Subject:  subject,
 				Title:    subject.Document + ": " + title,
-				Observed: oddity.Value,
-				Expected: oddity.Want,
+				Observed: anomaly.Value,
+				Expected: anomaly.Want,
 				Why:      "restatectl prints no such text. Somebody edited the file, or it is damaged.",
-				At:       oddity.At,
-				Steps:    []lint.Step{{Command: captureAgain(oddity.Document)}},
+				At:       anomaly.At,
+				Steps:    []lint.Step{{Command: recaptureCommand(anomaly.Document)}},
 			}
-			switch oddity.Kind {
+			switch anomaly.Kind {
 			case text.ForeignText:
 				f.Expected = "the document alone"
 			case text.DuplicateKey:
-				f.Title += ": " + oddity.Value
+				f.Title += ": " + anomaly.Value
 				f.Expected = "every key once"
 				f.Why += " The first value is used here; other tools may use the last."
 			}
 			pass.Report(f)
 		})
-		for _, list := range grouped(rounded, func(o snapshots.Anomaly) *documents.Document { return o.Document }) {
+		for _, list := range groupBy(rounded, func(o snapshots.Anomaly) *documents.Document { return o.Document }) {
 			document := list[0].Document
-			first := slices.MinFunc(list, func(a, b snapshots.Anomaly) int { return cmp.Compare(a.What, b.What) }) // lists come in any order
+			// independent of the order in the file
+			first := slices.MinFunc(list, func(a, b snapshots.Anomaly) int { return cmp.Compare(a.What, b.What) })
 			pass.Report(lint.Finding{
 				Subject:  lint.Subject{Document: document.Key()},
 				Title:    fmt.Sprintf("%s: %s rounded", document.Key(), wording.Counted(len(list), "integer", "was", "were")),
@@ -69,14 +70,14 @@ var _ = register(lint.Rule{
 				Expected: "exact 64-bit integers",
 				Why:      "The file went through jq 1.6 or older, or through JavaScript. Findings about keys and fingerprints may be wrong.",
 				At:       first.At,
-				Steps:    []lint.Step{{Command: captureAgain(document)}},
+				Steps:    []lint.Step{{Command: recaptureCommand(document)}},
 			})
 		}
 	},
 })
 
-// reportLeftovers reports epoch metadata of partitions that do not exist.
-func reportLeftovers(pass *lint.Pass) {
+// reportOrphanedEpochs reports epoch metadata of partitions that are not in the partition table.
+func reportOrphanedEpochs(pass *lint.Pass) {
 	table := pass.Snapshot.Partitions
 	if !pass.Snapshot.Captured(documents.PartitionTable) || table.Len() == 0 {
 		return
@@ -90,29 +91,30 @@ func reportLeftovers(pass *lint.Pass) {
 				Expected: "a partition of the table",
 				Why:      "It is of another cluster, or the partition table is older or was edited.",
 				At:       lint.WholeDocument(epoch.Document),
-				Steps:    do("Capture everything again, into an empty folder."),
+				Steps:    manualStep("Capture everything again, into an empty folder."),
 			})
 		}
 	}
 }
 
-// reportRivals reports every document that was captured more than once, unless all say the same.
-func reportRivals(pass *lint.Pass) {
-	names := make(map[*documents.Document]text.Untrusted) // of the clusters
-	rivals := make(map[string][]*documents.Document)
-	for _, rival := range pass.Snapshot.Rivals {
-		for i, document := range []*documents.Document{rival.Kept, rival.Other} {
+// reportDuplicateDocuments reports every document that was captured more than once with different
+// content.
+func reportDuplicateDocuments(pass *lint.Pass) {
+	names := make(map[*documents.Document]text.Untrusted) // the cluster name in each document
+	duplicates := make(map[string][]*documents.Document)
+	for _, duplicate := range pass.Snapshot.Rivals {
+		for i, document := range []*documents.Document{duplicate.Kept, duplicate.Other} {
 			if _, known := names[document]; !known {
-				rivals[document.Key()] = append(rivals[document.Key()], document)
+				duplicates[document.Key()] = append(duplicates[document.Key()], document)
 			}
-			names[document] = rival.ClusterNames[i]
+			names[document] = duplicate.ClusterNames[i]
 		}
 	}
 	for _, kept := range pass.Snapshot.Documents {
-		if len(rivals[kept.Key()]) == 0 {
+		if len(duplicates[kept.Key()]) == 0 {
 			continue
 		}
-		others := kept.Differing(slices.DeleteFunc(rivals[kept.Key()], func(d *documents.Document) bool { return d == kept })...)
+		others := kept.Differing(slices.DeleteFunc(duplicates[kept.Key()], func(d *documents.Document) bool { return d == kept })...)
 		if len(others) == 0 {
 			continue
 		}
@@ -123,10 +125,10 @@ func reportRivals(pass *lint.Pass) {
 			Expected: "one document of each key",
 			Why:      fmt.Sprintf("Only %v from %s is used.", kept.Version, kept.Source.Name),
 			At:       lint.WholeDocument(kept),
-			Steps:    do("Capture everything again, into an empty folder."),
+			Steps:    manualStep("Capture everything again, into an empty folder."),
 		}
 		for i, other := range others {
-			if i < listShown {
+			if i < maxListed {
 				f.Observed += fmt.Sprintf(", %v in %s", other.Version, other.Source.Name)
 				f.AddRelated(lint.WholeDocument(other), "another one, %v", other.Version)
 			}
@@ -138,8 +140,9 @@ func reportRivals(pass *lint.Pass) {
 	}
 }
 
-// reportTwoClusters reports metadata of one cluster beside answers from the nodes of another.
-func reportTwoClusters(pass *lint.Pass) {
+// reportClusterMismatch reports a capture whose stored metadata and live query results come from
+// different clusters.
+func reportClusterMismatch(pass *lint.Pass) {
 	if mixed := pass.Snapshot.ClusterMismatch(); mixed != nil {
 		pass.Report(lint.Finding{
 			Subject:  lint.SubjectDocument(documents.NodesConfig, "two-clusters"),
@@ -154,8 +157,9 @@ func reportTwoClusters(pass *lint.Pass) {
 	}
 }
 
-// reportStores reports what could not be read of stores: one finding for each metadata key or, without one, kind of store.
-func reportStores(pass *lint.Pass) {
+// reportUnreadableStores reports the unreadable parts of stores, with one finding per metadata key.
+// Problems without a key are grouped by the kind of store.
+func reportUnreadableStores(pass *lint.Pass) {
 	var all []lint.Finding
 	for _, store := range pass.Snapshot.Stores {
 		for _, problem := range store.Problems {
@@ -166,7 +170,7 @@ func reportStores(pass *lint.Pass) {
 			if stores.Known(problem.Key) {
 				what, subject = problem.Key, lint.Subject{Document: problem.Key, Part: "store"}
 			}
-			reason := placeOf(pass.Snapshot, store, problem) + ": " + problem.Reason
+			reason := formatStorePosition(pass.Snapshot, store, problem) + ": " + problem.Reason
 			all = append(all, lint.Finding{
 				Subject:  subject,
 				Title:    what + ": " + reason,
@@ -174,22 +178,22 @@ func reportStores(pass *lint.Pass) {
 				Expected: "a store that can be read as a whole, as Restate writes it",
 				Why:      "What was read may be older than what the cluster had last, or incomplete.",
 				At:       pass.Snapshot.ProblemAt(store, problem),
-				Steps:    do("Copy the store again, as a whole and while nothing writes to it."),
+				Steps:    manualStep("Copy the store again, as a whole and while nothing writes to it."),
 			})
 		}
 	}
-	for _, same := range grouped(all, func(f lint.Finding) lint.Subject { return f.Subject }) {
+	for _, same := range groupBy(all, func(f lint.Finding) lint.Subject { return f.Subject }) {
 		f := same[0]
 		if len(same) > 1 {
 			f.Title += fmt.Sprintf(", and %d more", len(same)-1)
 		}
-		f.Observed = strings.Join(mapped(same[:min(len(same), 10)], func(f lint.Finding) string { return f.Observed }), "; ")
+		f.Observed = strings.Join(mapSlice(same[:min(len(same), 10)], func(f lint.Finding) string { return f.Observed }), "; ")
 		pass.Report(f)
 	}
 }
 
-// placeOf is where something is wrong with a store.
-func placeOf(s *snapshots.Snapshot, store *stores.Store, problem stores.Problem) string {
+// formatStorePosition returns the file and, if known, the byte offset of a problem in a store.
+func formatStorePosition(s *snapshots.Snapshot, store *stores.Store, problem stores.Problem) string {
 	place := s.SourceOf(store, problem).String()
 	if problem.Offset > 0 {
 		place += fmt.Sprintf(", byte %d", problem.Offset)

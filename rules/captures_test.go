@@ -9,11 +9,11 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-const captures = "../snapshots/testdata/captures"
+const capturesDir = "../snapshots/testdata/captures"
 
-// Which findings real clusters give is in the accepted reports of the package golden.
-func TestFindingsAboutRealClustersAreComplete(t *testing.T) {
-	found, err := load.Find(captures + "/...")
+// The exact findings for these captures are asserted by the golden files of package golden.
+func TestRules_RealCapturesGiveCompleteFindings(t *testing.T) {
+	found, err := load.Find(capturesDir + "/...")
 	if err != nil || len(found) == 0 {
 		t.Fatal("no captures", err)
 	}
@@ -28,7 +28,7 @@ func TestFindingsAboutRealClustersAreComplete(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, f := range result.Findings {
-				complete(t, f)
+				checkFindingComplete(t, f)
 			}
 			for _, outcome := range result.Outcomes {
 				if outcome.State == analyze.Crashed {
@@ -39,9 +39,10 @@ func TestFindingsAboutRealClustersAreComplete(t *testing.T) {
 	}
 }
 
-// The trim gap is exact where log servers were captured, and a lower bound where nothing but the chain was.
-func TestTrimGapIsExact(t *testing.T) {
-	snapshot, err := load.Open(captures + "/snapshots-trim-1.7.12/3-trimmed-beyond-snapshot")
+// The size of a trim gap is exact if the log servers' trim points were captured. With only the log
+// chain, it is a lower bound.
+func TestTrimGap_CountsMissingRecordsExactly(t *testing.T) {
+	snapshot, err := load.Open(capturesDir + "/snapshots-trim-1.7.12/3-trimmed-beyond-snapshot")
 	if err != nil {
 		t.Fatal(err)
 	}

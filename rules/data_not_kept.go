@@ -15,28 +15,30 @@ var _ = register(lint.Rule{
 	Severity: lint.Warning,
 	Category: lint.Nodes,
 	Run: func(pass *lint.Pass) {
-		for _, together := range plannedClusters(pass) {
-			for _, config := range together {
-				checkVolume(pass, config)
+		for _, configs := range plannedClusters(pass) {
+			for _, config := range configs {
+				checkDataVolume(pass, config)
 			}
-			nodes := nodesIn(together)
-			if config := find(together, keepsOneCopy); config != nil && nodes >= 3 {
+			nodes := countContainerNodes(configs)
+			if config := findFirst(configs, provisionsSingleCopy); config != nil && nodes >= 3 {
 				pass.Report(lint.Finding{
-					Subject:  subjectServer(config, "default-replication"),
+					Subject:  serverSubject(config, "default-replication"),
 					Title:    fmt.Sprintf("Each record is on one of %d nodes only", nodes),
 					Expected: "two copies",
 					Why:      "If the disk of a node is lost, so are its records. While it is down, its partitions stop.",
 					At:       config.At("default-replication"),
-					Steps:    do("Set {} to 2 on all nodes.", config.Written("default-replication")),
+					Steps:    manualStep("Set {} to 2 on all nodes.", config.Written("default-replication")),
 				})
 			}
 		}
 	},
 })
 
-func checkVolume(pass *lint.Pass, config *serverconfig.Server) {
+// checkDataVolume reports a container whose data directory is not on a persistent volume, or whose
+// node name changes when the container is recreated.
+func checkDataVolume(pass *lint.Pass, config *serverconfig.Server) {
 	c := config.Container
-	f := lint.Finding{Subject: subjectServer(config, "base-dir"), Expected: "a volume that stays, at the data directory"}
+	f := lint.Finding{Subject: serverSubject(config, "base-dir"), Expected: "a volume that stays, at the data directory"}
 	switch {
 	case c == nil:
 		return
@@ -44,13 +46,13 @@ func checkVolume(pass *lint.Pass, config *serverconfig.Server) {
 		f.Title, f.Why = serverName(config)+" keeps its data in "+c.Lost, "It is deleted with the container."
 		f.At = config.At("base-dir")
 		directory, _ := config.Get("base-dir").(string)
-		f.Steps = do("Mount a volume at the data directory, {}.", text.Untrusted(path.Join("/", cmp.Or(directory, "restate-data"))))
+		f.Steps = manualStep("Mount a volume at the data directory, {}.", text.Untrusted(path.Join("/", cmp.Or(directory, "restate-data"))))
 	case c.Volume != "" && c.Renamed && !c.Open && !config.Has("node-name"):
 		f.Title, f.Why = serverName(config)+" does not find its data again in a new container", "The node is called like its host, which gets another name each time. It starts an empty cluster beside the old data."
 		f.Expected, f.At = "a name that stays", config.At("node-name")
-		f.Steps = do("Set {}. If there is data already, use the name of its directory on the volume.", config.Written("node-name"))
+		f.Steps = manualStep("Set {}. If there is data already, use the name of its directory on the volume.", config.Written("node-name"))
 		if c.Nodes > 1 {
-			f.Steps = do("Give each node a service of its own, with its own {}.", config.Written("node-name"))
+			f.Steps = manualStep("Give each node a service of its own, with its own {}.", config.Written("node-name"))
 		}
 	default:
 		return
@@ -58,11 +60,13 @@ func checkVolume(pass *lint.Pass, config *serverconfig.Server) {
 	pass.Report(f)
 }
 
-// keepsOneCopy reports whether a cluster that starts with these settings has one copy of each record. Whoever makes it by hand says how many.
-func keepsOneCopy(config *serverconfig.Server) bool {
+// provisionsSingleCopy reports whether a cluster provisioned from config would store only one copy
+// of each record. The default does not count if the cluster is provisioned manually, because the
+// operator then chooses the replication.
+func provisionsSingleCopy(config *serverconfig.Server) bool {
 	if !config.Has("default-replication") {
 		c := config.Container
 		return c != nil && !c.Open && (config.Provisions() || c.Provisioned)
 	}
-	return copiesOf(config) == 1
+	return configuredCopies(config) == 1
 }

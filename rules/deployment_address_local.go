@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
@@ -20,12 +21,12 @@ var _ = register(lint.Rule{
 	Requires: []documents.Kind{documents.SchemaRegistry, documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		workers := pass.Snapshot.Nodes.Registered(isWorker)
-		elsewhere := func(node *snapshots.Node) bool { e, ok := parseEndpoint(node.Address); return ok && !e.local() }
-		local := those(pass.Snapshot.Registry.Deployments, isLocal)
-		if len(local) == 0 || len(workers) < 2 || !slices.ContainsFunc(workers, elsewhere) {
+		isRemote := func(node *snapshots.Node) bool { e, ok := parseEndpoint(node.Address); return ok && !e.isLoopback() }
+		local := filter(pass.Snapshot.Registry.Deployments, hasHostLocalEndpoint)
+		if len(local) == 0 || len(workers) < 2 || !slices.ContainsFunc(workers, isRemote) {
 			return
 		}
-		ids := mapped(local, func(d schema.Deployment) text.Untrusted { return d.ID })
+		ids := mapSlice(local, func(d schema.Deployment) text.Untrusted { return d.ID })
 		pass.Report(lint.Finding{
 			Subject:  lint.Subject{Deployment: local[0].ID.String()},
 			Title:    fmt.Sprintf("%s means another machine on every node", local[0].Endpoint),
@@ -33,12 +34,15 @@ var _ = register(lint.Rule{
 			Expected: "an address that leads to the same service from every node",
 			Why:      "A request works or fails with the node that leads its partition.",
 			At:       local[0].EndpointAt,
-			Steps:    []lint.Step{{Do: say("Register the services again, with an address that all nodes reach."), Command: say("restate deployments register URI")}},
+			Steps: []lint.Step{{
+				Do:      message.New("Register the services again, with an address that all nodes reach."),
+				Command: message.New("restate deployments register URI"),
+			}},
 		})
 	},
 })
 
-func isLocal(d schema.Deployment) bool {
+func hasHostLocalEndpoint(d schema.Deployment) bool {
 	e, ok := parseEndpoint(d.Endpoint)
-	return ok && (e.onlyHere() || strings.HasSuffix(e.host, ".docker.internal"))
+	return ok && (e.isHostLocal() || strings.HasSuffix(e.host, ".docker.internal"))
 }

@@ -7,17 +7,20 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
 	"restate-lint/snapshots/text"
 	"restate-lint/snapshots/wording"
 )
 
-// firstProtocol is the lowest service protocol that Restate 1.6 and later start new invocations with.
-const firstProtocol = 5
+// minServiceProtocol is the lowest service protocol version with which Restate 1.6 and later start
+// new invocations.
+const minServiceProtocol = 5
 
-// highestProtocols are the highest service protocols of Restate 1.0, 1.1 and so on (service_protocol.rs of each).
-var highestProtocols = []uint64{1, 2, 4, 5, 5, 6, 6, 7}
+// maxServiceProtocolByMinor holds the highest service protocol version of Restate 1.0, 1.1 and so
+// on. Source: service_protocol.rs of each release.
+var maxServiceProtocolByMinor = []uint64{1, 2, 4, 5, 5, 6, 6, 7}
 
 var _ = register(lint.Rule{
 	ID:       "deployment-protocol-unsupported",
@@ -28,8 +31,8 @@ var _ = register(lint.Rule{
 		registry := pass.Snapshot.Registry
 		release := effectiveRelease(pass)
 		highest := uint64(0)
-		if release.Major == 1 && release.Minor < len(highestProtocols) {
-			highest = highestProtocols[release.Minor]
+		if release.Major == 1 && release.Minor < len(maxServiceProtocolByMinor) {
+			highest = maxServiceProtocolByMinor[release.Minor]
 		}
 		name := "Restate " + release.String()
 		if release.IsZero() {
@@ -39,14 +42,20 @@ var _ = register(lint.Rule{
 		for i := range registry.Deployments {
 			deployment := &registry.Deployments[i]
 			services, id := latest[deployment.ID], "ID"
-			if typeable.MatchString(string(deployment.ID)) {
+			if shellSafeIDPattern.MatchString(string(deployment.ID)) {
 				id = string(deployment.ID)
 			}
 			f := lint.Finding{
 				Subject:  lint.Subject{Deployment: deployment.ID.String()},
-				Observed: fmt.Sprintf("protocol %s, %s", protocols(deployment), cmp.Or(deployment.SDK, "an unknown SDK")),
+				Observed: fmt.Sprintf("protocol %s, %s", formatProtocolRange(deployment), cmp.Or(deployment.SDK, "an unknown SDK")),
 				At:       deployment.ProtocolAt,
-				Steps:    []lint.Step{{Do: say("Register the services with a newer SDK."), Command: say("restate deployments register URI")}, {Do: say("Remove the old deployment once it is drained."), Command: say("restate deployments remove {}", id)}},
+				Steps: []lint.Step{{
+					Do:      message.New("Register the services with a newer SDK."),
+					Command: message.New("restate deployments register URI"),
+				}, {
+					Do:      message.New("Remove the old deployment once it is drained."),
+					Command: message.New("restate deployments remove {}", id),
+				}},
 			}
 			switch {
 			case !pass.Requires(deployment.ProtocolEnd > 0, documents.SchemaRegistry):
@@ -55,12 +64,15 @@ var _ = register(lint.Rule{
 				f.Title = fmt.Sprintf("%s is too old for deployment %s", name, deployment.ID)
 				f.Expected = fmt.Sprintf("protocol V%d or lower", highest)
 				f.Why = "All its requests fail."
-				f.Steps = []lint.Step{{Do: say("Register the services with an older SDK."), Command: say("restate deployments register URI")}}
-			case deployment.ProtocolEnd >= firstProtocol || !release.IsZero() && !release.AtLeast(1, 5, 0):
+				f.Steps = []lint.Step{{
+					Do:      message.New("Register the services with an older SDK."),
+					Command: message.New("restate deployments register URI"),
+				}}
+			case deployment.ProtocolEnd >= minServiceProtocol || !release.IsZero() && !release.AtLeast(1, 5, 0):
 				continue
 			default:
 				f.Title = fmt.Sprintf("The SDK of deployment %s is too old for %s", deployment.ID, name)
-				f.Expected = fmt.Sprintf("protocol V%d or higher", firstProtocol)
+				f.Expected = fmt.Sprintf("protocol V%d or higher", minServiceProtocol)
 				public := slices.ContainsFunc(services, func(s *schema.ServiceRevision) bool { return s.Public })
 				switch {
 				case !release.AtLeast(1, 6, 0):
@@ -71,7 +83,10 @@ var _ = register(lint.Rule{
 					f.Severity = lint.Warning
 					f.Why = "It gets no new requests from outside, and finishes what it has begun."
 				default:
-					f.Why = "New requests to " + wording.And(mapped(services, func(s *schema.ServiceRevision) text.Untrusted { return s.Name })) + " fail with RT0020."
+					f.Why = "New requests to " +
+						wording.And(mapSlice(services, func(s *schema.ServiceRevision) text.Untrusted {
+							return s.Name
+						})) + " fail with RT0020."
 				}
 			}
 			pass.Report(f)
@@ -79,13 +94,14 @@ var _ = register(lint.Rule{
 	},
 })
 
-// protocols is the range of service protocols that a deployment speaks: "V1 to V4".
-func protocols(d *schema.Deployment) string {
+// formatProtocolRange returns the service protocol versions that a deployment supports, as in "V1
+// to V4".
+func formatProtocolRange(d *schema.Deployment) string {
 	if d.ProtocolStart == d.ProtocolEnd {
 		return fmt.Sprintf("V%d", d.ProtocolEnd)
 	}
 	return fmt.Sprintf("V%d to V%d", d.ProtocolStart, d.ProtocolEnd)
 }
 
-// typeable matches an id that is safe in a command.
-var typeable = regexp.MustCompile(`^\w*$`)
+// shellSafeIDPattern matches an id that can be inserted into a shell command without quoting.
+var shellSafeIDPattern = regexp.MustCompile(`^\w*$`)

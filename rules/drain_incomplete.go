@@ -20,48 +20,53 @@ var _ = register(lint.Rule{
 	Urgency:  lint.Urgency{Priority: 20},
 	Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets},
 	Run: func(pass *lint.Pass) {
-		leaving := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool { return node.Storage == cluster.StorageReadOnly || workerLeaves(node) })
+		leaving := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool {
+			return node.Storage == cluster.StorageReadOnly || isWorkerLeaving(node)
+		})
 		index := referencesTo(pass, leaving)
 		for _, node := range leaving {
-			of, uses := index.Of(node.ID), &noderefs.Node{ID: node.ID}
-			if workerLeaves(node) {
-				uses.Current, uses.Next = of.Current, of.Next
-				uses.PartitionAt = of.PartitionAt
-				pass.Has(documents.EpochMetadata, documents.PartitionTable) // which tells how many epochs there should be
+			references, uses := index.Of(node.ID), &noderefs.Node{ID: node.ID}
+			if isWorkerLeaving(node) {
+				uses.Current, uses.Next = references.Current, references.Next
+				uses.PartitionAt = references.PartitionAt
+				// the table lists the expected epochs
+				pass.Has(documents.EpochMetadata, documents.PartitionTable)
 			}
 			if node.Storage == cluster.StorageReadOnly {
-				uses.Nodesets = of.Nodesets.Only(noderefs.Untrimmed)
+				uses.Nodesets = references.Nodesets.Only(noderefs.Untrimmed)
 				pass.Has(documents.BifrostConfig)
 			}
 			if uses.Needed() {
-				pass.Report(stillNeeded(pass, node, index, uses))
+				pass.Report(drainIncompleteFinding(pass, node, index, uses))
 			}
 		}
 	},
 })
 
-func stillNeeded(pass *lint.Pass, node *snapshots.Node, index *noderefs.Index, uses *noderefs.Node) lint.Finding {
-	listed, places := usesOf(uses)
+// drainIncompleteFinding returns the finding for a draining node that the segments or partitions in
+// uses still depend on.
+func drainIncompleteFinding(pass *lint.Pass, node *snapshots.Node, index *noderefs.Index, uses *noderefs.Node) lint.Finding {
+	listed, related := describeReferences(uses)
 	f := lint.Finding{
-		Subject:  subjectNode(node),
-		Title:    "Do not remove " + node.String() + " yet: " + whatNeeds(pass, uses, "it"),
+		Subject:  nodeSubject(node),
+		Title:    "Do not remove " + node.String() + " yet: " + formatDependents(pass, uses, "it"),
 		Observed: fmt.Sprintf("log server %s, worker %s; listed by %s", node.Storage, node.Worker, listed),
 		Expected: "nothing that needs a node on its way out",
 		Why:      "Its copies would be lost.",
 		At:       node.StorageAt,
-		Related:  places,
+		Related:  related,
 	}
-	needs := remediation.RemovalActions(pass.Condition, index, uses, pass.Condition.IsUnresponsive(node.ID))
-	needs[remediation.RecheckRemovable] = message.Nodes(node.ID)
+	actions := remediation.RemovalActions(pass.Condition, index, uses, pass.Condition.IsUnresponsive(node.ID))
+	actions[remediation.RecheckRemovable] = message.Nodes(node.ID)
 	if len(uses.Current)+len(uses.Next) > 0 {
 		f.At = node.WorkerAt
-		if table := pass.Snapshot.Partitions; table != nil && replicasUnsatisfiable(pass, table) {
+		if table := pass.Snapshot.Partitions; table != nil && isPartitionReplicationUnsatisfiable(pass, table) {
 			f.Why += fmt.Sprintf(" They cannot move: the other workers cannot hold the partition replication %v.", table.Replication)
-			needs = remediation.ActionSet{remediation.ReactivateWorker: message.Nodes(node.ID)}
+			actions = remediation.ActionSet{remediation.ReactivateWorker: message.Nodes(node.ID)}
 		}
 	} else if len(uses.Nodesets.Only(noderefs.Open)) == 0 {
 		f.Severity = lint.Note
 	}
-	f.Steps = needs.Steps(pass.Snapshot)
+	f.Steps = actions.Steps(pass.Snapshot)
 	return f
 }

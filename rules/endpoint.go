@@ -8,15 +8,18 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// An endpoint is where a node can be reached.
+// An endpoint is a parsed and normalized network address.
 type endpoint struct {
 	scheme string
-	// host is in lower case, an IP address in its shortest form; empty for unix sockets.
+	// host is a lower-case name or an IP address in canonical form. host and port are empty for a
+	// Unix socket.
 	host, port string
-	ip         netip.Addr // the zero value for names
+	ip         netip.Addr // the zero value if host is a name
 }
 
-// parseEndpoint reads an advertised address: http://host:port/, https://…, unix:/path, or host:port.
+// parseEndpoint parses an address of the form http://host:port/, https://host:port/, unix:/path or
+// host:port. The port defaults to that of the scheme. The result is false if the address has no
+// valid host.
 func parseEndpoint(untrusted text.Untrusted) (endpoint, bool) {
 	address := string(untrusted)
 	if strings.HasPrefix(address, "unix:") {
@@ -40,10 +43,11 @@ func parseEndpoint(untrusted text.Untrusted) (endpoint, bool) {
 	return e, true
 }
 
-// local is true for what leads every machine to itself.
-func (e endpoint) local() bool {
+// isLoopback reports whether the endpoint is a loopback address, a localhost name or a Unix socket.
+func (e endpoint) isLoopback() bool {
 	return e.scheme == "unix" || e.ip.IsLoopback() || e.host == "localhost" || strings.HasSuffix(e.host, ".localhost")
 }
 
-// onlyHere is true for what no other machine reaches.
-func (e endpoint) onlyHere() bool { return e.local() || e.ip.IsUnspecified() }
+// isHostLocal reports whether the endpoint is unreachable from other machines, because it is a
+// loopback or an unspecified address.
+func (e endpoint) isHostLocal() bool { return e.isLoopback() || e.ip.IsUnspecified() }

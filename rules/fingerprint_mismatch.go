@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/disks"
 	"restate-lint/snapshots/documents"
@@ -21,15 +22,22 @@ var _ = register(lint.Rule{
 		}
 		own := pass.Snapshot.Markers[0]
 		if nodes := pass.Snapshot.Nodes; nodes == nil {
-			pass.MarkMissing(documents.NodesConfig) // the markers can only be compared with each other
+			// the markers can only be compared with each other
+			pass.MarkMissing(documents.NodesConfig)
 		} else {
-			own = &disks.Marker{Document: nodes.Document, ClusterName: nodes.ClusterName, Fingerprint: nodes.Fingerprint, FingerprintAt: nodes.FingerprintAt}
+			own = &disks.Marker{
+				Document:      nodes.Document,
+				ClusterName:   nodes.ClusterName,
+				Fingerprint:   nodes.Fingerprint,
+				FingerprintAt: nodes.FingerprintAt,
+			}
 			if pass.Snapshot.Inexact(nodes.Document) {
 				pass.MarkMissing(documents.NodesConfig)
 				own.Fingerprint = 0
 			}
 		}
-		foreign := make(map[cluster.Fingerprint][]*disks.Marker) // 0 where only the name tells that they are of another cluster
+		// key 0: only the cluster name differs
+		foreign := make(map[cluster.Fingerprint][]*disks.Marker)
 		for _, marker := range pass.Snapshot.Markers {
 			switch {
 			case marker.Fingerprint != 0 && own.Fingerprint != 0 && marker.Fingerprint != own.Fingerprint:
@@ -42,16 +50,17 @@ var _ = register(lint.Rule{
 		}
 		for fingerprint, markers := range foreign {
 			first := markers[0]
-			sources := mapped(markers, func(marker *disks.Marker) string { return marker.Document.Source.Name.String() })
+			sources := mapSlice(markers, func(marker *disks.Marker) string { return marker.Document.Source.Name.String() })
 			f := lint.Finding{
 				Subject:  lint.Subject{Document: first.Document.Key(), Part: fingerprint.String()},
 				Title:    wording.Say(sources, "belongs", "belong") + " to another cluster",
 				Observed: fmt.Sprintf("cluster name %q, fingerprint %v", first.ClusterName, first.Fingerprint),
-				Expected: fmt.Sprintf("cluster name %q, fingerprint %v, as in %s", own.ClusterName, own.Fingerprint, own.Document.Source.Name),
-				Why:      "Or the cluster was set up anew under its old name.",
-				At:       first.FingerprintAt,
-				Related:  lint.See(own.FingerprintAt, "the cluster"),
-				Steps:    []lint.Step{{Do: say("Do not start a server with this data directory: give the node its own.")}, {Do: say("Find out whose it is, and keep it: it may be the only copy of its cluster.")}},
+				Expected: fmt.Sprintf("cluster name %q, fingerprint %v, as in %s", own.ClusterName, own.Fingerprint,
+					own.Document.Source.Name),
+				Why:     "Or the cluster was set up anew under its old name.",
+				At:      first.FingerprintAt,
+				Related: lint.See(own.FingerprintAt, "the cluster"),
+				Steps:   []lint.Step{{Do: message.New("Do not start a server with this data directory: give the node its own.")}, {Do: message.New("Find out whose it is, and keep it: it may be the only copy of its cluster.")}},
 			}
 			if fingerprint == 0 {
 				f.Subject.Part = "cluster-name"

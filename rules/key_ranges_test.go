@@ -17,22 +17,23 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// A key space of 16 blocks is small enough to look at every one of them.
-const blocks = 16
+// keyBlocks is the number of blocks that the tests divide the key space into, few enough to check
+// each one.
+const keyBlocks = 16
 
 func blockStart(i int) uint64 { return uint64(i) << 60 }
 func blockEnd(i int) uint64   { return uint64(i)<<60 + 1<<60 - 1 }
 
-// The rule finds a hole or an overlap exactly where counting the owners of every block finds one.
-func TestKeyRangesAgreeWithCountingOwners(t *testing.T) {
+// The rule reports a hole or an overlap exactly when counting the owners of each block finds one.
+func TestKeyRangesBroken_MatchesBruteForce(t *testing.T) {
 	selected := []*lint.Rule{rules.Find("key-ranges-broken")}
 	rapid.Check(t, func(t *rapid.T) {
-		var owners [blocks]int
+		var owners [keyBlocks]int
 		var entries []string
 		count := rapid.IntRange(1, 5).Draw(t, "partitions")
 		for id := range count {
-			first := rapid.IntRange(0, blocks-1).Draw(t, "first")
-			last := rapid.IntRange(first, min(blocks-1, first+6)).Draw(t, "last")
+			first := rapid.IntRange(0, keyBlocks-1).Draw(t, "first")
+			last := rapid.IntRange(first, min(keyBlocks-1, first+6)).Draw(t, "last")
 			for i := first; i <= last; i++ {
 				owners[i]++
 			}
@@ -57,12 +58,13 @@ func TestKeyRangesAgreeWithCountingOwners(t *testing.T) {
 	})
 }
 
-// Equal partitions of any number have neither, by the formula that Restate cuts the key space with.
-func TestEqualPartitionsHaveNoFlaw(t *testing.T) {
+// Restate's formula for dividing the key space evenly yields no hole or overlap for any number of
+// partitions.
+func TestKeyRangesBroken_AcceptsEvenSplit(t *testing.T) {
 	selected := []*lint.Rule{rules.Find("key-ranges-broken")}
 	for _, n := range []uint64{1, 2, 3, 7, 24, 100, 1000, 4097, 65536} {
 		var entries []string
-		boundary := func(i uint64) uint64 { // ceil(i * 2^64 / n), 0 for 2^64
+		boundary := func(i uint64) uint64 { // ceil(i * 2^64 / n), or 0 for 2^64
 			if i == n {
 				return 0
 			}
@@ -88,8 +90,8 @@ func TestEqualPartitionsHaveNoFlaw(t *testing.T) {
 	}
 }
 
-// Partitions that share a fault are one finding, however many there are.
-func TestManyPartitionsWithFewCausesAreFewFindings(t *testing.T) {
+// Partitions that share a fault produce one finding, regardless of their number.
+func TestRules_MergeFindingsWithSharedCause(t *testing.T) {
 	c := testcluster.Cluster{Logs: 1 << 12, Segments: 1}
 	files := fstest.MapFS{"nodes_config.json": {Data: c.NodesConfig()}, "partition_table.json": {Data: c.PartitionTable()}}
 	var all strings.Builder
@@ -97,7 +99,7 @@ func TestManyPartitionsWithFewCausesAreFewFindings(t *testing.T) {
 		all.Write(c.Epoch(partition))
 	}
 	files["epochs.json"] = &fstest.MapFile{Data: []byte(strings.ReplaceAll(all.String(), `"replica_set": [`, `"replica_set": [99,`))}
-	result := analyzed(t, files, rules.All())
+	result := runRules(t, files, rules.All())
 	if epochs := len(result.Snapshot.Epochs); epochs != c.Logs || len(result.Findings) > 20 {
 		t.Errorf("%d findings about %d partitions", len(result.Findings), epochs)
 	}

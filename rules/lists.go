@@ -5,59 +5,59 @@ import (
 	"slices"
 )
 
-// mapped turns each of some things into another, mostly into a word.
-func mapped[T, R any](things []T, to func(T) R) []R {
-	list := make([]R, len(things))
-	for i, thing := range things {
-		list[i] = to(thing)
+// mapSlice returns the result of applying convert to each item.
+func mapSlice[T, R any](items []T, convert func(T) R) []R {
+	list := make([]R, len(items))
+	for i, item := range items {
+		list[i] = convert(item)
 	}
 	return list
 }
 
-// those are the wanted ones of some things, in a list of their own.
-func those[T any](things []T, want func(T) bool) (list []T) {
-	for _, thing := range things {
-		if want(thing) {
-			list = append(list, thing)
+// filter returns a new slice with the items for which want is true.
+func filter[T any](items []T, want func(T) bool) (list []T) {
+	for _, item := range items {
+		if want(item) {
+			list = append(list, item)
 		}
 	}
 	return list
 }
 
-// every reports whether something holds for all things, or there are none.
-func every[T any](things []T, holds func(T) bool) bool {
-	return !slices.ContainsFunc(things, func(thing T) bool { return !holds(thing) })
+// allMatch reports whether predicate is true for every item. It is true for an empty slice.
+func allMatch[T any](items []T, predicate func(T) bool) bool {
+	return !slices.ContainsFunc(items, func(item T) bool { return !predicate(item) })
 }
 
-// grouped puts things with the same key together. Things and groups keep the order in which they come first.
-func grouped[T any, K comparable](things []T, key func(T) K) (groups [][]T) {
-	places := make(map[K]int)
-	for _, thing := range things {
-		k := key(thing)
-		if _, known := places[k]; !known {
-			places[k] = len(groups)
+// groupBy groups items by key. Groups are in order of first appearance, and items keep their order.
+func groupBy[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
+	related := make(map[K]int)
+	for _, item := range items {
+		k := key(item)
+		if _, known := related[k]; !known {
+			related[k] = len(groups)
 			groups = append(groups, nil)
 		}
-		groups[places[k]] = append(groups[places[k]], thing)
+		groups[related[k]] = append(groups[related[k]], item)
 	}
 	return groups
 }
 
-// listShown is how many of many things a finding lists.
-const listShown = 8
+// maxListed is the largest number of items that a finding lists individually.
+const maxListed = 8
 
-// shown are as many of some things as a finding lists.
-func shown[T any](things []T) []T { return things[:min(len(things), listShown)] }
+// truncateList returns the first maxListed items.
+func truncateList[T any](items []T) []T { return items[:min(len(items), maxListed)] }
 
-// ascending is each number of some lists once.
-func ascending[T cmp.Ordered](lists ...[]T) []T {
+// sortedUnion returns the distinct values of all lists in ascending order.
+func sortedUnion[T cmp.Ordered](lists ...[]T) []T {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
 }
 
-// find is the first wanted one of some things; nil if there is none.
-func find[T any](things []*T, want func(*T) bool) *T {
-	if i := slices.IndexFunc(things, want); i >= 0 {
-		return things[i]
+// findFirst returns the first item for which want is true, or nil.
+func findFirst[T any](items []*T, want func(*T) bool) *T {
+	if i := slices.IndexFunc(items, want); i >= 0 {
+		return items[i]
 	}
 	return nil
 }

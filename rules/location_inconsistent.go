@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -16,22 +17,27 @@ var _ = register(lint.Rule{
 	Category: lint.Nodes,
 	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
-		holders := those(registeredNodes(pass), func(node *snapshots.Node) bool { return node.Has(cluster.RoleLogServer) || isWorker(node) })
-		with := those(holders, func(node *snapshots.Node) bool { return node.Location.Zone != "" })
-		without := those(holders, func(node *snapshots.Node) bool { return node.Location.Zone == "" })
+		holders := filter(registeredNodes(pass), func(node *snapshots.Node) bool {
+			return node.Has(cluster.RoleLogServer) || isWorker(node)
+		})
+		with := filter(holders, func(node *snapshots.Node) bool { return node.Location.Zone != "" })
+		without := filter(holders, func(node *snapshots.Node) bool { return node.Location.Zone == "" })
 		choice := selectNodeset(pass, defaultReplication(pass))
-		if len(with) == 0 || len(without) == 0 || len(choice.Unlocated) > 0 { // replication-unsatisfiable reports the last
+		// replication-unsatisfiable reports the last case
+		if len(with) == 0 || len(without) == 0 || len(choice.Unlocated) > 0 {
 			return
 		}
 		pass.Report(lint.Finding{
-			Subject:  lint.SubjectDocument(documents.NodesConfig, "locations"),
-			Title:    fmt.Sprintf("%s no zone, %s one", wording.Counted(len(without), "node", "has", "have"), wording.Counted(len(with), "node", "has", "have")),
+			Subject: lint.SubjectDocument(documents.NodesConfig, "locations"),
+			Title: fmt.Sprintf("%s no zone, %s one", wording.Counted(len(without), "node", "has", "have"),
+				wording.Counted(len(with), "node", "has", "have")),
 			Observed: "without a zone: " + wording.And(without),
 			Expected: "a zone for every node, or for none",
 			Why:      "Copies cannot be spread over zones before every node has one.",
 			At:       without[0].LocationAt,
 			Related:  lint.See(with[0].LocationAt, "%v has the location %q", with[0].ID, with[0].Location.String()),
-			Steps:    []lint.Step{restart(pass, say("Set the option `location` of {} and restart them.", wording.And(without)), without...)},
+			Steps: []lint.Step{restartStep(pass,
+				message.New("Set the option `location` of {} and restart them.", wording.And(without)), without...)},
 		})
 	},
 })

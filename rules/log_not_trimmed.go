@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/repository"
@@ -24,21 +25,22 @@ var _ = register(lint.Rule{
 	},
 	Explains: []lint.Explanation{delaysReplica},
 	Run: func(pass *lint.Pass) {
-		reportOverdue(pass)
-		reportStale(pass)
-		most := pass.Option("max-segments")
-		long := logsThat(pass.Snapshot.Logs, func(log *snapshots.Log) bool { return int64(len(log.Segments)) > most })
+		reportOverdueSnapshots(pass)
+		reportStaleSnapshots(pass)
+		maxSegments := pass.Option("max-segments")
+		long := filterLogs(pass.Snapshot.Logs, func(log *snapshots.Log) bool { return int64(len(log.Segments)) > maxSegments })
 		if len(long) == 0 {
 			return
 		}
 		slices.SortStableFunc(long, func(a, b *snapshots.Log) int { return cmp.Compare(len(b.Segments), len(a.Segments)) })
 		pass.Report(lint.Finding{
 			Subject: lint.SubjectDocument(documents.BifrostConfig, ""),
-			Title:   fmt.Sprintf("%s never trimmed: log %d has %d segments", wording.Counted(len(long), "log", "is", "are"), long[0].ID, len(long[0].Segments)),
-			Observed: wording.And(mapped(long, func(log *snapshots.Log) string {
+			Title: fmt.Sprintf("%s never trimmed: log %d has %d segments",
+				wording.Counted(len(long), "log", "is", "are"), long[0].ID, len(long[0].Segments)),
+			Observed: wording.And(mapSlice(long, func(log *snapshots.Log) string {
 				return fmt.Sprintf("log %d with %d segments", log.ID, len(log.Segments))
 			})),
-			Expected: fmt.Sprintf("at most %d segments", most),
+			Expected: fmt.Sprintf("at most %d segments", maxSegments),
 			Why:      "The disks fill up. Nodes that old segments list cannot be removed.",
 			At:       long[0].At(),
 			Steps:    trimSteps(pass, long[0].ID),
@@ -46,8 +48,9 @@ var _ = register(lint.Rule{
 	},
 })
 
-// reportOverdue reports partitions that make no snapshots any more.
-func reportOverdue(pass *lint.Pass) {
+// reportOverdueSnapshots reports partitions that have not created a snapshot within the configured
+// interval.
+func reportOverdueSnapshots(pass *lint.Pass) {
 	for partition := range pass.Snapshot.EffectiveMetadata().Partitions.All() {
 		leader, records := pass.Condition.Evidence().Overdue(partition.ID)
 		if leader == nil {
@@ -62,42 +65,45 @@ func reportOverdue(pass *lint.Pass) {
 			Why:          "Its log is not trimmed any further. If the snapshot repository does not answer, new copies cannot start either.",
 			At:           leader.At(),
 			Steps: []lint.Step{
-				{Do: say("See whether {} can write to worker.snapshots.destination. Its log says what is wrong.", leader.Node.ID)},
-				{Command: createSnapshot(partition.ID)},
+				{Do: message.New("See whether {} can write to worker.snapshots.destination. Its log says what is wrong.", leader.Node.ID)},
+				{Command: createSnapshotCommand(partition.ID)},
 			},
 		})
 	}
 }
 
-// reportStale reports partitions whose newest snapshot is far older than those of the others.
-func reportStale(pass *lint.Pass) {
-	kept, patience := pass.Snapshot.Repository, time.Duration(pass.Option("max-days"))*24*time.Hour
-	if kept == nil {
+// reportStaleSnapshots reports active partitions whose latest snapshot is more than max-days older
+// than the median of all partitions.
+func reportStaleSnapshots(pass *lint.Pass) {
+	repo, maxLag := pass.Snapshot.Repository, time.Duration(pass.Option("max-days"))*24*time.Hour
+	if repo == nil {
 		return
 	}
-	times := mapped(kept.Latest, func(latest *repository.LatestSnapshot) time.Time { return latest.CreatedAt })
+	times := mapSlice(repo.Latest, func(latest *repository.LatestSnapshot) time.Time { return latest.CreatedAt })
 	times = slices.DeleteFunc(times, time.Time.IsZero)
 	if len(times) < 2 {
 		return
 	}
 	slices.SortFunc(times, time.Time.Compare)
-	usual := times[len(times)/2]
-	for _, latest := range kept.Latest {
-		nodes, said := appliedUpTo(pass, latest.Partition, latest.MinAppliedLSN+2) // the LSN is a lower bound
+	median := times[len(times)/2]
+	for _, latest := range repo.Latest {
+		// the LSN is a lower bound
+		nodes, captured := nodesAppliedUpTo(pass, latest.Partition, latest.MinAppliedLSN+2)
 		if overdue, _ := pass.Condition.Evidence().Overdue(latest.Partition); overdue != nil {
-			continue // was said
+			continue // reportOverdueSnapshots covers this partition
 		}
-		if idle := said && len(nodes) == 0; idle || latest.CreatedAt.IsZero() || usual.Sub(latest.CreatedAt) <= patience {
+		if idle := captured && len(nodes) == 0; idle || latest.CreatedAt.IsZero() || median.Sub(latest.CreatedAt) <= maxLag {
 			continue
 		}
 		pass.Report(lint.Finding{
-			Subject:  lint.Subject{Partition: &latest.Partition},
-			Title:    fmt.Sprintf("The newest snapshot of partition %d is %s older than usual", latest.Partition, wording.Count(int(usual.Sub(latest.CreatedAt).Hours()/24), "day")),
+			Subject: lint.Subject{Partition: &latest.Partition},
+			Title: fmt.Sprintf("The newest snapshot of partition %d is %s older than usual", latest.Partition,
+				wording.Count(int(median.Sub(latest.CreatedAt).Hours()/24), "day")),
 			Observed: latest.CreatedAt.UTC().Format(time.RFC3339),
-			Expected: "about " + usual.UTC().Format(time.RFC3339),
+			Expected: "about " + median.UTC().Format(time.RFC3339),
 			Why:      "Its log is not trimmed any further, and a new copy has much to read.",
 			At:       latest.At,
-			Steps:    []lint.Step{{Command: createSnapshot(latest.Partition)}},
+			Steps:    []lint.Step{{Command: createSnapshotCommand(latest.Partition)}},
 		})
 	}
 }

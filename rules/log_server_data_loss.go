@@ -28,34 +28,35 @@ var _ = register(lint.Rule{
 		for _, node := range lost {
 			named := index.Of(node.ID).Nodesets
 			f := lint.Finding{
-				Subject:      subjectNode(node),
+				Subject:      nodeSubject(node),
 				Phrase:       "lost its log data",
 				PluralPhrase: "lost their log data",
-				Observed:     fmt.Sprintf("storage state %s; %s", node.Storage, inNodesets(pass, named)),
+				Observed:     fmt.Sprintf("storage state %s; %s", node.Storage, formatNodesetMembership(pass, named)),
 				Expected:     "a log server with its data",
 				Why:          "Every log segment that lists it has one copy fewer. Its log server refuses to start.",
 				At:           node.StorageAt,
 			}
-			needs := toReplace(pass.Snapshot, remediation.TrimUnderReplicatedLogs, named)
+			actions := replaceSegmentsActions(pass.Snapshot, remediation.TrimUnderReplicatedLogs, named)
 			switch node.Storage {
 			case cluster.StorageGone:
 				f.Severity = lint.Warning
 				f.Why = "Every log segment that lists it has one copy fewer."
-				needs[remediation.RecheckRemovable] = message.Nodes(node.ID)
+				actions[remediation.RecheckRemovable] = message.Nodes(node.ID)
 			case cluster.StorageDataLoss:
-				needs.AddEmptyDisk(pass.Condition, node)
+				actions.AddEmptyDisk(pass.Condition, node)
 				if len(named) > 0 {
-					needs[remediation.RestoreOldDisk] = message.Nodes(node.ID)
+					actions[remediation.RestoreOldDisk] = message.Nodes(node.ID)
 				}
 			default:
 				segments := emptied[node.ID]
 				f.Phrase, f.PluralPhrase = "runs, but its older log data is gone", "run, but their older log data is gone"
 				f.Observed = fmt.Sprintf("no record of %s: %s", wording.Count(len(segments), "sealed segment"), wording.And(segments))
 				f.Why = fmt.Sprintf("%s still count on it, and Restate does not notice. If another node stops now, records can be lost.", wording.Count(len(segments), "log segment"))
-				needs = remediation.ActionSet{}
-				needs.AddTrim(remediation.TrimUnderReplicatedLogs, pass.Snapshot, ascending(mapped(segments, cluster.LogletID.Log))...)
+				actions = remediation.ActionSet{}
+				actions.AddTrim(remediation.TrimUnderReplicatedLogs, pass.Snapshot,
+					sortedUnion(mapSlice(segments, cluster.LogletID.Log))...)
 			}
-			f.Steps = needs.Steps(pass.Snapshot)
+			f.Steps = actions.Steps(pass.Snapshot)
 			pass.Report(f)
 		}
 	},

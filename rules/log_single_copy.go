@@ -32,13 +32,13 @@ var _ = register(lint.Rule{
 				}
 			}
 		}
-		writers, provider := writers(pass), pass.Snapshot.Logs.DefaultProvider
+		writers, provider := nodesetCandidates(pass), pass.Snapshot.Logs.DefaultProvider
 		report := func(part string, segments noderefs.Segments, byDefault bool, f lint.Finding) {
 			if len(segments) == 0 && !byDefault {
 				return
 			}
 			f.Subject = lint.SubjectDocument(documents.BifrostConfig, part)
-			f.Observed = tally(segments)
+			f.Observed = summarizeSegments(segments)
 			f.Expected = "two copies of each record"
 			open := segments.Only(noderefs.Open)
 			if byDefault {
@@ -54,7 +54,7 @@ var _ = register(lint.Rule{
 			pass.Report(f)
 		}
 		kind := func(kind snapshots.LogletKind) bool { return provider != nil && provider.Kind == kind }
-		toReplicated := say("restatectl config set --log-provider replicated --log-replication {}", min(2, max(len(writers), 1)))
+		toReplicated := message.New("restatectl config set --log-provider replicated --log-replication {}", min(2, max(len(writers), 1)))
 		report("in-memory", inMemory, kind(snapshots.InMemory), lint.Finding{
 			Title: "Logs are kept in the memory of one node",
 			Why:   "Every restart loses what they hold. This is for tests only.",
@@ -63,7 +63,7 @@ var _ = register(lint.Rule{
 		switch open := local.Only(noderefs.Open); {
 		case len(open) > 0 || kind(snapshots.Local):
 			if len(registeredNodes(pass)) < 2 {
-				return // there is no other disk
+				return // a single node has nowhere to replicate to
 			}
 			report("local", open, kind(snapshots.Local), lint.Finding{
 				Title: "New records go to the disk of one node only",
@@ -82,9 +82,12 @@ var _ = register(lint.Rule{
 			f := lint.Finding{Title: "Every record is stored on one node only", Why: "If its disk fails, the records are lost."}
 			byDefault := defaultReplication(pass).Copies() == 1
 			if byDefault {
-				f.Steps = []lint.Step{{Command: say("restatectl config set --log-replication 2 --partition-replication 2"), Verification: say("restatectl logs list shows {node: 2} for each log, after a while.")}}
+				f.Steps = []lint.Step{{
+					Command:      message.New("restatectl config set --log-replication 2 --partition-replication 2"),
+					Verification: message.New("restatectl logs list shows {node: 2} for each log, after a while."),
+				}}
 				if len(writers) == 2 {
-					f.Steps[0].Warning = say("With two copies on two nodes, both are needed to write. Start a third node first.")
+					f.Steps[0].Warning = message.New("With two copies on two nodes, both are needed to write. Start a third node first.")
 				}
 			}
 			report("", single, byDefault, f)

@@ -24,13 +24,15 @@ var _ = register(lint.Rule{
 		}
 		first := pass.Snapshot.Logs.Get(logs[0])
 		pass.Report(lint.Finding{
-			Subject:  lint.SubjectDocument(documents.BifrostConfig, "trim"),
-			Title:    fmt.Sprintf("%s cannot be trimmed while %s", wording.Sentence(wording.Numbered("log", logs)), wording.Say(down, "is down", "are down")),
+			Subject: lint.SubjectDocument(documents.BifrostConfig, "trim"),
+			Title: fmt.Sprintf("%s cannot be trimmed while %s", wording.Sentence(wording.Numbered("log", logs)),
+				wording.Say(down, "is down", "are down")),
 			Observed: "old segments with too few live log servers",
 			Expected: "enough log servers to confirm a trim",
 			Why:      "The logs grow. A trim fails without an error.",
 			At:       first.At(),
-			Steps:    append(startAgain(pass, []cluster.NodeID{down[0].ID}), stepsFor(pass, remediation.RecreateLostNode, message.Nodes(down[0].ID))...),
+			Steps: append(startNodesSteps(pass, []cluster.NodeID{down[0].ID}),
+				stepsFor(pass, remediation.RecreateLostNode, message.Nodes(down[0].ID))...),
 		})
 	},
 })

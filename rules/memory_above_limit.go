@@ -18,15 +18,15 @@ var _ = register(lint.Rule{
 				continue
 			}
 			limit := config.Container.Memory
-			rocksdb, given := serverconfig.ParseSize(config.Value(rocksdbMemory))
-			if !given && (config.Container.Open || config.Has(rocksdbMemory)) {
+			rocksdb, given := serverconfig.ParseSize(config.Value(rocksdbMemorySetting))
+			if !given && (config.Container.Open || config.Has(rocksdbMemorySetting)) {
 				continue
 			} else if !given {
 				rocksdb = 2 << 30
 			}
 			sum, parts := rocksdb, []string{serverconfig.FormatSize(rocksdb) + " for RocksDB"}
-			names := []string{config.Written(rocksdbMemory)}
-			for _, setting := range otherMemory {
+			names := []string{config.Written(rocksdbMemorySetting)}
+			for _, setting := range otherMemorySettings {
 				if bytes, given := serverconfig.ParseSize(config.Value(setting)); given {
 					sum += min(bytes, 1<<50)
 					parts = append(parts, serverconfig.FormatSize(bytes)+" by "+setting)
@@ -37,24 +37,27 @@ var _ = register(lint.Rule{
 				continue
 			}
 			f := lint.Finding{
-				Subject:  subjectServer(config, rocksdbMemory),
-				Title:    fmt.Sprintf("%s may use %s of memory, and its container has %s", serverName(config), serverconfig.FormatSize(sum), serverconfig.FormatSize(limit)),
+				Subject: serverSubject(config, rocksdbMemorySetting),
+				Title: fmt.Sprintf("%s may use %s of memory, and its container has %s", serverName(config),
+					serverconfig.FormatSize(sum), serverconfig.FormatSize(limit)),
 				Observed: wording.And(parts),
 				Expected: "at most three quarters of the limit for RocksDB",
 				Why:      "The server is killed when it reaches the limit.",
-				At:       config.At(rocksdbMemory),
-				Steps:    do("Lower {}, or raise the limit.", wording.And(names)),
+				At:       config.At(rocksdbMemorySetting),
+				Steps:    manualStep("Lower {}, or raise the limit.", wording.And(names)),
 			}
-			room := min(limit/4*3, limit-min(sum-rocksdb, limit)) >> 20 << 20 // a rounded size must not be above it
-			if rocksdb > limit/10*9 && room > limit/4 {
-				f.Steps = do("Set {} to {} or less, or raise the limit.", names[0], serverconfig.FormatSize(room))
+			// round down to whole MiB
+			rocksdbBudget := min(limit/4*3, limit-min(sum-rocksdb, limit)) >> 20 << 20
+			if rocksdb > limit/10*9 && rocksdbBudget > limit/4 {
+				f.Steps = manualStep("Set {} to {} or less, or raise the limit.", names[0], serverconfig.FormatSize(rocksdbBudget))
 			}
 			pass.Report(f)
 		}
 	},
 })
 
-const rocksdbMemory = "rocksdb-total-memory-size"
+const rocksdbMemorySetting = "rocksdb-total-memory-size"
 
-// otherMemory are settings with memory that RocksDB does not share.
-var otherMemory = []string{"admin.query-engine.memory-size", "worker.invoker.memory-limit", "worker.data-service-memory-limit", "bifrost.record-cache-memory-size"}
+// otherMemorySettings are the memory budgets that a server uses in addition to RocksDB's.
+var otherMemorySettings = []string{"admin.query-engine.memory-size", "worker.invoker.memory-limit",
+	"worker.data-service-memory-limit", "bifrost.record-cache-memory-size"}

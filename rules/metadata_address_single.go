@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -19,34 +20,36 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes
 		members := nodes.Registered((*snapshots.Node).IsMetadataMember)
-		said := pass.Snapshot.Live.SettingsOf(snapshots.MetadataAddresses)
-		if len(members) < 2 || len(said) == 0 {
+		reported := pass.Snapshot.Live.SettingsOf(snapshots.MetadataAddresses)
+		if len(members) < 2 || len(reported) == 0 {
 			return
 		}
 		for _, node := range nodes.Registered(func(n *snapshots.Node) bool { return !n.Has(cluster.RoleMetadataServer) }) {
-			setting := settingOf(pass, node.ID, snapshots.MetadataAddresses)
-			if setting == nil && !every(said, func(s *snapshots.Setting) bool { return s.Hash == said[0].Hash }) {
+			setting := liveSetting(pass, node.ID, snapshots.MetadataAddresses)
+			if setting == nil && !allMatch(reported, func(s *snapshots.Setting) bool { return s.Hash == reported[0].Hash }) {
 				continue
 			}
-			setting = cmp.Or(setting, said[0])
+			setting = cmp.Or(setting, reported[0])
 			addresses := setting.Texts()
 			if len(addresses) != 1 {
 				continue
 			}
-			only := find(members, func(n *snapshots.Node) bool { return sameEndpoint(n.Address, text.Untrusted(addresses[0])) })
+			only := findFirst(members, func(n *snapshots.Node) bool { return isSameEndpoint(n.Address, text.Untrusted(addresses[0])) })
 			if only == nil {
-				continue // it may lead to several
+				continue // the address may resolve to several servers
 			}
-			others := those(members, func(n *snapshots.Node) bool { return n != only })
+			others := filter(members, func(n *snapshots.Node) bool { return n != only })
 			f := lint.Finding{
-				Subject:      subjectNode(node),
+				Subject:      nodeSubject(node),
 				Phrase:       "finds the cluster through " + only.String() + " only",
 				PluralPhrase: "find the cluster through " + only.String() + " only",
 				Observed:     "metadata-client.addresses names one metadata server",
 				Expected:     "the addresses of all metadata servers",
 				Why:          "If it restarts while " + only.ID.String() + " is down, it does not come back.",
 				At:           setting.At(),
-				Steps:        []lint.Step{restart(pass, say("Add the addresses of {} to metadata-client.addresses of {}, and restart it.", wording.And(others), node), node)},
+				Steps: []lint.Step{restartStep(pass,
+					message.New("Add the addresses of {} to metadata-client.addresses of {}, and restart it.",
+						wording.And(others), node), node)},
 			}
 			if pass.Condition.IsUnresponsive(node.ID) && pass.Condition.IsUnresponsive(only.ID) {
 				f.Why = only.ID.String() + " is down. If " + node.ID.String() + " runs, it waits for that."
@@ -56,8 +59,8 @@ var _ = register(lint.Rule{
 	},
 })
 
-// sameEndpoint reports whether two addresses lead to the same host and port.
-func sameEndpoint(a, b text.Untrusted) bool {
+// isSameEndpoint reports whether two addresses are valid and have the same host and port.
+func isSameEndpoint(a, b text.Untrusted) bool {
 	first, ok := parseEndpoint(a)
 	second, both := parseEndpoint(b)
 	return ok && both && first.host == second.host && first.port == second.port

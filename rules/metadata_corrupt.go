@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -21,35 +22,36 @@ var _ = register(lint.Rule{
 	Category: lint.Metadata,
 	Explains: []lint.Explanation{splitsMetadataViews},
 	Run: func(pass *lint.Pass) {
-		reportNoNode(pass)
-		reportValues(pass)
+		reportNodeIDZero(pass)
+		reportInvalidValues(pass)
 		pass.Requires(pass.Snapshot.Logs != nil, documents.BifrostConfig)
-		reportChains(pass)
+		reportCorruptChains(pass)
 	},
 })
 
-func reportValues(pass *lint.Pass) {
-	eachOddity(pass, func(oddity snapshots.Anomaly, subject lint.Subject) {
+func reportInvalidValues(pass *lint.Pass) {
+	forEachAnomaly(pass, func(anomaly snapshots.Anomaly, subject lint.Subject) {
 		if subject.Log != nil && len(pass.Snapshot.Logs.Get(*subject.Log).Defects) > 0 {
-			return // reportChains says so
+			return // reportCorruptChains covers this log
 		}
 		f := lint.Finding{
 			Subject:  subject,
-			Observed: oddity.Value,
-			Expected: oddity.Want,
-			At:       oddity.At,
+			Observed: anomaly.Value,
+			Expected: anomaly.Want,
+			At:       anomaly.At,
 		}
-		what := subject.Document + ": " + oddity.What
-		switch oddity.Kind {
+		what := subject.Document + ": " + anomaly.What
+		switch anomaly.Kind {
 		case text.InvalidValue:
-			f.Title = what + " is " + oddity.Value + ", not " + oddity.Want
+			f.Title = what + " is " + anomaly.Value + ", not " + anomaly.Want
 			f.Why = "No server can read this document. All use the older version in their memory."
-			f.Steps = []lint.Step{{Command: captureAgain(oddity.Document)}, untilRepaired(remediation.RiskRestart, "Do not restart any node")}
+			f.Steps = []lint.Step{{Command: recaptureCommand(anomaly.Document)},
+				metadataRepairStep(remediation.RiskRestart, "Do not restart any node")}
 		case text.UnknownValue:
 			f.Severity = lint.Warning
-			f.Title = what + " is " + oddity.Value + ", which is not known"
+			f.Title = what + " is " + anomaly.Value + ", which is not known"
 			f.Why = "A newer Restate may have written it. Releases that do not know it cannot read the document."
-			f.Steps = []lint.Step{{Do: say("Check with a newer restate-lint, if the cluster runs a newer Restate.")}, {Command: captureAgain(oddity.Document)}}
+			f.Steps = []lint.Step{{Do: message.New("Check with a newer restate-lint, if the cluster runs a newer Restate.")}, {Command: recaptureCommand(anomaly.Document)}}
 		default:
 			return
 		}
@@ -57,9 +59,10 @@ func reportValues(pass *lint.Pass) {
 	})
 }
 
-// reportNoNode reports a node with the id 0. Restate 1.0 and 1.1 counted nodes from 0. Their nodes stated no release, and their
-// logs no default provider.
-func reportNoNode(pass *lint.Pass) {
+// reportNodeIDZero reports a registered node with the id 0. The finding is only a note if the
+// cluster may run Restate 1.0 or 1.1, which numbered nodes from 0. Those releases record neither a
+// node's release nor a default log provider.
+func reportNodeIDZero(pass *lint.Pass) {
 	nodes, logs := pass.Snapshot.Nodes, pass.Snapshot.Logs
 	if nodes.Class(0) != cluster.Active {
 		return
@@ -71,44 +74,45 @@ func reportNoNode(pass *lint.Pass) {
 		Expected: "node ids from 1 on",
 		Why:      "0 stands for no node: other nodes refuse to talk to it.",
 		At:       nodes.Get(0).At,
-		Steps:    []lint.Step{recapture, untilRepaired(remediation.RiskRestart, "Do not restart any node")},
+		Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep(remediation.RiskRestart, "Do not restart any node")},
 	}
 	if nodes.Release().IsZero() && (logs == nil || logs.DefaultProvider == nil) {
 		f.Severity = lint.Note
 		f.Why = "Restate 1.0 and 1.1 counted nodes from 0. Restate 1.2 and 1.3 give the node another id."
-		f.Steps = do("Start the cluster once with Restate 1.2 or 1.3 before upgrading further.")
+		f.Steps = manualStep("Start the cluster once with Restate 1.2 or 1.3 before upgrading further.")
 	}
 	pass.Report(f)
 }
 
-func reportChains(pass *lint.Pass) {
+func reportCorruptChains(pass *lint.Pass) {
 	for log := range pass.Snapshot.Logs.All() {
 		if log != pass.Snapshot.Logs.Get(log.ID) {
-			pass.Report(corruptLog(pass, log, "duplicate", "a second entry for this log", "one entry for each log"))
+			pass.Report(corruptLogFinding(pass, log, "duplicate", "a second entry for this log", "one entry for each log"))
 		}
 		if len(log.Segments) == 0 {
-			pass.Report(corruptLog(pass, log, "empty", "its chain has no segment", "at least one segment"))
+			pass.Report(corruptLogFinding(pass, log, "empty", "its chain has no segment", "at least one segment"))
 		}
 		for i := range log.Segments {
-			at, problems := faults(pass, log, i)
+			at, problems := validateSegment(pass, log, i)
 			if len(problems) == 0 || pass.SkipIfAtLimit(log, 1) {
 				continue
 			}
 			pass.Report(lint.Finding{
-				Subject:  subjectSegment(log, i),
-				Phrase:   "is damaged: " + strings.Join(problems, "; "),
-				Observed: fmt.Sprintf("base LSN %d, index %d, kind %s", log.Segments[i].BaseLSN, log.Segments[i].Index, log.Segments[i].Kind),
+				Subject: segmentSubject(log, i),
+				Phrase:  "is damaged: " + strings.Join(problems, "; "),
+				Observed: fmt.Sprintf("base LSN %d, index %d, kind %s", log.Segments[i].BaseLSN, log.Segments[i].Index,
+					log.Segments[i].Kind),
 				Expected: "a chain as Restate writes it",
-				Why:      consequence(log, i),
+				Why:      corruptSegmentImpact(log, i),
 				At:       at(i),
 				SortKey:  i,
-				Steps:    repairChain(pass.Snapshot),
+				Steps:    chainRepairSteps(pass.Snapshot),
 			})
 		}
 	}
 }
 
-func corruptLog(pass *lint.Pass, log *snapshots.Log, part, observed, expected string) lint.Finding {
+func corruptLogFinding(pass *lint.Pass, log *snapshots.Log, part, observed, expected string) lint.Finding {
 	return lint.Finding{
 		Subject:  lint.Subject{Log: &log.ID, Part: part},
 		Title:    fmt.Sprintf("The metadata of log %d is damaged: %s", log.ID, observed),
@@ -116,20 +120,22 @@ func corruptLog(pass *lint.Pass, log *snapshots.Log, part, observed, expected st
 		Expected: expected,
 		Why:      "Restate and restatectl panic on it.",
 		At:       log.At(),
-		Steps:    repairChain(pass.Snapshot),
+		Steps:    chainRepairSteps(pass.Snapshot),
 	}
 }
 
-// repairChain are the steps for a chain that somebody edited.
-func repairChain(s *snapshots.Snapshot) []lint.Step {
+// chainRepairSteps returns the remediation for a corrupt log chain. It depends on whether the
+// servers have already loaded the corrupt version.
+func chainRepairSteps(s *snapshots.Snapshot) []lint.Step {
 	if view := s.Live.View(documents.BifrostConfig); view != nil && view.Version >= s.Logs.Document.Version {
-		return do("Have the log metadata repaired together with Restate's developers. The servers use the damaged version, too.")
+		return manualStep("Have the log metadata repaired together with Restate's developers. The servers use the damaged version, too.")
 	}
 	return remediation.RepairDocumentSteps(s, documents.BifrostConfig)
 }
 
-// consequence is what Restate makes of an unsound segment, as far as that is known.
-func consequence(log *snapshots.Log, i int) string {
+// corruptSegmentImpact returns a sentence that describes how Restate reacts to the corrupt segment
+// i of the log.
+func corruptSegmentImpact(log *snapshots.Log, i int) string {
 	segment := &log.Segments[i]
 	switch {
 	case log.Defect(i) != "":
@@ -144,13 +150,14 @@ func consequence(log *snapshots.Log, i int) string {
 	return "The servers do not notice, and go on with wrong metadata."
 }
 
-// faults says everything that is wrong with a segment, and where to look for the first.
-func faults(pass *lint.Pass, log *snapshots.Log, i int) (at func(int) text.Position, problems []string) {
+// validateSegment returns a description of each invariant that segment i of the log violates, and a
+// function that returns the position of the first violation.
+func validateSegment(pass *lint.Pass, log *snapshots.Log, i int) (at func(int) text.Position, problems []string) {
 	report := func(where func(int) text.Position, format string, args ...any) {
 		if len(problems) == 0 {
 			at = where
 		}
-		if !pass.SkipIfAtLimit(log, 0) { // otherwise nobody reads it
+		if !pass.SkipIfAtLimit(log, 0) { // skip formatting if the finding will be dropped
 			format = fmt.Sprintf(format, args...)
 		}
 		problems = append(problems, format)
@@ -170,7 +177,8 @@ func faults(pass *lint.Pass, log *snapshots.Log, i int) (at func(int) text.Posit
 			report(log.SegmentAt, "the segment before it would hold %d records, more than 2^32-1", segment.BaseLSN-before.BaseLSN)
 		}
 		switch marker := segment.Kind == snapshots.SealMarker; {
-		case marker && segment.Index < before.Index: // it is above where the marker replaced an empty segment
+		// a marker that replaced an empty segment has a higher index
+		case marker && segment.Index < before.Index:
 			report(log.SegmentAt, "the seal marker has index %d, the segment before it has %d", segment.Index, before.Index)
 		case !marker && segment.Index <= before.Index:
 			report(log.SegmentAt, "index %d does not follow %d", segment.Index, before.Index)
@@ -195,7 +203,8 @@ func faults(pass *lint.Pass, log *snapshots.Log, i int) (at func(int) text.Posit
 	case placement.Count.Distinct < len(placement.Nodeset):
 		report(log.ReplicationAt, "its nodeset names a node twice")
 	case placement.Invalid == nil && wanted > placement.Count.Distinct:
-		report(log.ReplicationAt, "replication %v wants %d copies on %s", placement.Replication, wanted, wording.Count(placement.Count.Distinct, "node"))
+		report(log.ReplicationAt, "replication %v wants %d copies on %s", placement.Replication, wanted,
+			wording.Count(placement.Count.Distinct, "node"))
 	}
 	return at, problems
 }

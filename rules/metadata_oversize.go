@@ -5,17 +5,19 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/documents"
 )
 
 const (
-	// messageLimit is what a document of metadata may take up in a message by default, in bytes: of Restate 1.6 and later,
-	// and of the releases before, where it could not be changed.
-	messageLimit, messageLimit15 = 32 << 20, 4 << 20
-	// jsonPerByte is how many bytes of JSON, as restatectl prints it, stand for one byte of the stored form: 2.1 to 2.7 in
-	// captured clusters. A smaller number errs to the safe side.
-	jsonPerByte = 2
+	// defaultMessageLimit is the default size limit for a metadata document in Restate 1.6 and
+	// later, in bytes. legacyMessageLimit is the fixed limit of earlier releases.
+	defaultMessageLimit, legacyMessageLimit = 32 << 20, 4 << 20
+	// jsonBytesPerStoredByte is the size ratio between restatectl's JSON output and the stored form
+	// of a document. Captured clusters show 2.1 to 2.7; the lower value overestimates the stored
+	// size.
+	jsonBytesPerStoredByte = 2
 )
 
 var _ = register(lint.Rule{
@@ -27,21 +29,22 @@ var _ = register(lint.Rule{
 		Doc: "The `networking.message-size-limit` of the nodes, in MiB; 0 stands for the default of the release.",
 	}},
 	Run: func(pass *lint.Pass) {
-		limit := int64(messageLimit)
+		limit := int64(defaultMessageLimit)
 		if pass.Snapshot.Nodes != nil && pass.Snapshot.Release().IsZero() {
-			limit = messageLimit15
+			limit = legacyMessageLimit
 		}
 		if set := pass.Option("limit-mib"); set > 0 {
 			limit = set << 20
 		}
-		for _, kind := range []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable, documents.SchemaRegistry} {
+		for _, kind := range []documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable,
+			documents.SchemaRegistry} {
 			d := pass.Snapshot.Document(kind)
 			if d == nil {
-				pass.Requires(asked(pass.Snapshot, kind), kind)
+				pass.Requires(wasQueried(pass.Snapshot, kind), kind)
 				continue
 			}
-			bytes := extent(pass.Snapshot, d)
-			estimate := bytes / jsonPerByte
+			bytes := documentSize(pass.Snapshot, d)
+			estimate := bytes / jsonBytesPerStoredByte
 			percent := estimate * 100 / limit
 			if percent < 80 {
 				continue
@@ -49,8 +52,8 @@ var _ = register(lint.Rule{
 			f := lint.Finding{
 				Subject:  lint.Subject{Document: d.Key()},
 				Title:    fmt.Sprintf("%s has about %d %% of the largest size", d.Key(), percent),
-				Observed: fmt.Sprintf("%s of JSON, about %s as stored", mebibytes(bytes), mebibytes(estimate)),
-				Expected: fmt.Sprintf("well below %s", mebibytes(limit)),
+				Observed: fmt.Sprintf("%s of JSON, about %s as stored", formatMiB(bytes), formatMiB(estimate)),
+				Expected: fmt.Sprintf("well below %s", formatMiB(limit)),
 				Why:      "If it grows further, Restate can neither write it nor send it to the nodes.",
 				At:       lint.WholeDocument(d),
 			}
@@ -59,7 +62,8 @@ var _ = register(lint.Rule{
 			}
 			switch d.Kind {
 			case documents.SchemaRegistry:
-				f.Steps = []lint.Step{{Command: say("restate deployments list")}, {Command: say("restate deployments remove ID")}}
+				f.Steps = []lint.Step{{Command: message.New("restate deployments list")},
+					{Command: message.New("restate deployments remove ID")}}
 			case documents.BifrostConfig:
 				f.Steps = trimSteps(pass)
 			}
@@ -68,14 +72,16 @@ var _ = register(lint.Rule{
 	},
 })
 
-// asked reports whether there is a source for a kind of document, though it holds none: the key does not exist then, as the
-// schema registry does not before the first deployment.
-func asked(s *snapshots.Snapshot, kind documents.Kind) bool {
+// wasQueried reports whether the capture has a source for the document kind, although that source
+// holds no document. The key then does not exist, like the schema registry before the first
+// deployment.
+func wasQueried(s *snapshots.Snapshot, kind documents.Kind) bool {
 	return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.Source != "" })
 }
 
-// extent is the size of a document in its source, up to the next document or the end.
-func extent(s *snapshots.Snapshot, d *documents.Document) int64 {
+// documentSize returns the number of bytes from the start of d to the next document in the same
+// source, or to the end of the source.
+func documentSize(s *snapshots.Snapshot, d *documents.Document) int64 {
 	end := d.Source.Size
 	for _, other := range s.Documents {
 		if other.Source == d.Source && other.Offset > d.Offset {
@@ -85,4 +91,4 @@ func extent(s *snapshots.Snapshot, d *documents.Document) int64 {
 	return end - d.Offset
 }
 
-func mebibytes(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20)) }
+func formatMiB(n int64) string { return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20)) }

@@ -26,8 +26,8 @@ var _ = register(lint.Rule{
 		repair.Majority = true
 	},
 	Run: func(pass *lint.Pass) {
-		now := pass.Condition.Metadata
-		if now.State != health.Stopped {
+		store := pass.Condition.Metadata
+		if store.State != health.Stopped {
 			return
 		}
 		nodes := registeredNodes(pass)
@@ -39,30 +39,31 @@ var _ = register(lint.Rule{
 			Expected: "a majority of members that answer",
 			Why:      "Nothing in the cluster can be changed. If a leader fails now, nobody replaces it.",
 			At:       lint.WholeDocument(pass.Snapshot.Nodes.Document),
-			Steps:    []lint.Step{{Command: say("restatectl metadata-server list-servers")}},
+			Steps:    []lint.Step{{Command: message.New("restatectl metadata-server list-servers")}},
 		}
 		if len(members) > 0 {
 			f.At = members[0].MetadataAt
 		}
-		back := those(members, func(n *snapshots.Node) bool { return pass.Condition.IsUnresponsive(n.ID) })
+		unresponsive := filter(members, func(n *snapshots.Node) bool { return pass.Condition.IsUnresponsive(n.ID) })
 		switch {
-		case now.Members == 0 && pass.Snapshot.Manifest.MetadataStoreUnresponsive():
-			f.Steps = do("Start the metadata store, or repair the way to it.")
-		case now.Members > 0 && now.Alive == 0:
+		case store.Members == 0 && pass.Snapshot.Manifest.MetadataStoreUnresponsive():
+			f.Steps = manualStep("Start the metadata store, or repair the way to it.")
+		case store.Members > 0 && store.Alive == 0:
 			f.Title = "No metadata server is alive"
-		case now.Members > 0:
-			f.Title = fmt.Sprintf("Only %d of %s %s alive, and %d are needed", now.Alive, wording.Count(now.Members, "metadata server"), wording.Agree(now.Alive, "is", "are"), now.Quorum)
+		case store.Members > 0:
+			f.Title = fmt.Sprintf("Only %d of %s %s alive, and %d are needed", store.Alive,
+				wording.Count(store.Members, "metadata server"), wording.Agree(store.Alive, "is", "are"), store.Quorum)
 		case len(members) == 0 && len(nodes) > 0 && !pass.Snapshot.Manifest.MetadataStoreUnresponsive():
 			f.Title = "No metadata server is a member of the metadata store"
 			f.At = nodes[0].MetadataAt
-			if server := find(nodes, func(n *snapshots.Node) bool { return n.Has(cluster.RoleMetadataServer) }); server != nil {
+			if server := findFirst(nodes, func(n *snapshots.Node) bool { return n.Has(cluster.RoleMetadataServer) }); server != nil {
 				f.Steps = stepsFor(pass, remediation.AddMetadataMember, message.Nodes(server.ID))
 			}
 		}
-		if len(back) > 0 {
-			f.Steps = startAgain(pass, idsOf(back))
+		if len(unresponsive) > 0 {
+			f.Steps = startNodesSteps(pass, nodeIDs(unresponsive))
 		} else if slices.ContainsFunc(members, func(n *snapshots.Node) bool { return !n.Has(cluster.RoleMetadataServer) }) {
-			f.Steps = do("Add metadata-server to the roles of the members and restart them.")
+			f.Steps = manualStep("Add metadata-server to the roles of the members and restart them.")
 		}
 		pass.Report(f)
 	},

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -21,16 +22,18 @@ var _ = register(lint.Rule{
 	Category: lint.Metadata,
 	Since:    cluster.Release{Major: 1, Minor: 3},
 	Run: func(pass *lint.Pass) {
-		compareViews(pass)
+		reportOutdatedViews(pass)
 		for _, store := range pass.Snapshot.Stores {
 			if store.Raft != nil {
-				membersDisagree(pass, store)
+				reportRaftInconsistencies(pass, store)
 			}
 		}
 	},
 })
 
-func compareViews(pass *lint.Pass) {
+// reportOutdatedViews reports each document of which the nodes have cached an older version than
+// the metadata store holds.
+func reportOutdatedViews(pass *lint.Pass) {
 	s := pass.Snapshot
 	for _, pair := range []struct{ stored, asked documents.Kind }{
 		{documents.NodesConfig, documents.LiveNodes},
@@ -40,12 +43,12 @@ func compareViews(pass *lint.Pass) {
 		document, view := s.Document(pair.stored), s.Live.View(pair.stored)
 		stored := pass.Requires(document != nil && document.Version > 0, pair.stored)
 		if pass.Requires(view != nil, pair.asked) && stored && document.Version > view.Version {
-			pass.Report(viewFinding(document, view, s.Unreadable(pair.stored)))
+			pass.Report(outdatedViewFinding(document, view, s.Unreadable(pair.stored)))
 		}
 	}
 }
 
-func viewFinding(document *documents.Document, view *snapshots.View, unreadable bool) lint.Finding {
+func outdatedViewFinding(document *documents.Document, view *snapshots.View, unreadable bool) lint.Finding {
 	key := document.Key()
 	f := lint.Finding{
 		Severity: lint.Warning,
@@ -56,26 +59,29 @@ func viewFinding(document *documents.Document, view *snapshots.View, unreadable 
 		Why:      "The cluster changed between the two captures, or the nodes cannot read the newer version.",
 		At:       lint.WholeDocument(document),
 		Related:  lint.See(view.At(), "%v, as the node saw it", view.Version),
-		Steps:    []lint.Step{{Do: say("Capture the document again, and then the tables."), Command: captureAgain(document)}},
+		Steps:    []lint.Step{{Do: message.New("Capture the document again, and then the tables."), Command: recaptureCommand(document)}},
 	}
 	if unreadable {
 		f.Severity = lint.Error
 		f.Why = "No server can read what the store holds. All use the older version in their memory."
-		f.Steps = do("Restart no server before the document in the store is repaired together with Restate's developers.")
+		f.Steps = manualStep("Restart no server before the document in the store is repaired together with Restate's developers.")
 	}
 	return f
 }
 
-func membersDisagree(pass *lint.Pass, store *stores.Store) {
+// reportRaftInconsistencies reports conflicting, uncommitted and torn Raft logs in the data
+// directories of the metadata servers.
+func reportRaftInconsistencies(pass *lint.Pass, store *stores.Store) {
 	raft := store.Raft
 	used := &raft.Members[raft.Used]
 	for _, conflict := range raft.Conflicts {
-		if conflict.Foreign || conflict.Agreed { // else the member drops its last entries when it starts
-			pass.Report(conflictOf(pass, store, conflict))
+		// otherwise Raft truncates the member's log when it starts
+		if conflict.Foreign || conflict.Agreed {
+			pass.Report(raftConflictFinding(pass, store, conflict))
 		}
 	}
 	if raft.Committed < used.Last.Index {
-		pass.Report(uncommitted(pass, store))
+		pass.Report(uncommittedEntriesFinding(pass, store))
 	}
 	for i := range raft.Members {
 		member := &raft.Members[i]
@@ -84,51 +90,59 @@ func membersDisagree(pass *lint.Pass, store *stores.Store) {
 		}
 		pass.Report(lint.Finding{
 			Severity: lint.Warning,
-			Subject:  memberSubject(member, "torn"),
-			Title:    fmt.Sprintf("The log of metadata server %s ends within a record", memberName(raft, member)),
-			Observed: fmt.Sprintf("%s is sound up to byte %d; the last entry before is %d", path.Base(member.Torn.Source), member.Torn.Offset, member.Last.Index),
+			Subject:  metadataServerSubject(member, "torn"),
+			Title:    fmt.Sprintf("The log of metadata server %s ends within a record", uniqueMemberName(raft, member)),
+			Observed: fmt.Sprintf("%s is sound up to byte %d; the last entry before is %d",
+				path.Base(member.Torn.Source), member.Torn.Offset, member.Last.Index),
 			Expected: "a log that ends with a whole record",
 			Why:      "A killed server leaves it so. If the copy was cut off, later writes are missing as well.",
 			At:       pass.Snapshot.ProblemAt(store, stores.Problem{Source: member.Torn.Source}),
-			Steps:    do("Compare the size of the file with that on the node, and copy it again if it differs."),
+			Steps:    manualStep("Compare the size of the file with that on the node, and copy it again if it differs."),
 		})
 	}
 }
 
-// conflictOf is the finding about a member that contradicts the one that is used.
-func conflictOf(pass *lint.Pass, store *stores.Store, conflict stores.Conflict) lint.Finding {
+// raftConflictFinding returns the finding for a metadata server whose Raft log contradicts that of
+// the server whose values are used, or that belongs to another cluster.
+func raftConflictFinding(pass *lint.Pass, store *stores.Store, conflict stores.Conflict) lint.Finding {
 	raft := store.Raft
 	used, member := &raft.Members[raft.Used], &raft.Members[conflict.Member]
 	f := lint.Finding{
-		Subject: memberSubject(member, "conflict"),
-		Title:   fmt.Sprintf("Metadata servers %s and %s disagree", ownName(member), ownName(used)),
+		Subject: metadataServerSubject(member, "conflict"),
+		Title:   fmt.Sprintf("Metadata servers %s and %s disagree", memberDisplayName(member), memberDisplayName(used)),
 		Observed: fmt.Sprintf("entry %d is of term %d on %s and of term %d on %s, which is used",
-			conflict.Index, conflict.Terms[1], memberName(raft, member), conflict.Terms[0], memberName(raft, used)),
+			conflict.Index, conflict.Terms[1], uniqueMemberName(raft, member), conflict.Terms[0], uniqueMemberName(raft, used)),
 		Expected: "the same entries on all members",
 		Why:      "That cannot happen by itself. One directory is of another cluster, an old copy, or damaged.",
 		At:       pass.Snapshot.ProblemAt(store, stores.Problem{Source: member.Directory}),
-		Related:  lint.See(pass.Snapshot.ProblemAt(store, stores.Problem{Source: used.Directory}), "%s is used, whose log is the most advanced", memberName(raft, used)),
-		Steps:    []lint.Step{{Do: say("Do not start these servers together.")}, {Do: say("Find out which of the directories is of another cluster or an old copy, and check without it.")}},
+		Related: lint.See(pass.Snapshot.ProblemAt(store, stores.Problem{Source: used.Directory}),
+			"%s is used, whose log is the most advanced", uniqueMemberName(raft, used)),
+		Steps: []lint.Step{{Do: message.New("Do not start these servers together.")},
+			{Do: message.New("Find out which of the directories is of another cluster or an old copy, and check without it.")}},
 	}
-	if ownName(member) == ownName(used) {
-		f.Title = "Two directories of metadata server " + ownName(used) + " disagree"
+	if memberDisplayName(member) == memberDisplayName(used) {
+		f.Title = "Two directories of metadata server " + memberDisplayName(used) + " disagree"
 	}
 	if conflict.Terms[0] == conflict.Terms[1] {
-		f.Observed = fmt.Sprintf("entry %d is of term %d on both, with other contents: %s, and %s, which is used", conflict.Index, conflict.Terms[0], memberName(raft, member), memberName(raft, used))
+		f.Observed = fmt.Sprintf("entry %d is of term %d on both, with other contents: %s, and %s, which is used",
+			conflict.Index, conflict.Terms[0], uniqueMemberName(raft, member), uniqueMemberName(raft, used))
 	}
 	if conflict.Foreign {
 		f.Subject = lint.Subject{Part: "foreign-" + strings.ReplaceAll(member.Directory, "/", "-")}
-		f.Title = fmt.Sprintf("Metadata server %s is of another cluster", ownName(member))
-		f.Observed = fmt.Sprintf("%s is of %s, and %s, which is used, of %s", memberName(raft, member), clusterName(member), memberName(raft, used), clusterName(used))
+		f.Title = fmt.Sprintf("Metadata server %s is of another cluster", memberDisplayName(member))
+		f.Observed = fmt.Sprintf("%s is of %s, and %s, which is used, of %s", uniqueMemberName(raft, member),
+			formatMemberCluster(member), uniqueMemberName(raft, used), formatMemberCluster(used))
 		f.Expected = "the directories of one cluster"
 		f.Why = "These are directories of two clusters. Nothing of the other one is taken into account."
-		f.Steps = []lint.Step{{Do: say("Do not start these servers together.")}, {Do: say("Check the directories of each cluster by themselves.")}}
+		f.Steps = []lint.Step{{Do: message.New("Do not start these servers together.")},
+			{Do: message.New("Check the directories of each cluster by themselves.")}}
 	}
 	return f
 }
 
-// uncommitted is the finding about entries that may be dropped yet.
-func uncommitted(pass *lint.Pass, store *stores.Store) lint.Finding {
+// uncommittedEntriesFinding returns the finding for Raft log entries that are not known to be
+// committed and may still be discarded.
+func uncommittedEntriesFinding(pass *lint.Pass, store *stores.Store) lint.Finding {
 	raft := store.Raft
 	used := &raft.Members[raft.Used]
 	first, last := raft.Committed+1, used.Last.Index
@@ -140,16 +154,16 @@ func uncommitted(pass *lint.Pass, store *stores.Store) lint.Finding {
 		Severity: lint.Warning,
 		Subject:  lint.Subject{Part: "uncommitted"},
 		Title:    fmt.Sprintf("No majority of the metadata servers has %s of the log", entries),
-		Observed: fmt.Sprintf("agreed on up to entry %d, the log of %s ends with %d", raft.Committed, memberName(raft, used), last),
+		Observed: fmt.Sprintf("agreed on up to entry %d, the log of %s ends with %d", raft.Committed, uniqueMemberName(raft, used), last),
 		Expected: fmt.Sprintf("all entries on %d of %d voters", cluster.Majority(len(used.Voters)), len(used.Voters)),
 		Why:      "What was written there was never acknowledged. It may be dropped when the servers start again.",
 		At:       pass.Snapshot.ProblemAt(store, stores.Problem{Source: used.Directory}),
 		Steps: []lint.Step{
-			{Do: say("Copy the directories of all metadata servers while they are stopped, and keep the copies.")},
-			{Do: say("Start at least {} of {}, each with its own directory: they settle the end of the log among themselves.", cluster.Majority(len(used.Voters)), voterList(used.Voters))},
+			{Do: message.New("Copy the directories of all metadata servers while they are stopped, and keep the copies.")},
+			{Do: message.New("Start at least {} of {}, each with its own directory: they settle the end of the log among themselves.", cluster.Majority(len(used.Voters)), formatVoters(used.Voters))},
 		},
 	}
-	if keys := changedSince(store, raft.Committed); len(keys) > 0 {
+	if keys := keysChangedAfter(store, raft.Committed); len(keys) > 0 {
 		f.Observed += "; later: " + strings.Join(keys, ", ")
 	}
 	if !raft.Settled {
@@ -157,18 +171,19 @@ func uncommitted(pass *lint.Pass, store *stores.Store) lint.Finding {
 		f.Title = fmt.Sprintf("Too few disks were captured to tell whether the metadata servers agreed on %s", entries)
 		f.Expected = "the directories of a majority of the metadata servers"
 		f.Why = "What was written last may not be what the cluster goes on with."
-		f.Steps = do("Copy the directories replicated-metadata-server of the other nodes as well, and check them together.")
+		f.Steps = manualStep("Copy the directories replicated-metadata-server of the other nodes as well, and check them together.")
 	}
 	return f
 }
 
-// voterList names the voters of the metadata servers by their node ids.
-func voterList(voters []uint64) string {
-	return wording.And(mapped(slices.Sorted(slices.Values(voters)), func(id uint64) cluster.NodeID { return cluster.NodeID(id) }))
+// formatVoters lists the node ids of the Raft voters in ascending order.
+func formatVoters(voters []uint64) string {
+	return wording.And(mapSlice(slices.Sorted(slices.Values(voters)), func(id uint64) cluster.NodeID { return cluster.NodeID(id) }))
 }
 
-// changedSince names the keys whose values are of later entries.
-func changedSince(store *stores.Store, index uint64) (keys []string) {
+// keysChangedAfter describes up to maxListed keys that were written or deleted by Raft log entries
+// after index.
+func keysChangedAfter(store *stores.Store, index uint64) (keys []string) {
 	for _, v := range store.Values {
 		if v.Revision > index {
 			keys = append(keys, fmt.Sprintf("%s v%d", v.Key, v.Version))
@@ -180,23 +195,27 @@ func changedSince(store *stores.Store, index uint64) (keys []string) {
 		}
 	}
 	slices.Sort(keys)
-	return shown(keys)
+	return truncateList(keys)
 }
 
-// isTornTail reports whether a problem of a store is that the write-ahead log of a metadata server ends within a record.
+// isTornTail reports whether problem is an incomplete last record in the write-ahead log of a
+// metadata server.
 func isTornTail(store *stores.Store, problem stores.Problem) bool {
-	return store.Raft != nil && slices.ContainsFunc(store.Raft.Members, func(m stores.Member) bool { return m.Torn != nil && *m.Torn == problem })
+	return store.Raft != nil && slices.ContainsFunc(store.Raft.Members, func(m stores.Member) bool {
+		return m.Torn != nil && *m.Torn == problem
+	})
 }
 
-func memberSubject(member *stores.Member, part string) lint.Subject {
+func metadataServerSubject(member *stores.Member, part string) lint.Subject {
 	if member.NodeID == 0 {
 		return lint.Subject{Part: part + "-" + strings.ReplaceAll(member.Directory, "/", "-")}
 	}
 	return lint.Subject{Node: new(cluster.NodeID(member.NodeID)), Part: part}
 }
 
-// clusterName is the cluster that a metadata server is of.
-func clusterName(member *stores.Member) string {
+// formatMemberCluster returns the name and, if known, the fingerprint of the cluster that a
+// metadata server belongs to.
+func formatMemberCluster(member *stores.Member) string {
 	name := cmp.Or(member.Cluster, "a cluster without a name")
 	if member.Fingerprint != 0 {
 		name += fmt.Sprintf(" (fingerprint %d)", member.Fingerprint)
@@ -204,19 +223,19 @@ func clusterName(member *stores.Member) string {
 	return name
 }
 
-// memberName is how a metadata server is called: "N1 (n1)", or like its directory where nothing else is known. Where another
-// one is called the same, its directory is named as well.
-func memberName(raft *stores.Raft, member *stores.Member) string {
-	name := ownName(member)
+// uniqueMemberName returns the display name of a metadata server, such as "N1 (n1)". It adds the
+// data directory if another member has the same name.
+func uniqueMemberName(raft *stores.Raft, member *stores.Member) string {
+	name := memberDisplayName(member)
 	for i := range raft.Members {
-		if other := &raft.Members[i]; other != member && name != member.Directory && ownName(other) == name {
+		if other := &raft.Members[i]; other != member && name != member.Directory && memberDisplayName(other) == name {
 			return name + " in " + member.Directory
 		}
 	}
 	return name
 }
 
-func ownName(member *stores.Member) string {
+func memberDisplayName(member *stores.Member) string {
 	if member.NodeID == 0 {
 		return cmp.Or(member.NodeName, member.Directory)
 	}

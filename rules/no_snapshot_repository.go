@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -22,7 +23,7 @@ var _ = register(lint.Rule{
 		workers := pass.Snapshot.Nodes.Registered(isWorker)
 		var with, without []*snapshots.Setting
 		for _, node := range workers {
-			switch setting := settingOf(pass, node.ID, snapshots.SnapshotDestination); {
+			switch setting := liveSetting(pass, node.ID, snapshots.SnapshotDestination); {
 			case setting == nil:
 				pass.MarkMissing(documents.LiveConfig)
 			case setting.Off():
@@ -31,33 +32,35 @@ var _ = register(lint.Rule{
 				with = append(with, setting)
 			}
 		}
-		places := len(grouped(with, func(s *snapshots.Setting) uint64 { return s.Hash }))
-		if len(workers) < 2 || len(without) == 0 && places < 2 {
+		related := len(groupBy(with, func(s *snapshots.Setting) uint64 { return s.Hash }))
+		if len(workers) < 2 || len(without) == 0 && related < 2 {
 			return
 		}
-		on := func(said []*snapshots.Setting) string {
-			return idList(mapped(said, func(s *snapshots.Setting) cluster.NodeID { return s.Node }))
+		formatNodes := func(settings []*snapshots.Setting) string {
+			return formatNodeIDs(mapSlice(settings, func(s *snapshots.Setting) cluster.NodeID { return s.Node }))
 		}
 		f := lint.Finding{
 			Severity: lint.Warning,
 			Subject:  lint.SubjectDocument(documents.NodesConfig, "snapshots"),
 			Expected: "one destination on all workers",
 			At:       slices.Concat(without, with)[0].At(),
-			Steps:    []lint.Step{restart(pass, say("Set destination in [worker.snapshots] of all workers and restart them one by one.")), {Command: say("restatectl snapshots create")}},
+			Steps: []lint.Step{restartStep(pass,
+				message.New("Set destination in [worker.snapshots] of all workers and restart them one by one.")),
+				{Command: message.New("restatectl snapshots create")}},
 		}
 		switch {
 		case len(without) > 0 && len(with) > 0:
-			f.Title = "Some workers have no place for snapshots: " + on(without)
-			f.Observed = fmt.Sprintf("a destination on %s, none on %s", on(with), on(without))
+			f.Title = "Some workers have no place for snapshots: " + formatNodes(without)
+			f.Observed = fmt.Sprintf("a destination on %s, none on %s", formatNodes(with), formatNodes(without))
 			f.Why = "They can neither make a snapshot nor start from one."
 		case len(without) > 0:
 			f.Severity = lint.Note
 			f.Title = "There is no place for snapshots"
-			f.Observed = "no destination on " + on(without)
+			f.Observed = "no destination on " + formatNodes(without)
 			f.Why = "Logs are never trimmed, and grow until the disks are full."
 		default:
 			f.Title = "The workers keep their snapshots in different places"
-			f.Observed = wording.Count(places, "destination")
+			f.Observed = wording.Count(related, "destination")
 			f.Why = "A worker does not find the snapshots of another one."
 		}
 		pass.Report(f)

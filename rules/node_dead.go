@@ -28,53 +28,56 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		live := pass.Snapshot.Live
 		if !slices.ContainsFunc(live.Nodes, func(n snapshots.NodeStatus) bool { return n.State == snapshots.Alive }) {
-			pass.MarkMissing(documents.LiveNodes) // the server that answered had only just started
+			pass.MarkMissing(documents.LiveNodes) // the queried server had only just started
 			return
 		}
 		var dead []*snapshots.Node
 		for _, node := range registeredNodes(pass) {
-			switch said := live.Node(node.ID); {
-			case said == nil || said.Generation != 0 && said.Generation < node.Generation.Generation:
+			switch reported := live.Node(node.ID); {
+			case reported == nil || reported.Generation != 0 && reported.Generation < node.Generation.Generation:
 				pass.MarkMissing(documents.LiveNodes)
-			case said.State == snapshots.Dead && pass.Condition.IsUnresponsive(node.ID) && !leaving(node) && !pass.Condition.IsImpaired(node.ID):
+			case reported.State == snapshots.Dead && pass.Condition.IsUnresponsive(node.ID) &&
+				!isDecommissioned(node) && !pass.Condition.IsImpaired(node.ID):
 				dead = append(dead, node)
-			case said.State != snapshots.Dead && said.State != snapshots.Alive && said.State != snapshots.FailingOver:
+			case reported.State != snapshots.Dead && reported.State != snapshots.Alive && reported.State != snapshots.FailingOver:
 				pass.MarkMissing(documents.LiveNodes)
 			}
 		}
 		index, severity := referencesTo(pass, dead), lint.Warning
-		if pass.Condition.Basis == health.SingleObserver { // it may be the one that was cut off
+		// the observer itself may be the isolated node
+		if pass.Condition.Basis == health.SingleObserver {
 			severity = lint.Error
 		}
 		for _, node := range dead {
-			says, together := pass.Condition.DownPhrases(node.ID)
+			phrase, pluralPhrase := pass.Condition.DownPhrases(node.ID)
 			f := lint.Finding{
-				Subject:      subjectNode(node),
+				Subject:      nodeSubject(node),
 				Severity:     severity,
-				Phrase:       says,
-				PluralPhrase: together,
-				Observed:     inNodesets(pass, index.Of(node.ID).Nodesets),
+				Phrase:       phrase,
+				PluralPhrase: pluralPhrase,
+				Observed:     formatNodesetMembership(pass, index.Of(node.ID).Nodesets),
 				Expected:     "a node that lives",
-				Why:          withoutDead(pass),
+				Why:          nodeLossImpact(pass),
 				At:           live.Node(node.ID).At(),
 				Related:      relatedNode(pass, node.ID),
 			}
-			if zone := deadZone(pass, node, dead); zone != "" {
-				f.Why = "All nodes of zone " + zone + " " + together + ". " + f.Why
+			if zone := failedZoneOf(pass, node, dead); zone != "" {
+				f.Why = "All nodes of zone " + zone + " " + pluralPhrase + ". " + f.Why
 			}
 			switch {
 			case node.Storage == cluster.StorageDataLoss:
 				f.Why = "Its log server lost its data and refuses to start."
-				f.Steps = []lint.Step{{Command: say("restate-lint explain log-server-data-loss")}}
+				f.Steps = []lint.Step{{Command: message.New("restate-lint explain log-server-data-loss")}}
 			case node.Storage == cluster.StorageDisabled:
 				f.Steps = stepsFor(pass, remediation.RemoveDisabledNode, message.Nodes(node.ID))
 			default:
-				needs := remediation.ActionSet{remediation.VerifyNodesOnline: {}}
-				needs.AddStart(pass.Condition, node.ID)
-				if pass.Condition.Service != health.Outage { // during one nothing can be moved off the node
-					needs[remediation.ReplaceLostNode] = message.Nodes(node.ID)
+				actions := remediation.ActionSet{remediation.VerifyNodesOnline: {}}
+				actions.AddStart(pass.Condition, node.ID)
+				// during an outage, no data can be moved off the node
+				if pass.Condition.Service != health.Outage {
+					actions[remediation.ReplaceLostNode] = message.Nodes(node.ID)
 				}
-				f.Steps = needs.Steps(pass.Snapshot)
+				f.Steps = actions.Steps(pass.Snapshot)
 			}
 			addLogEvidence(pass, &f, node.ID, nil)
 			pass.Report(f)
@@ -82,8 +85,9 @@ var _ = register(lint.Rule{
 	},
 })
 
-// withoutDead says how the cluster does without its dead nodes.
-func withoutDead(pass *lint.Pass) string {
+// nodeLossImpact returns a sentence that describes whether the cluster works without its failed
+// nodes, and which further failure would cause an outage.
+func nodeLossImpact(pass *lint.Pass) string {
 	switch critical := criticalNodes(pass); {
 	case pass.Condition.Service == health.Outage:
 		return "A part of the cluster does not work."
@@ -95,18 +99,19 @@ func withoutDead(pass *lint.Pass) string {
 	return "The cluster works without it."
 }
 
-// deadZone names the zone of a node if it has several nodes, and all are dead.
-func deadZone(pass *lint.Pass, node *snapshots.Node, dead []*snapshots.Node) string {
+// failedZoneOf returns the name of the node's zone if that zone has several nodes and all are dead.
+// Otherwise it returns "".
+func failedZoneOf(pass *lint.Pass, node *snapshots.Node, dead []*snapshots.Node) string {
 	zone, located := node.Location.Domain(cluster.ZoneScope)
-	of := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return n.Location == zone })
-	if !located || len(of) < 2 || slices.ContainsFunc(of, func(n *snapshots.Node) bool { return !slices.Contains(dead, n) }) {
+	zoneNodes := pass.Snapshot.Nodes.Registered(func(n *snapshots.Node) bool { return n.Location == zone })
+	if !located || len(zoneNodes) < 2 || slices.ContainsFunc(zoneNodes, func(n *snapshots.Node) bool { return !slices.Contains(dead, n) }) {
 		return ""
 	}
 	return zone.String()
 }
 
-// leaving reports whether nothing is expected of a node any more but that it be removed.
-func leaving(node *snapshots.Node) bool {
+// isDecommissioned reports whether node has given up all its work and only awaits removal.
+func isDecommissioned(node *snapshots.Node) bool {
 	out := node.Storage == cluster.StorageGone || node.Storage == cluster.StorageDisabled
 	return out && node.Worker != cluster.WorkerActive && !node.IsMetadataMember()
 }

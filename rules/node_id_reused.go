@@ -21,22 +21,23 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes
 		highest, ahead := make(map[cluster.NodeID]uint32), make(map[cluster.NodeID]lint.Finding)
-		isAhead := func(run cluster.GenerationalNodeID) bool {
-			node := nodes.Get(run.ID)
-			if node == nil || node.Removed || run.Generation <= max(node.Generation.Generation, highest[run.ID]) {
+		isAhead := func(generation cluster.GenerationalNodeID) bool {
+			node := nodes.Get(generation.ID)
+			if node == nil || node.Removed || generation.Generation <= max(node.Generation.Generation, highest[generation.ID]) {
 				return false
 			}
-			highest[run.ID] = run.Generation
+			highest[generation.ID] = generation.Generation
 			return pass.Requires(node.Generation.Generation > 0, documents.NodesConfig)
 		}
 		for _, epoch := range pass.Snapshot.Epochs {
 			if leader := epoch.Leader; leader != nil && isAhead(leader.Node) {
-				ahead[leader.Node.ID] = aheadOfConfig(nodes, leader.Node, fmt.Sprint("leader of partition ", epoch.Partition), leader.At)
+				ahead[leader.Node.ID] = generationAheadFinding(nodes, leader.Node,
+					fmt.Sprint("leader of partition ", epoch.Partition), leader.At)
 			}
 		}
-		for _, said := range cmp.Or(pass.Snapshot.Live, new(snapshots.Live)).Nodes {
-			if run := (cluster.GenerationalNodeID{ID: said.ID, Generation: said.Generation}); isAhead(run) {
-				ahead[run.ID] = aheadOfConfig(nodes, run, "node that the cluster knows", said.At())
+		for _, reported := range cmp.Or(pass.Snapshot.Live, new(snapshots.Live)).Nodes {
+			if generation := (cluster.GenerationalNodeID{ID: reported.ID, Generation: reported.Generation}); isAhead(generation) {
+				ahead[generation.ID] = generationAheadFinding(nodes, generation, "node that the cluster knows", reported.At())
 			}
 		}
 		reused := make(map[cluster.NodeID]bool)
@@ -48,13 +49,15 @@ var _ = register(lint.Rule{
 				}
 				sequencer := log.Segments[i].Sequencer
 				if isAhead(sequencer) {
-					ahead[sequencer.ID] = aheadOfConfig(nodes, sequencer, fmt.Sprintf("sequencer of log %d, segment %d", log.ID, log.Segments[i].Index), log.SequencerAt(i))
+					ahead[sequencer.ID] = generationAheadFinding(nodes, sequencer,
+						fmt.Sprintf("sequencer of log %d, segment %d", log.ID, log.Segments[i].Index), log.SequencerAt(i))
 				}
 				before, again := latest[sequencer.ID]
 				latest[sequencer.ID] = i
-				if again && log.Segments[before].Sequencer.Generation > sequencer.Generation && !reused[sequencer.ID] && nodes.Class(sequencer.ID) == cluster.Active {
+				if again && log.Segments[before].Sequencer.Generation > sequencer.Generation &&
+					!reused[sequencer.ID] && nodes.Class(sequencer.ID) == cluster.Active {
 					reused[sequencer.ID] = true
-					pass.Report(wentBack(log, before, i, nodes.Get(sequencer.ID)))
+					pass.Report(generationRegressionFinding(log, before, i, nodes.Get(sequencer.ID)))
 				}
 			}
 		}
@@ -66,11 +69,12 @@ var _ = register(lint.Rule{
 	},
 })
 
-// wentBack is about two segments of a log that name a node in the wrong order.
-func wentBack(log *snapshots.Log, earlier, later int, node *snapshots.Node) lint.Finding {
+// generationRegressionFinding returns the finding for a log in which the segment at index later has
+// an older generation of node as its sequencer than the segment at index earlier.
+func generationRegressionFinding(log *snapshots.Log, earlier, later int, node *snapshots.Node) lint.Finding {
 	before, after := log.Segments[earlier].Sequencer, log.Segments[later].Sequencer
 	return lint.Finding{
-		Subject:  subjectNode(node),
+		Subject:  nodeSubject(node),
 		Phrase:   fmt.Sprintf("counts its starts anew: log %d knows %v, and %v after it", log.ID, before, after),
 		Observed: fmt.Sprintf("%v, then %v as sequencers of one log", before, after),
 		Expected: "a number of starts that only grows",
@@ -82,22 +86,25 @@ func wentBack(log *snapshots.Log, earlier, later int, node *snapshots.Node) lint
 		},
 		Steps: []lint.Step{
 			{Command: remediation.DrainLogServer.Command(message.Nodes(node.ID))},
-			{Do: say("Join again under a new node name once nothing names {}.", node.ID)},
+			{Do: message.New("Join again under a new node name once nothing names {}.", node.ID)},
 		},
 	}
 }
 
-// aheadOfConfig is about a generation that a node has not reached, and what names it first.
-func aheadOfConfig(nodes *snapshots.NodesConfiguration, run cluster.GenerationalNodeID, as string, at text.Position) lint.Finding {
-	node := nodes.Get(run.ID)
+// generationAheadFinding returns the finding for a node generation that is newer than the one in
+// the nodes configuration. role and pos describe the reference to that generation.
+func generationAheadFinding(
+	nodes *snapshots.NodesConfiguration, generation cluster.GenerationalNodeID, role string, pos text.Position,
+) lint.Finding {
+	node := nodes.Get(generation.ID)
 	return lint.Finding{
-		Subject:  subjectNode(node),
-		Phrase:   fmt.Sprintf("was started more often than the nodes configuration knows: %v, not %v", run, node.Generation),
-		Observed: fmt.Sprintf("%v as the %s", run, as),
+		Subject:  nodeSubject(node),
+		Phrase:   fmt.Sprintf("was started more often than the nodes configuration knows: %v, not %v", generation, node.Generation),
+		Observed: fmt.Sprintf("%v as the %s", generation, role),
 		Expected: fmt.Sprintf("at most %v", node.Generation),
 		Why:      "The node restarted while the capture was made. Or somebody restored an old nodes configuration, and two processes can pass for this node.",
-		At:       at,
+		At:       pos,
 		Related:  lint.See(node.At, "%v is registered as %v", node.ID, node.Generation),
-		Steps:    []lint.Step{recapture},
+		Steps:    []lint.Step{recaptureNodesStep},
 	}
 }

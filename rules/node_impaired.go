@@ -15,25 +15,25 @@ var _ = register(lint.Rule{
 	Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
 	Run: func(pass *lint.Pass) {
 		for i := range pass.Condition.Impaired {
-			weak := &pass.Condition.Impaired[i]
-			node := pass.Snapshot.Nodes.Get(weak.Node)
-			if weak.Fault == health.FaultNoLogServerRole || node == nil {
+			impairment := &pass.Condition.Impaired[i]
+			node := pass.Snapshot.Nodes.Get(impairment.Node)
+			if impairment.Fault == health.FaultNoLogServerRole || node == nil {
 				continue
 			}
 			f := lint.Finding{
-				Subject:      subjectNode(node),
-				Phrase:       weak.Fault.Describe(1),
-				PluralPhrase: weak.Fault.Describe(2),
-				Observed:     "fault: " + string(weak.Fault),
+				Subject:      nodeSubject(node),
+				Phrase:       impairment.Fault.Describe(1),
+				PluralPhrase: impairment.Fault.Describe(2),
+				Observed:     "fault: " + string(impairment.Fault),
 				Expected:     "a node that does its part",
-				Why:          withoutDead(pass),
+				Why:          nodeLossImpact(pass),
 				At:           node.At,
-				Steps:        pass.Condition.StepsFor(weak),
+				Steps:        pass.Condition.StepsFor(impairment),
 			}
 			if live := pass.Snapshot.Live.Node(node.ID); live != nil {
 				f.At = live.At()
 			}
-			if weak.Fault == health.FaultUnreachable {
+			if impairment.Fault == health.FaultUnreachable {
 				f.Observed = "address " + node.Address.String()
 				f.AddRelated(node.AddressAt, "its address")
 				if pass.Condition.HasSingleBrokenLink() {

@@ -21,11 +21,12 @@ var _ = register(lint.Rule{
 	},
 	Run: func(pass *lint.Pass) {
 		churnStarts, churnFactor := pass.Option("min-starts"), pass.Option("times-others")
-		nodes := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool { return node.Generation.Generation > 0 }) // 0 is not known
+		// 0 means unknown
+		nodes := pass.Snapshot.Nodes.Registered(func(node *snapshots.Node) bool { return node.Generation.Generation > 0 })
 		if len(nodes) < 2 {
 			return
 		}
-		sorted := mapped(nodes, func(node *snapshots.Node) uint32 { return node.Generation.Generation })
+		sorted := mapSlice(nodes, func(node *snapshots.Node) uint32 { return node.Generation.Generation })
 		slices.Sort(sorted)
 		median := sorted[(len(nodes)-1)/2]
 		for i, node := range nodes {
@@ -34,13 +35,13 @@ var _ = register(lint.Rule{
 				continue
 			}
 			f := lint.Finding{
-				Subject:  subjectNode(node),
+				Subject:  nodeSubject(node),
 				Phrase:   fmt.Sprintf("was started %d times, the others about %s", starts, wording.Count(int(median), "time")),
 				Observed: fmt.Sprintf("it is registered as %v", node.Generation),
 				Expected: "about as many starts as the others",
 				Why:      "It may crash again and again.",
 				At:       node.GenerationAt,
-				Steps:    []lint.Step{readLog(node, nil)},
+				Steps:    []lint.Step{readLogStep(node, nil)},
 			}
 			if i < len(nodes)-1 {
 				f.Severity = lint.Note

@@ -5,6 +5,7 @@ import (
 	"net/url"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/remediation"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -33,13 +34,13 @@ var _ = register(lint.Rule{
 				Expected: "the names of all registered nodes",
 				Why:      "Every node registers as a new one when it starts again.",
 				At:       lint.WholeDocument(nodes.Document),
-				Steps:    []lint.Step{recapture, untilRepaired(remediation.RiskRestart, "Do not restart any node")},
+				Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep(remediation.RiskRestart, "Do not restart any node")},
 			})
 		}
-		leads := make(map[text.Untrusted]*snapshots.NameLookup, len(nodes.NameLookup))
+		lookupByName := make(map[text.Untrusted]*snapshots.NameLookup, len(nodes.NameLookup))
 		for i := range nodes.NameLookup {
 			entry := &nodes.NameLookup[i]
-			leads[entry.Name] = entry
+			lookupByName[entry.Name] = entry
 			if len(owners[entry.Name]) > 0 {
 				continue
 			}
@@ -51,46 +52,48 @@ var _ = register(lint.Rule{
 				Why:      fmt.Sprintf("If a node of this name starts, it finds the entry of %v.", entry.Node),
 				At:       entry.At,
 				Related:  relatedNode(pass, entry.Node),
-				Steps:    []lint.Step{recapture, untilRepaired("", fmt.Sprintf("Do not start a node called %q", entry.Name))},
+				Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep("", fmt.Sprintf("Do not start a node called %q", entry.Name))},
 			})
 		}
 		for _, node := range nodes.Registered(func(node *snapshots.Node) bool { return node.Name != "" && node == owners[node.Name][0] }) {
-			switch entry := leads[node.Name]; {
+			switch entry := lookupByName[node.Name]; {
 			case len(owners[node.Name]) > 1:
-				pass.Report(sameName(owners[node.Name]))
-			case len(leads) > 0 && (entry == nil || entry.Node != node.ID):
-				pass.Report(wrongLookup(pass, node, entry))
+				pass.Report(duplicateNameFinding(owners[node.Name]))
+			case len(lookupByName) > 0 && (entry == nil || entry.Node != node.ID):
+				pass.Report(wrongNameLookupFinding(pass, node, entry))
 			}
 		}
 	},
 })
 
-func sameName(nodes []*snapshots.Node) lint.Finding {
+func duplicateNameFinding(nodes []*snapshots.Node) lint.Finding {
 	f := lint.Finding{
-		Subject:  subjectNode(nodes[0]),
-		Title:    fmt.Sprintf("%s have the same name, %q", wording.And(idsOf(nodes)), nodes[0].Name),
+		Subject:  nodeSubject(nodes[0]),
+		Title:    fmt.Sprintf("%s have the same name, %q", wording.And(nodeIDs(nodes)), nodes[0].Name),
 		Observed: wording.Count(len(nodes), "node") + " of one name",
 		Expected: "a name of its own for every node",
 		Why:      "A node finds its entry by its name, so only one of them can run.",
 		At:       nodes[0].NameAt,
-		Steps:    []lint.Step{{Do: say("See which of them runs."), Command: say("restatectl status")}, {Do: say("Give every machine its own node-name.")}},
+		Steps: []lint.Step{{Do: message.New("See which of them runs."), Command: message.New("restatectl status")},
+			{Do: message.New("Give every machine its own node-name.")}},
 	}
-	for _, other := range shown(nodes)[1:] {
+	for _, other := range truncateList(nodes)[1:] {
 		f.AddRelated(other.NameAt, "%v has the same name", other.ID)
 	}
 	return f
 }
 
-// wrongLookup is about a node whose name leads elsewhere; entry is nil where it is missing.
-func wrongLookup(pass *lint.Pass, node *snapshots.Node, entry *snapshots.NameLookup) lint.Finding {
+// wrongNameLookupFinding returns the finding for a node whose name resolves to another node in
+// name_lookup. entry is nil if the name is not in name_lookup at all.
+func wrongNameLookupFinding(pass *lint.Pass, node *snapshots.Node, entry *snapshots.NameLookup) lint.Finding {
 	f := lint.Finding{
-		Subject:  subjectNode(node),
+		Subject:  nodeSubject(node),
 		Title:    fmt.Sprintf("The name %q does not lead to %v", node.Name, node.ID),
 		Observed: "no entry in name_lookup",
 		Expected: fmt.Sprintf("%q leads to %v", node.Name, node.ID),
 		Why:      fmt.Sprintf("%v registers as a new node when it starts again, and this entry stays behind.", node.ID),
 		At:       node.NameAt,
-		Steps:    []lint.Step{recapture, untilRepaired(remediation.RiskRestart, "Do not restart "+node.String())},
+		Steps:    []lint.Step{recaptureNodesStep, metadataRepairStep(remediation.RiskRestart, "Do not restart "+node.String())},
 	}
 	if entry != nil {
 		f.Title = fmt.Sprintf("The name %q leads to %v instead of %v", node.Name, entry.Node, node.ID)

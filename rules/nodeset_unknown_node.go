@@ -9,30 +9,32 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// This is the founding case: a nodeset names a node that was never registered.
+// This rule reports a nodeset that references a node that was never registered. restate-lint was
+// first written to detect this case.
 var _ = register(lint.Rule{
 	ID:       "nodeset-unknown-node",
 	Severity: lint.Warning,
 	Category: lint.Logs,
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	Run: func(pass *lint.Pass) {
-		for log, i := range segments(pass) {
+		for log, i := range replicatedSegments(pass) {
 			placement := log.Segments[i].Placement
 			if unknown := placement.Count.Unknown; unknown == 0 || pass.SkipIfAtLimit(log, unknown) {
 				continue
 			}
 			members := pass.Snapshot.Nodes.Members(placement.Nodeset)
-			answering := len(those(members, cluster.Member.MayAnswer))
+			answering := len(filter(members, cluster.Member.MayAnswer))
 			for _, member := range members {
 				if member.Class != cluster.Unknown {
 					continue
 				}
-				f := memberFinding(pass, log, i, member)
+				f := nodesetMemberFinding(pass, log, i, member)
 				f.Phrase = fmt.Sprintf("lists %v, which never existed", member.Node)
-				f.Observed = fmt.Sprintf("%d of %s can answer, replication %v", answering, wording.Count(placement.Count.Effective(), "member"), placement.Replication)
+				f.Observed = fmt.Sprintf("%d of %s can answer, replication %v", answering,
+					wording.Count(placement.Count.Effective(), "member"), placement.Replication)
 				f.Expected = "a nodeset of registered nodes"
 				f.Why = "One node fewer can fail before the segment is stuck."
-				f.Steps = append([]lint.Step{recapture}, segmentSteps(pass, log, i)...)
+				f.Steps = append([]lint.Step{recaptureNodesStep}, replaceSegmentSteps(pass, log, i)...)
 				pass.Report(f)
 			}
 		}

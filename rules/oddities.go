@@ -8,23 +8,24 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// eachOddity visits every odd value of the documents that were captured, with what it is about. What could not be read of one
-// may be as odd: without a finding the rule is undecided then.
-func eachOddity(pass *lint.Pass, visit func(snapshots.Anomaly, lint.Subject)) {
+// forEachAnomaly calls visit for every anomaly in the captured documents, with its subject. It
+// marks incomplete documents as missing, because their unread parts may contain more anomalies.
+func forEachAnomaly(pass *lint.Pass, visit func(snapshots.Anomaly, lint.Subject)) {
 	for _, document := range pass.Snapshot.Documents {
 		pass.Requires(document.Complete, document.Kind)
 	}
-	for _, oddity := range pass.Snapshot.Oddities {
-		visit(oddity, subjectOddity(oddity, nil))
+	for _, anomaly := range pass.Snapshot.Oddities {
+		visit(anomaly, anomalySubject(anomaly, nil))
 	}
 	for log := range pass.Snapshot.Logs.All() {
-		for _, oddity := range log.Oddities {
-			visit(oddity, subjectOddity(oddity, &log.ID))
+		for _, anomaly := range log.Oddities {
+			visit(anomaly, anomalySubject(anomaly, &log.ID))
 		}
 	}
 }
 
-// subjectOddity names an odd value by what it is, not by where it stands: lists come in any order.
-func subjectOddity(oddity snapshots.Anomaly, log *cluster.LogID) lint.Subject {
-	return lint.Subject{Log: log, Document: oddity.Document.Key(), Part: strings.ReplaceAll(oddity.What, " ", "-")}
+// anomalySubject returns the subject for an anomaly. The subject is derived from the description
+// instead of the position, so that it does not depend on the order of lists.
+func anomalySubject(anomaly snapshots.Anomaly, log *cluster.LogID) lint.Subject {
+	return lint.Subject{Log: log, Document: anomaly.Document.Key(), Part: strings.ReplaceAll(anomaly.What, " ", "-")}
 }

@@ -9,10 +9,10 @@ import (
 	"restate-lint/rules"
 )
 
-func TestEveryOptionIsDocumentedAndWithinItsRange(t *testing.T) {
+func TestOptions_AreDocumentedAndInRange(t *testing.T) {
 	for _, rule := range rules.All() {
 		for i, o := range rule.Options {
-			if !idPattern.MatchString(o.Name) || rule.Option(o.Name) != &rule.Options[i] {
+			if !kebabCasePattern.MatchString(o.Name) || rule.Option(o.Name) != &rule.Options[i] {
 				t.Errorf("%s: %q is not in kebab case, or there twice", rule.ID, o.Name)
 			}
 			if o.Doc == "" || o.Doc[len(o.Doc)-1] != '.' {
@@ -25,8 +25,8 @@ func TestEveryOptionIsDocumentedAndWithinItsRange(t *testing.T) {
 	}
 }
 
-// An option that changes no outcome of any case is one that nobody has tried.
-func TestEveryOptionHasACaseThatItDecides(t *testing.T) {
+// Every option must change the result of at least one test case; otherwise it is untested.
+func TestOptions_EachAffectsATestCase(t *testing.T) {
 	cases := loadCases(t)
 	for _, rule := range rules.All() {
 		for _, o := range rule.Options {
@@ -34,7 +34,7 @@ func TestEveryOptionHasACaseThatItDecides(t *testing.T) {
 				if _, set := c.options[o.Name]; c.rule != rule.ID || !set || len(c.options) > 1 {
 					return false
 				}
-				_, without := check(t, rule, c.files, c.target, nil)
+				_, without := runRule(t, rule, c.files, c.target, nil)
 				return !slices.Equal(without, c.want)
 			})
 			if !decided {
@@ -51,7 +51,7 @@ func TestEveryOptionHasACaseThatItDecides(t *testing.T) {
 	}
 }
 
-func TestASetSeverityIsTheGravestAndRaisesNothingMild(t *testing.T) {
+func TestSeverityFor_OverrideDoesNotRaiseMinorFindings(t *testing.T) {
 	rule := &lint.Rule{ID: "r", Severity: lint.Warning}
 	for _, test := range []struct{ stated, set, want lint.Severity }{
 		{lint.Warning, 0, lint.Warning},
@@ -70,11 +70,11 @@ func TestASetSeverityIsTheGravestAndRaisesNothingMild(t *testing.T) {
 	}
 }
 
-// What is set of a rule changes severities and the order of findings, and never a fingerprint.
-func TestSettingsChangeNoFingerprint(t *testing.T) {
+// A severity override changes the severity and the order of findings, but never a fingerprint.
+func TestSeverityOverride_KeepsFingerprints(t *testing.T) {
 	for _, c := range loadCases(t) {
 		rule := rules.Find(c.rule)
-		plain, _ := check(t, rule, c.files, c.target, c.options)
+		plain, _ := runRule(t, rule, c.files, c.target, c.options)
 		for _, severity := range []lint.Severity{lint.Note, lint.Warning, lint.Error} {
 			result := analyze.Check(plain.Snapshot, []*lint.Rule{rule}, analyze.Options{
 				Target:   c.target,
@@ -83,16 +83,16 @@ func TestSettingsChangeNoFingerprint(t *testing.T) {
 			if result.Outcomes[0].Severity != severity {
 				t.Errorf("%s/%s: the outcome says %v, want %v", c.rule, c.name, result.Outcomes[0].Severity, severity)
 			}
-			byPrint := make(map[string]lint.Finding)
+			byFingerprint := make(map[string]lint.Finding)
 			for i, f := range result.Findings {
 				if f.Severity > severity || i > 0 && f.Severity > result.Findings[i-1].Severity {
-					t.Errorf("%s/%s: %s is too grave for its place", c.rule, c.name, f.Fingerprint)
+					t.Errorf("%s/%s: %s is too severe, or out of order", c.rule, c.name, f.Fingerprint)
 				}
-				byPrint[f.Fingerprint] = f
+				byFingerprint[f.Fingerprint] = f
 			}
 			for _, f := range plain.Findings {
-				if other := byPrint[f.Fingerprint]; other.Title != f.Title || len(byPrint) != len(plain.Findings) {
-					t.Errorf("%s/%s: %s is about something else", c.rule, c.name, f.Fingerprint)
+				if other := byFingerprint[f.Fingerprint]; other.Title != f.Title || len(byFingerprint) != len(plain.Findings) {
+					t.Errorf("%s/%s: %s has changed", c.rule, c.name, f.Fingerprint)
 				}
 			}
 		}

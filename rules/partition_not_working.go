@@ -24,24 +24,30 @@ var _ = register(lint.Rule{
 	Run: func(pass *lint.Pass) {
 		pass.Requires(len(pass.Condition.Partitions.Undecided) == 0, documents.LiveProcessors)
 		for partition := range pass.Snapshot.EffectiveMetadata().Partitions.All() {
-			said := pass.Snapshot.Live.ProcessorsOf(partition.ID)
-			leaders := those(said, func(p snapshots.ProcessorStatus) bool { return p.Effective == cluster.Leader && p.Broken == "" })
-			f := lint.Finding{Subject: lint.Subject{Partition: &partition.ID}, Expected: "one leader that works", At: partition.At, Steps: []lint.Step{listPartitions}}
-			if len(said) > 0 {
-				f.At = said[0].At()
+			processors := pass.Snapshot.Live.ProcessorsOf(partition.ID)
+			leaders := filter(processors, func(p snapshots.ProcessorStatus) bool { return p.Effective == cluster.Leader && p.Broken == "" })
+			f := lint.Finding{
+				Subject:  lint.Subject{Partition: &partition.ID},
+				Expected: "one leader that works",
+				At:       partition.At,
+				Steps:    []lint.Step{listPartitionsStep},
 			}
-			if leader, waiting := pass.Snapshot.Live.Stalled(partition.ID, pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log)); leader != nil {
+			if len(processors) > 0 {
+				f.At = processors[0].At()
+			}
+			if leader, waiting := pass.Snapshot.Live.Stalled(partition.ID,
+				pass.Snapshot.EffectiveMetadata().Logs.Get(partition.Log)); leader != nil {
 				f.Phrase, f.PluralPhrase = "has a leader that stopped working", "have leaders that stopped working"
 				f.Observed = fmt.Sprintf("applied up to LSN %d of %d", leader.LastAppliedLSN, leader.LastAppliedLSN+waiting)
 				f.Why = fmt.Sprintf("%v leads it, but %d records wait.", leader.Node.ID, waiting)
 				f.At = leader.At()
-				f.Steps = hangs(pass, leader.Node.ID)
-			} else if isDown(pass, partition.ID) {
-				whyStopped(pass, partition, said, &f)
+				f.Steps = stalledPartitionSteps(pass, leader.Node.ID)
+			} else if isPartitionDown(pass, partition.ID) {
+				explainUnavailable(pass, partition, processors, &f)
 				addLogEvidence(pass, &f, 0, &partition.ID)
 			} else if len(leaders) > 1 {
 				f.Phrase = fmt.Sprintf("has %d leaders", len(leaders))
-				f.Observed = "leaders: " + idList(nodesOf(leaders))
+				f.Observed = "leaders: " + formatNodeIDs(processorNodeIDs(leaders))
 				f.Why = "Only the newest one can write. Requests that reach another one wait."
 			} else {
 				continue
@@ -51,53 +57,60 @@ var _ = register(lint.Rule{
 	},
 })
 
-// aheadOfLog is true for a copy that has applied records which its log does not hold.
-func aheadOfLog(p snapshots.ProcessorStatus) bool { return p.Broken == "ahead_of_log" }
+// isAheadOfLog reports whether the partition processor has applied records that its log does not
+// contain.
+func isAheadOfLog(p snapshots.ProcessorStatus) bool { return p.Broken == "ahead_of_log" }
 
-// whyStopped says why nobody answers for a partition.
-func whyStopped(pass *lint.Pass, partition *snapshots.Partition, said []snapshots.ProcessorStatus, f *lint.Finding) {
+// explainUnavailable fills in f with the reason why the partition is unavailable, and with the
+// remediation. processors are the captured statuses of the partition's replicas.
+func explainUnavailable(pass *lint.Pass, partition *snapshots.Partition, processors []snapshots.ProcessorStatus, f *lint.Finding) {
 	var reasons []string
-	for _, p := range said {
+	for _, p := range processors {
 		if p.Broken != "" && !slices.Contains(reasons, p.Broken) {
 			reasons = append(reasons, p.Broken)
 		}
 	}
 	f.Phrase, f.PluralPhrase = "has no working leader", "have no working leader"
-	f.Observed, f.Why = "copies: "+idList(nodesOf(said)), "All requests for its keys wait."
+	f.Observed, f.Why = "copies: "+formatNodeIDs(processorNodeIDs(processors)), "All requests for its keys wait."
 	epoch := pass.Snapshot.Epoch(partition.ID)
-	if len(said) == 0 && epoch != nil && epoch.Current != nil {
-		f.Observed = "copies: " + idList(epoch.Current.ReplicaSet)
+	if len(processors) == 0 && epoch != nil && epoch.Current != nil {
+		f.Observed = "copies: " + formatNodeIDs(epoch.Current.ReplicaSet)
 	}
 	switch {
-	case slices.ContainsFunc(said, aheadOfLog):
+	case slices.ContainsFunc(processors, isAheadOfLog):
 		f.Phrase, f.PluralPhrase = "is down: its log has lost records", "are down: their logs have lost records"
 		f.Why = fmt.Sprintf("The partition has processed more than log %d holds. Or somebody created the log anew.", partition.Log)
 		f.Steps = append([]lint.Step{
-			{Do: say("Copy the data directories of {}.", idList(nodesOf(said))), Warning: say("Deleting data now can make the loss final.")},
-			{Do: say("See what the log has."), Command: describe(partition.Log)},
-		}, alternatives(
-			way{"the log lost records", do("Bring back the log servers that had them.")},
-			way{"somebody created the log anew on purpose", do("Move the old partition store away, so that the copy starts from a snapshot.")},
+			{
+				Do:      message.New("Copy the data directories of {}.", formatNodeIDs(processorNodeIDs(processors))),
+				Warning: message.New("Deleting data now can make the loss final."),
+			},
+			{Do: message.New("See what the log has."), Command: describeLogCommand(partition.Log)},
+		}, eitherOrSteps(
+			alternative{"the log lost records", manualStep("Bring back the log servers that had them.")},
+			alternative{"somebody created the log anew on purpose",
+				manualStep("Move the old partition store away, so that the copy starts from a snapshot.")},
 		)...)
 	case len(reasons) > 0:
 		f.Why = "Its copies are parked: " + strings.Join(reasons, ", ") + ". " + f.Why
 	case pass.Condition.Logs.State(partition.Log) == health.Stopped:
 		f.Phrase, f.PluralPhrase = "is down", "are down"
 		f.Why = fmt.Sprintf("Log %d cannot be written. %s", partition.Log, f.Why)
-		f.Steps = []lint.Step{{Command: describe(partition.Log)}}
-	case len(said) == 0:
-	case every(said, starting):
+		f.Steps = []lint.Step{{Command: describeLogCommand(partition.Log)}}
+	case len(processors) == 0:
+	case allMatch(processors, isStarting):
 		f.Why += " All its copies are still starting."
-		f.Steps = []lint.Step{readLog(said[0].Node.ID, say("It says why the partition does not start."))}
+		f.Steps = []lint.Step{readLogStep(processors[0].Node.ID, message.New("It says why the partition does not start."))}
 	case epoch != nil && epoch.LeadershipFreeze != nil:
 		f.Steps = stepsFor(pass, remediation.UnfreezeLeadership, message.Partitions(partition.ID))
 	default:
-		f.Steps = hangs(pass, nodesOf(said)...)
+		f.Steps = stalledPartitionSteps(pass, processorNodeIDs(processors)...)
 	}
 }
 
-// hangs are the steps for a partition that nodes run and nobody leads.
-func hangs(pass *lint.Pass, ids ...cluster.NodeID) []lint.Step {
+// stalledPartitionSteps returns the remediation for a partition that has replicas on the given
+// nodes but no working leader. It sorts ids.
+func stalledPartitionSteps(pass *lint.Pass, ids ...cluster.NodeID) []lint.Step {
 	slices.Sort(ids)
 	return remediation.ActionSet{remediation.AwaitNewLeaders: {}, remediation.RestartNodes: message.Nodes(ids...)}.Steps(pass.Snapshot)
 }

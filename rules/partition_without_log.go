@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -19,11 +20,12 @@ var _ = register(lint.Rule{
 	Explains: []lint.Explanation{lint.Explain(lint.SameLog, "partition-not-working")},
 	Run: func(pass *lint.Pass) {
 		logs, table := pass.Snapshot.Logs, pass.Snapshot.Partitions
-		if logs.Len() == 0 && (len(pass.Snapshot.Epochs) == 0 || neverRan(pass.Snapshot.Live)) {
-			return // no worker has started yet, or no partition
+		if logs.Len() == 0 && (len(pass.Snapshot.Epochs) == 0 || noProcessorStarted(pass.Snapshot.Live)) {
+			return // no partition has started yet
 		}
 		for partition := range table.All() {
-			if logs.Get(partition.Log) == nil && pass.IsComplete(documents.BifrostConfig) && !blamesOther(pass, partition) { // one that could not be read may be the one
+			// an unreadable log may be the missing one
+			if logs.Get(partition.Log) == nil && pass.IsComplete(documents.BifrostConfig) && !hasLoggedStartFailure(pass, partition) {
 				pass.Report(lint.Finding{
 					Subject:      lint.Subject{Partition: &partition.ID},
 					Phrase:       "has no log",
@@ -32,13 +34,14 @@ var _ = register(lint.Rule{
 					Expected:     "a log for every partition",
 					Why:          "All requests for its keys wait.",
 					At:           partition.At,
-					Steps:        []lint.Step{{Command: getKey(documents.BifrostConfig)}, {Do: say("Stop the workers before they write to an empty log, and have the metadata repaired together with Restate's developers.")}},
+					Steps: []lint.Step{{Command: metadataGetCommand(documents.BifrostConfig)},
+						{Do: message.New("Stop the workers before they write to an empty log, and have the metadata repaired together with Restate's developers.")}},
 				})
 			}
 		}
-		for _, same := range grouped(slices.Collect(table.All()), func(p *snapshots.Partition) cluster.LogID { return p.Log }) {
+		for _, same := range groupBy(slices.Collect(table.All()), func(p *snapshots.Partition) cluster.LogID { return p.Log }) {
 			if log := same[0].Log; len(same) > 1 {
-				ids := mapped(same, func(p *snapshots.Partition) cluster.PartitionID { return p.ID })
+				ids := mapSlice(same, func(p *snapshots.Partition) cluster.PartitionID { return p.ID })
 				pass.Report(lint.Finding{
 					Subject:  lint.Subject{Partition: &ids[0], Part: "shared"},
 					Title:    fmt.Sprintf("Log %d belongs to %s", log, wording.Numbered("partition", ids)),
@@ -49,19 +52,21 @@ var _ = register(lint.Rule{
 				})
 			}
 		}
-		reportOrphans(pass)
+		reportOrphanedLogs(pass)
 	},
 })
 
-// neverRan reports whether workers try to start partitions, and none has succeeded.
-func neverRan(live *snapshots.Live) bool {
-	return live != nil && len(live.Processors) > 0 && every(live.Processors, func(p snapshots.ProcessorStatus) bool { return starting(p) && p.Broken == "" })
+// noProcessorStarted reports whether the workers have partition processors, and all of them are
+// still starting.
+func noProcessorStarted(live *snapshots.Live) bool {
+	return live != nil && len(live.Processors) > 0 &&
+		allMatch(live.Processors, func(p snapshots.ProcessorStatus) bool { return isStarting(p) && p.Broken == "" })
 }
 
-// reportOrphans reports the logs that belong to no partition.
-func reportOrphans(pass *lint.Pass) {
+// reportOrphanedLogs reports the logs that belong to no partition.
+func reportOrphanedLogs(pass *lint.Pass) {
 	table := pass.Snapshot.Partitions
-	orphans := logIDs(logsThat(pass.Snapshot.Logs, func(log *snapshots.Log) bool {
+	orphans := logIDs(filterLogs(pass.Snapshot.Logs, func(log *snapshots.Log) bool {
 		return table.OfLog(log.ID) == nil && (table.Len() > 0 || uint64(log.ID) >= table.Count)
 	}))
 	if len(orphans) == 0 {
@@ -75,6 +80,6 @@ func reportOrphans(pass *lint.Pass) {
 		Expected: "a partition for every log",
 		Why:      "Nobody trims them, and the nodes that they list cannot be removed.",
 		At:       pass.Snapshot.Logs.Get(orphans[0]).At(),
-		Steps:    []lint.Step{{Command: getKey(documents.PartitionTable)}},
+		Steps:    []lint.Step{{Command: metadataGetCommand(documents.PartitionTable)}},
 	})
 }

@@ -9,26 +9,30 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// configurations are the current and the next one of a partition, as far as it has them.
-func configurations(epoch *snapshots.Epoch) []*snapshots.PartitionConfiguration {
-	return slices.DeleteFunc([]*snapshots.PartitionConfiguration{epoch.Current, epoch.Next}, func(c *snapshots.PartitionConfiguration) bool { return c == nil })
+// partitionConfigurations returns the current and the next configuration in a partition's epoch
+// metadata, omitting those that are nil.
+func partitionConfigurations(epoch *snapshots.Epoch) []*snapshots.PartitionConfiguration {
+	return slices.DeleteFunc([]*snapshots.PartitionConfiguration{epoch.Current, epoch.Next},
+		func(c *snapshots.PartitionConfiguration) bool { return c == nil })
 }
 
-// appliedUpTo names the nodes whose processors had applied the records of a partition up to an LSN. said is false when no
-// processor of the partition was captured.
-func appliedUpTo(pass *lint.Pass, id cluster.PartitionID, lsn cluster.LSN) (nodes []cluster.NodeID, said bool) {
+// nodesAppliedUpTo returns the nodes whose working replica of the partition has applied the log at
+// least up to lsn. captured is false if the capture has no processor status for the partition.
+func nodesAppliedUpTo(pass *lint.Pass, id cluster.PartitionID, lsn cluster.LSN) (nodes []cluster.NodeID, captured bool) {
 	all := pass.Snapshot.Live.ProcessorsOf(id)
-	return nodesOf(those(all, func(p snapshots.ProcessorStatus) bool { return p.LastAppliedLSN >= lsn && p.Broken == "" })), len(all) > 0
+	return processorNodeIDs(filter(all, func(p snapshots.ProcessorStatus) bool {
+		return p.LastAppliedLSN >= lsn && p.Broken == ""
+	})), len(all) > 0
 }
 
-func nodesOf(processors []snapshots.ProcessorStatus) []cluster.NodeID {
-	return mapped(processors, func(p snapshots.ProcessorStatus) cluster.NodeID { return p.Node.ID })
+func processorNodeIDs(processors []snapshots.ProcessorStatus) []cluster.NodeID {
+	return mapSlice(processors, func(p snapshots.ProcessorStatus) cluster.NodeID { return p.Node.ID })
 }
 
-// starting is true for a copy that has not begun to read its log.
-func starting(p snapshots.ProcessorStatus) bool { return p.ReplayStatus == cluster.ReplayStarting }
+// isStarting reports whether the partition processor has not yet begun to read its log.
+func isStarting(p snapshots.ProcessorStatus) bool { return p.ReplayStatus == cluster.ReplayStarting }
 
-// isDown reports whether nobody answers for a partition.
-func isDown(pass *lint.Pass, id cluster.PartitionID) bool {
+// isPartitionDown reports whether the health status considers the partition unavailable.
+func isPartitionDown(pass *lint.Pass, id cluster.PartitionID) bool {
 	return pass.Condition.Partitions.State(id) == health.Stopped
 }

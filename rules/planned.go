@@ -11,9 +11,10 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// servers says who runs with a configuration, and whether these are several nodes. A file without the name of a node is that of all nodes, if its
-// records shall have several copies.
-func servers(c *serverconfig.Server) (name string, several bool) {
+// describeServers returns a display name for the servers that use the configuration, and whether
+// there are several. A file without a node name counts as shared if it asks for more than one copy
+// of each record.
+func describeServers(c *serverconfig.Server) (name string, several bool) {
 	switch {
 	case c.Container != nil && c.Container.Nodes > 1:
 		return fmt.Sprintf("%s (%d nodes)", c.Container.Name, c.Container.Nodes), true
@@ -22,16 +23,17 @@ func servers(c *serverconfig.Server) (name string, several bool) {
 	case c.NodeName != "":
 		return c.NodeName.String(), false
 	}
-	return "All nodes with this file", copiesOf(c) > 1
+	return "All nodes with this file", configuredCopies(c) > 1
 }
 
 func serverName(c *serverconfig.Server) string {
-	name, _ := servers(c)
+	name, _ := describeServers(c)
 	return name
 }
 
-// nodesIn counts the nodes that containers start.
-func nodesIn(all []*serverconfig.Server) (nodes int) {
+// countContainerNodes returns the number of nodes that the container definitions among the
+// configurations start.
+func countContainerNodes(all []*serverconfig.Server) (nodes int) {
 	for _, config := range all {
 		if config.Container != nil {
 			nodes += config.Container.Nodes
@@ -40,17 +42,19 @@ func nodesIn(all []*serverconfig.Server) (nodes int) {
 	return nodes
 }
 
-// subjectServer is the server that a configuration is for.
-func subjectServer(c *serverconfig.Server, setting string) lint.Subject {
+// serverSubject returns the subject for the server that c configures. If the server has no name,
+// the subject is named after setting.
+func serverSubject(c *serverconfig.Server, setting string) lint.Subject {
 	name := c.NodeName
 	if c.Container != nil {
 		name = cmp.Or(c.Container.Name, name)
 	}
-	return lint.SubjectSetting(partName(cmp.Or(string(name), setting)))
+	return lint.SubjectSetting(subjectPart(cmp.Or(string(name), setting)))
 }
 
-// reportSetting reports what is wrong with a setting of a server, at each place once: servers can share files and variables. Without a title,
-// the finding says it of the setting.
+// reportSetting reports the finding f about a setting of a server. Servers can share files and
+// variables, so each position is reported only once. It sets the subject, and fills in defaults for
+// an empty position, title, explanation or list of steps.
 func reportSetting(pass *lint.Pass, config *serverconfig.Server, setting string, f lint.Finding) {
 	f.At = cmp.Or(f.At, config.At(setting))
 	if pass.Places[f.At] {
@@ -58,44 +62,47 @@ func reportSetting(pass *lint.Pass, config *serverconfig.Server, setting string,
 	}
 	pass.Places[f.At] = true
 	written := config.Written(setting)
-	f.Subject = lint.SubjectSetting(partName(setting))
+	f.Subject = lint.SubjectSetting(subjectPart(setting))
 	f.Title = cmp.Or(f.Title, written+" "+f.Phrase)
 	f.Why = cmp.Or(f.Why, "The server does not start with it.")
 	if f.Steps == nil {
-		f.Steps = do("Set {} to {}.", written, f.Expected)
+		f.Steps = manualStep("Set {} to {}.", written, f.Expected)
 	}
 	pass.Report(f)
 }
 
-// copiesOf is how many copies of each record the settings ask for; 0 if they do not say.
-func copiesOf(c *serverconfig.Server) int {
+// configuredCopies returns the number of copies that default-replication asks for, or 0 if that
+// setting is absent or invalid.
+func configuredCopies(c *serverconfig.Server) int {
 	replication, _ := cluster.ParseReplication(c.Value("default-replication"))
 	return replication.Copies()
 }
 
-// plannedClusters puts the configurations of servers together that shall form a cluster: it has the same name, or one file starts them and they
-// look for it at the same address. There are none where a cluster was captured: running nodes know better.
+// plannedClusters groups server configurations by the cluster that they would form. Two servers
+// belong together if they have the same cluster name, or if one file deploys both and they share a
+// metadata server address. The result is nil if the capture contains a real cluster, whose nodes
+// are the better source.
 func plannedClusters(pass *lint.Pass) (clusters [][]*serverconfig.Server) {
 	if !pass.Snapshot.OnlySettings() {
 		return nil
 	}
-	places := make(map[any]int)
+	related := make(map[any]int)
 	for _, config := range pass.Snapshot.Configs {
 		if config.Mounted || config.Container != nil && config.Container.Nodes == 0 {
 			continue
 		}
-		var marks []any
+		var keys []any
 		if config.ClusterName != "" {
-			marks = append(marks, config.ClusterName)
+			keys = append(keys, config.ClusterName)
 		}
-		for _, at := range metadataServers(config) {
-			if config.Container != nil && !at.onlyHere() {
-				marks = append(marks, meeting{startOf(config), at})
+		for _, at := range metadataServerEndpoints(config) {
+			if config.Container != nil && !at.isHostLocal() {
+				keys = append(keys, discoveryAddress{deploymentUnitOf(config), at})
 			}
 		}
 		i := len(clusters)
-		for _, mark := range marks {
-			if place, known := places[mark]; known {
+		for _, key := range keys {
+			if place, known := related[key]; known {
 				i = place
 				break
 			}
@@ -104,54 +111,62 @@ func plannedClusters(pass *lint.Pass) (clusters [][]*serverconfig.Server) {
 			clusters = append(clusters, nil)
 		}
 		clusters[i] = append(clusters[i], config)
-		for _, mark := range marks {
-			places[mark] = i
+		for _, key := range keys {
+			related[key] = i
 		}
 	}
 	return clusters
 }
 
-// A start is what starts several servers at once. Other files, namespaces and profiles may be for other places.
-type start struct {
+// A deploymentUnit identifies servers that are deployed together: those of one file and one
+// namespace or profile. Other units may target other environments.
+type deploymentUnit struct {
 	source *text.Source
 	scope  string
 }
 
-func startOf(c *serverconfig.Server) start {
+func deploymentUnitOf(c *serverconfig.Server) deploymentUnit {
 	if c.Container == nil {
-		return start{source: c.Source}
+		return deploymentUnit{source: c.Source}
 	}
-	return start{c.Source, c.Container.Scope}
+	return deploymentUnit{c.Source, c.Container.Scope}
 }
 
-// A meeting is an address at which servers look for their cluster.
-type meeting struct {
-	start
-	at endpoint
+// A discoveryAddress is a metadata server address through which the servers of one deployment unit
+// find their cluster.
+type discoveryAddress struct {
+	deploymentUnit
+	address endpoint
 }
 
-// metadataElsewhere reports whether somebody chose another store for the metadata than that of the nodes.
-func metadataElsewhere(c *serverconfig.Server) bool {
-	return c.Has(snapshots.MetadataStore) && !ownStore(c.Value(snapshots.MetadataStore))
+// usesExternalMetadataStore reports whether the configuration selects a metadata store other than
+// the built-in one.
+func usesExternalMetadataStore(c *serverconfig.Server) bool {
+	return c.Has(snapshots.MetadataStore) && !isBuiltinMetadataStore(c.Value(snapshots.MetadataStore))
 }
 
-// ownStore reports whether a kind of metadata store is that of the nodes, which is the default.
-func ownStore(kind string) bool { return kind == "" || kind == "replicated" || kind == "embedded" }
+// isBuiltinMetadataStore reports whether kind selects Restate's built-in metadata store, which is
+// the default.
+func isBuiltinMetadataStore(kind string) bool {
+	return kind == "" || kind == "replicated" || kind == "embedded"
+}
 
-// metadataServers are the addresses at which a server looks for its cluster, unless that keeps its metadata elsewhere.
-func metadataServers(c *serverconfig.Server) []endpoint {
-	if metadataElsewhere(c) {
+// metadataServerEndpoints returns the configured addresses of the metadata servers, or nil if the
+// server uses an external metadata store.
+func metadataServerEndpoints(c *serverconfig.Server) []endpoint {
+	if usesExternalMetadataStore(c) {
 		return nil
 	}
-	return endpoints(c, snapshots.MetadataAddresses)
+	return settingEndpoints(c, snapshots.MetadataAddresses)
 }
 
-// mostAddresses bounds those that are compared. Servers can share long lists.
-const mostAddresses = 100
+// maxAddresses limits the addresses that are parsed per setting, because many servers can share one
+// long list.
+const maxAddresses = 100
 
-func endpoints(c *serverconfig.Server, setting string) (list []endpoint) {
+func settingEndpoints(c *serverconfig.Server, setting string) (list []endpoint) {
 	texts := c.Texts(setting)
-	for _, address := range texts[:min(len(texts), mostAddresses)] {
+	for _, address := range texts[:min(len(texts), maxAddresses)] {
 		if at, ok := parseEndpoint(text.Untrusted(address)); ok {
 			list = append(list, at)
 		}

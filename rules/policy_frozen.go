@@ -27,28 +27,29 @@ var _ = register(lint.Rule{
 		for _, epoch := range pass.Snapshot.Epochs {
 			id := epoch.Partition
 			if freeze := epoch.PlacementFreeze; freeze != nil {
-				f := frozen(pass, id, freeze, "placement-freeze", remediation.UnfreezePlacement)
+				f := freezeFinding(pass, id, freeze, "placement-freeze", remediation.UnfreezePlacement)
 				f.Phrase, f.PluralPhrase = "is frozen on its nodes", "are frozen on their nodes"
 				f.Why = "Copies that are lost are not replaced."
 				if epoch.Current != nil && len(epoch.Current.ReplicaSet) == 0 {
 					f.Phrase, f.PluralPhrase = "was stopped on purpose", "were stopped on purpose"
 					f.Why = "It is frozen without any node to run on."
-				} else if epoch.Current != nil && every(epoch.Current.ReplicaSet, pass.Condition.IsUnresponsive) {
+				} else if epoch.Current != nil && allMatch(epoch.Current.ReplicaSet, pass.Condition.IsUnresponsive) {
 					on := epoch.Current.ReplicaSet
 					f.Severity = lint.Warning
 					one, several := pass.Condition.DownPhrases(on...)
-					f.Phrase, f.PluralPhrase = fmt.Sprintf("is down: it is frozen on %s, and %s", idList(on), wording.Agree(len(on), idList(on)+" "+one, "they "+several)), ""
+					f.Phrase, f.PluralPhrase = fmt.Sprintf("is down: it is frozen on %s, and %s", formatNodeIDs(on),
+						wording.Agree(len(on), formatNodeIDs(on)+" "+one, "they "+several)), ""
 					f.Why = "No other node may take over."
-					f.Steps[0].Do = say("If that is not possible, let other nodes run the partition.")
-					f.Steps = append(startAgain(pass, on), f.Steps...)
+					f.Steps[0].Do = message.New("If that is not possible, let other nodes run the partition.")
+					f.Steps = append(startNodesSteps(pass, on), f.Steps...)
 				}
 				pass.Report(f)
 			}
 			if freeze := epoch.LeadershipFreeze; freeze != nil {
-				f := frozen(pass, id, freeze, "leadership-freeze", remediation.UnfreezeLeadership)
+				f := freezeFinding(pass, id, freeze, "leadership-freeze", remediation.UnfreezeLeadership)
 				f.Phrase, f.PluralPhrase = "has a frozen leader election", "have a frozen leader election"
 				f.Why = "If its leader stops, no other node may take over."
-				if why := leaderGone(pass, epoch); why != "" {
+				if why := leaderLossReason(pass, epoch); why != "" {
 					f.Severity = lint.Warning
 					f.Phrase, f.PluralPhrase = "is down: leader election is frozen, and "+why, "are down: leader election is frozen, and "+why
 					f.Why = "No other node may take over."
@@ -56,14 +57,14 @@ var _ = register(lint.Rule{
 				pass.Report(f)
 			}
 			var replicas []cluster.NodeID
-			for _, configuration := range configurations(epoch) {
+			for _, configuration := range partitionConfigurations(epoch) {
 				replicas = append(replicas, configuration.ReplicaSet...)
 			}
-			if pin := epoch.Affinity; len(replicas) > 0 && pin != nil && !pinMet(pass.Snapshot.Nodes, pin, replicas) {
+			if pin := epoch.Affinity; len(replicas) > 0 && pin != nil && !canSatisfyAffinity(pass.Snapshot.Nodes, pin, replicas) {
 				pass.Report(lint.Finding{
 					Subject:  lint.Subject{Partition: &id, Part: "affinity"},
 					Phrase:   fmt.Sprintf("has its leader pinned to %v, where it has no copy", pin),
-					Observed: "copies on " + idList(replicas),
+					Observed: "copies on " + formatNodeIDs(replicas),
 					Expected: "a pin that a copy can meet",
 					Why:      "The pin has no effect. Any copy may lead.",
 					At:       pin.At,
@@ -74,33 +75,39 @@ var _ = register(lint.Rule{
 	},
 })
 
-// frozen is what findings about both kinds of freeze have in common.
-func frozen(pass *lint.Pass, id cluster.PartitionID, freeze *snapshots.Freeze, part string, ends remediation.ActionID) lint.Finding {
+// freezeFinding returns the fields that findings about placement and leadership freezes share.
+// unfreeze is the action that lifts the freeze.
+func freezeFinding(
+	pass *lint.Pass, id cluster.PartitionID, freeze *snapshots.Freeze, part string, unfreeze remediation.ActionID,
+) lint.Finding {
 	return lint.Finding{
 		Subject:  lint.Subject{Partition: &id, Part: part},
 		Observed: fmt.Sprintf("frozen for the reason %q", freeze.Reason),
 		Expected: "no freeze, once the maintenance is over",
 		At:       freeze.At,
-		Steps:    stepsFor(pass, ends, message.Partitions(id)),
+		Steps:    stepsFor(pass, unfreeze, message.Partitions(id)),
 	}
 }
 
-// pinMet reports whether one of some replicas can meet a pin.
-func pinMet(nodes *snapshots.NodesConfiguration, pin *snapshots.Affinity, replicas []cluster.NodeID) bool {
+// canSatisfyAffinity reports whether any of the replicas matches the node or the location to which
+// leadership is pinned.
+func canSatisfyAffinity(nodes *snapshots.NodesConfiguration, pin *snapshots.Affinity, replicas []cluster.NodeID) bool {
 	if pin.Location == "" {
 		return slices.Contains(replicas, pin.Node) && nodes.Class(pin.Node) == cluster.Active
 	}
 	wanted, err := cluster.ParseLocation(string(pin.Location))
 	return err == nil && slices.ContainsFunc(replicas, func(id cluster.NodeID) bool {
 		node := nodes.Get(id)
-		return node != nil && !node.Removed && node.Location.Region == wanted.Region && (wanted.Zone == "" || node.Location.Zone == wanted.Zone)
+		return node != nil && !node.Removed && node.Location.Region == wanted.Region &&
+			(wanted.Zone == "" || node.Location.Zone == wanted.Zone)
 	})
 }
 
-// leaderGone says why the leader of a partition cannot lead; empty if it can, as far as the capture tells.
-func leaderGone(pass *lint.Pass, epoch *snapshots.Epoch) string {
-	said := pass.Snapshot.Live.ProcessorsOf(epoch.Partition)
-	if len(said) > 0 && !isDown(pass, epoch.Partition) {
+// leaderLossReason returns a phrase that explains why the partition's last leader can no longer
+// lead, or "" if the capture shows no such reason.
+func leaderLossReason(pass *lint.Pass, epoch *snapshots.Epoch) string {
+	processors := pass.Snapshot.Live.ProcessorsOf(epoch.Partition)
+	if len(processors) > 0 && !isPartitionDown(pass, epoch.Partition) {
 		return ""
 	}
 	if epoch.Leader == nil {
@@ -116,7 +123,9 @@ func leaderGone(pass *lint.Pass, epoch *snapshots.Epoch) string {
 	case pass.Condition.IsUnresponsive(leader.ID):
 		down, _ := pass.Condition.DownPhrases(leader.ID)
 		return leader.ID.String() + " " + down
-	case len(said) > 0 && !slices.ContainsFunc(said, func(p snapshots.ProcessorStatus) bool { return p.Effective == cluster.Leader }):
+	case len(processors) > 0 && !slices.ContainsFunc(processors, func(p snapshots.ProcessorStatus) bool {
+		return p.Effective == cluster.Leader
+	}):
 		return "nobody leads it"
 	}
 	return ""

@@ -18,17 +18,18 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// A failure prints the seed that repeats it; a file would end up among the cases.
+// Disable rapid's failure files, which would be written among the test cases. A failure still
+// prints its seed.
 var _ = flag.Set("rapid.nofailfile", "true")
 
-// A world is an invented cluster. Its documents are printed from it, and what rules must find is computed from it
-// without any of the code under test.
-type world struct {
-	nodes []worldNode
-	logs  []worldLog
+// A modelCluster is a randomly generated cluster. The tests render it as documents, and compute the
+// expected findings from it independently of the code under test.
+type modelCluster struct {
+	nodes []modelNode
+	logs  []modelLog
 }
 
-type worldNode struct {
+type modelNode struct {
 	id         uint32
 	removed    bool
 	state      string
@@ -36,34 +37,35 @@ type worldNode struct {
 	generation uint32
 }
 
-type worldLog struct {
+type modelLog struct {
 	id       uint32
-	segments []worldSegment
+	segments []modelSegment
 }
 
-type worldSegment struct {
+type modelSegment struct {
 	base               uint64
 	index              uint32
 	kind               string
 	nodeset            []uint32
-	node, zone, region int // factors; 0 where the property does not give the scope
+	node, zone, region int // replication factors; 0 if the scope is not constrained
 	sequencer          string
 }
 
-func drawWorld(t *rapid.T) world {
-	var w world
+func drawModelCluster(t *rapid.T) modelCluster {
+	var w modelCluster
 	const highest = 9
 	for _, id := range rapid.SliceOfNDistinct(rapid.Uint32Range(0, highest), 1, 7, rapid.ID).Draw(t, "ids") {
-		w.nodes = append(w.nodes, worldNode{
-			id:         id,
-			removed:    rapid.IntRange(0, 3).Draw(t, "removed") == 0,
-			state:      rapid.SampledFrom([]string{"read-write", "read-write", "disabled", "read-only", "gone", "data-loss", "provisioning", "hibernating"}).Draw(t, "state"),
+		w.nodes = append(w.nodes, modelNode{
+			id:      id,
+			removed: rapid.IntRange(0, 3).Draw(t, "removed") == 0,
+			state: rapid.SampledFrom([]string{"read-write", "read-write", "disabled", "read-only", "gone",
+				"data-loss", "provisioning", "hibernating"}).Draw(t, "state"),
 			location:   rapid.SampledFrom([]string{"", "eu", "eu.", "eu.a", "eu.b", "us.a"}).Draw(t, "location"),
 			generation: rapid.Uint32Range(1, 3).Draw(t, "generation"),
 		})
 	}
 	for _, id := range rapid.SliceOfNDistinct(rapid.Uint32Range(0, 12), 0, 5, rapid.ID).Draw(t, "logs") {
-		log := worldLog{id: id}
+		log := modelLog{id: id}
 		base, index := uint64(1), rapid.Uint32Range(0, 12).Draw(t, "first index")
 		for range rapid.IntRange(1, 4).Draw(t, "segments") {
 			log.segments = append(log.segments, drawSegment(t, base, index, highest+3))
@@ -71,22 +73,24 @@ func drawWorld(t *rapid.T) world {
 			index += rapid.Uint32Range(1, 3).Draw(t, "hole")
 		}
 		if rapid.IntRange(0, 4).Draw(t, "sealed") == 0 {
-			log.segments = append(log.segments, worldSegment{base: base, index: log.segments[len(log.segments)-1].index, kind: "sealed"})
+			log.segments = append(log.segments, modelSegment{base: base, index: log.segments[len(log.segments)-1].index, kind: "sealed"})
 		}
 		w.logs = append(w.logs, log)
 	}
 	return w
 }
 
-func drawSegment(t *rapid.T, base uint64, index, highest uint32) worldSegment {
-	s := worldSegment{base: base, index: index, kind: "replicated"}
+func drawSegment(t *rapid.T, base uint64, index, highest uint32) modelSegment {
+	s := modelSegment{base: base, index: index, kind: "replicated"}
 	if rapid.IntRange(0, 9).Draw(t, "local") == 0 {
 		s.kind = "local"
 		return s
 	}
-	s.nodeset = rapid.SliceOfN(rapid.Uint32Range(0, highest), 0, 6).Draw(t, "nodeset") // now and then a node twice
+	// may contain duplicates
+	s.nodeset = rapid.SliceOfN(rapid.Uint32Range(0, highest), 0, 6).Draw(t, "nodeset")
 	s.sequencer = fmt.Sprintf("N%d:%d", rapid.Uint32Range(0, highest).Draw(t, "sequencer"), rapid.Uint32Range(1, 4).Draw(t, "run"))
-	// A factor for a bigger scope may exceed that for a smaller one: Restate computes with what stands there.
+	// The factor of a wider scope may exceed that of a narrower one, because Restate uses the
+	// factors as given.
 	s.node, s.zone, s.region = rapid.IntRange(0, 4).Draw(t, "node"), rapid.IntRange(0, 3).Draw(t, "zone"), rapid.IntRange(0, 2).Draw(t, "region")
 	if s.node+s.zone+s.region == 0 {
 		s.node = 1
@@ -94,9 +98,10 @@ func drawSegment(t *rapid.T, base uint64, index, highest uint32) worldSegment {
 	return s
 }
 
-// find computes what the rules about nodesets must find in the world: lines "severity fingerprint".
-func (w world) find() []string {
-	known := make(map[uint32]worldNode)
+// expectedFindings computes the findings that the nodeset rules must report for the model, as
+// sorted lines "severity fingerprint".
+func (w modelCluster) expectedFindings() []string {
+	known := make(map[uint32]modelNode)
 	for _, node := range w.nodes {
 		known[node.id] = node
 	}
@@ -143,7 +148,7 @@ func (w world) find() []string {
 				copies = segment.region
 			}
 			switch {
-			case len(members) < copies || len(nodes) == len(members): // nobody lost anything
+			case len(members) < copies || len(nodes) == len(members): // no member was lost
 			case len(nodes) == 0:
 				report("error", "segment-under-replicated", "")
 			case len(nodes) < copies || len(zones) < segment.zone || len(regions) < segment.region:
@@ -155,23 +160,24 @@ func (w world) find() []string {
 	return found
 }
 
-// A printing is a way to write a world down that changes nothing.
-type printing struct {
+// A renderStyle holds the formatting and ordering choices that do not change the meaning of a
+// model's documents.
+type renderStyle struct {
 	indent      string
-	nodes, logs []int // the order of the lists
+	nodes, logs []int // permutations of the lists
 	params      string
 }
 
-func drawPrinting(t *rapid.T, w world) printing {
-	return printing{
+func drawRenderStyle(t *rapid.T, w modelCluster) renderStyle {
+	return renderStyle{
 		indent: rapid.SampledFrom([]string{"  ", "\t", ""}).Draw(t, "indent"),
-		nodes:  rapid.Permutation(numbers(len(w.nodes))).Draw(t, "order of nodes"),
-		logs:   rapid.Permutation(numbers(len(w.logs))).Draw(t, "order of logs"),
+		nodes:  rapid.Permutation(indexes(len(w.nodes))).Draw(t, "order of nodes"),
+		logs:   rapid.Permutation(indexes(len(w.logs))).Draw(t, "order of logs"),
 		params: rapid.SampledFrom([]string{"", "", " "}).Draw(t, "indent of parameters"),
 	}
 }
 
-func numbers(n int) []int {
+func indexes(n int) []int {
 	list := make([]int, n)
 	for i := range list {
 		list[i] = i
@@ -179,7 +185,7 @@ func numbers(n int) []int {
 	return list
 }
 
-func (w world) print(p printing) fstest.MapFS {
+func (w modelCluster) render(p renderStyle) fstest.MapFS {
 	type object = map[string]any
 	nodes, logs, names := []any{}, []any{}, object{}
 	for _, i := range p.nodes {
@@ -191,7 +197,8 @@ func (w world) print(p printing) fstest.MapFS {
 		name := fmt.Sprintf("n%d", node.id)
 		names[name] = node.id
 		nodes = append(nodes, []any{node.id, object{"Node": object{
-			"name": name, "address": "http://" + name + ":5122/", "current_generation": []uint32{node.id, node.generation}, "location": node.location,
+			"name": name, "address": "http://" + name + ":5122/",
+			"current_generation": []uint32{node.id, node.generation}, "location": node.location,
 			"roles": []string{"worker", "log-server"}, "log_server_config": object{"storage_state": node.state},
 		}}})
 	}
@@ -237,7 +244,7 @@ func (w world) print(p printing) fstest.MapFS {
 	}
 }
 
-func (s worldSegment) params(log uint32, indent string) string {
+func (s modelSegment) params(log uint32, indent string) string {
 	replication := make(map[string]int)
 	for scope, factor := range map[string]int{"node": s.node, "zone": s.zone, "region": s.region} {
 		if factor > 0 {
@@ -260,7 +267,7 @@ func (s worldSegment) params(log uint32, indent string) string {
 	return string(text)
 }
 
-func analyzed(t interface{ Fatal(...any) }, files fstest.MapFS, selected []*lint.Rule) *analyze.Result {
+func runRules(t interface{ Fatal(...any) }, files fstest.MapFS, selected []*lint.Rule) *analyze.Result {
 	snapshot, _ := load.Read("case", files, fileNames(files)...)
 	result := analyze.Check(snapshot, selected, analyze.Options{})
 	if err := result.Locate(); err != nil {
@@ -274,17 +281,17 @@ func analyzed(t interface{ Fatal(...any) }, files fstest.MapFS, selected []*lint
 	return result
 }
 
-// The rules about members and domains of nodesets find exactly what a straightforward computation finds, and point at
-// the member that they are about.
-func TestNodesetRulesFindEverythingAndNothingElse(t *testing.T) {
+// The nodeset rules report exactly the findings of a naive reference implementation, and point at
+// the affected member.
+func TestNodesetRules_MatchReferenceModel(t *testing.T) {
 	var selected []*lint.Rule
 	for _, id := range []string{"nodeset-unknown-node", "nodeset-removed-node", "segment-under-replicated"} {
 		selected = append(selected, rules.Find(id))
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		w := drawWorld(t)
-		files := w.print(drawPrinting(t, w))
-		result := analyzed(t, files, selected)
+		w := drawModelCluster(t)
+		files := w.render(drawRenderStyle(t, w))
+		result := runRules(t, files, selected)
 		if err := result.Locate(); err != nil {
 			t.Fatal(err)
 		}
@@ -301,39 +308,41 @@ func TestNodesetRulesFindEverythingAndNothingElse(t *testing.T) {
 			}
 		}
 		slices.Sort(got)
-		if want := w.find(); !slices.Equal(got, want) {
+		if want := w.expectedFindings(); !slices.Equal(got, want) {
 			t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
 	})
 }
 
-// How documents are printed, and in which order they list nodes and logs, changes nothing in what any rule says.
-func TestFindingsDoNotDependOnOrderAndFormat(t *testing.T) {
+// No finding depends on the formatting of documents or on the order of their nodes and logs.
+func TestRules_IgnoreOrderAndFormatting(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := drawWorld(t)
-		said := func(label string) []string {
+		w := drawModelCluster(t)
+		renderFindings := func(label string) []string {
 			var lines []string
-			for _, f := range analyzed(t, w.print(drawPrinting(t, w)), rules.All()).Findings {
-				lines = append(lines, fmt.Sprintf("%v %s\n  title %s\n  observed %s\n  message %s", f.Severity, f.Fingerprint, f.Title, f.Observed, f.Message))
+			for _, f := range runRules(t, w.render(drawRenderStyle(t, w)), rules.All()).Findings {
+				lines = append(lines, fmt.Sprintf("%v %s\n  title %s\n  observed %s\n  message %s", f.Severity,
+					f.Fingerprint, f.Title, f.Observed, f.Message))
 			}
 			return lines
 		}
-		one, other := said("one"), said("other")
+		one, other := renderFindings("one"), renderFindings("other")
 		for i := range max(len(one), len(other)) {
 			if i >= len(one) || i >= len(other) || one[i] != other[i] {
-				t.Fatalf("finding %d differs:\n%s\n%s", i, strings.Join(one[min(i, len(one)):min(i+1, len(one))], ""), strings.Join(other[min(i, len(other)):min(i+1, len(other))], ""))
+				t.Fatalf("finding %d differs:\n%s\n%s", i, strings.Join(one[min(i, len(one)):min(i+1, len(one))], ""),
+					strings.Join(other[min(i, len(other)):min(i+1, len(other))], ""))
 			}
 		}
 	})
 }
 
-// A healthy cluster, with everything that Restate 1.7 writes, gives at most notes.
-func TestNoRuleDisputesAHealthyCluster(t *testing.T) {
+// A healthy cluster with all the documents of Restate 1.7 produces no finding above a note.
+func TestRules_AcceptHealthyCluster(t *testing.T) {
 	for _, c := range loadCases(t) {
 		if c.rule != "unknown-node" || c.name != "healthy" {
 			continue
 		}
-		for _, f := range analyzed(t, c.files, rules.All()).Findings {
+		for _, f := range runRules(t, c.files, rules.All()).Findings {
 			if f.Severity > lint.Note {
 				t.Errorf("%v %s: %s", f.Severity, f.Fingerprint, f.Message)
 			}
@@ -343,9 +352,9 @@ func TestNoRuleDisputesAHealthyCluster(t *testing.T) {
 	t.Fatal("there is no case unknown-node/healthy")
 }
 
-// Whatever happens to a capture, no rule crashes over it: documents that are null, empty, of another shape or cut off.
-// Each document of a case meets one of them, and each of them comes up many times.
-func TestNoRuleCrashesOnDamagedCaptures(t *testing.T) {
+// No rule may crash on documents that are null, empty, malformed or truncated. The corruptions
+// rotate over the documents of all cases, so each corruption is applied many times.
+func TestRules_DoNotCrashOnDamagedCaptures(t *testing.T) {
 	damages := []func(string) string{
 		func(string) string { return "" },
 		func(string) string { return "null\n" },
@@ -368,13 +377,13 @@ func TestNoRuleCrashesOnDamagedCaptures(t *testing.T) {
 		t.Run(c.rule+"/"+c.name, func(t *testing.T) {
 			for _, name := range fileNames(c.files) {
 				if len(c.files[name].Data) > 1<<20 {
-					continue // nothing but white space makes it so large
+					continue // the file is only padded with white space
 				}
 				for range 2 {
 					damaged := maps.Clone(c.files)
 					damaged[name] = &fstest.MapFile{Data: []byte(damages[next%len(damages)](string(c.files[name].Data)))}
 					next++
-					analyzed(t, damaged, rules.All())
+					runRules(t, damaged, rules.All())
 				}
 			}
 		})

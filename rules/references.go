@@ -12,78 +12,85 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// referencesTo finds what names some nodes. What cannot be read of the logs leaves the rule undecided, unless it finds something.
+// referencesTo returns an index of the segments and partitions that reference the nodes. If a
+// segment cannot be decoded, it marks the log metadata as missing.
 func referencesTo(pass *lint.Pass, nodes []*snapshots.Node) *noderefs.Index {
 	if len(nodes) == 0 {
 		return new(noderefs.Index)
 	}
-	index := noderefs.To(pass.Snapshot, idsOf(nodes)...)
+	index := noderefs.To(pass.Snapshot, nodeIDs(nodes)...)
 	pass.Requires(index.Undecodable == 0, documents.BifrostConfig)
 	return index
 }
 
-// whatNeeds says how much needs a node: "6 log segments still need it". Where not everything could be read, there may be more.
-func whatNeeds(pass *lint.Pass, n *noderefs.Node, it string) string {
+// formatDependents returns a phrase such as "6 log segments still need it", with pronoun as its
+// object. The phrase begins with "at least" if the metadata is incomplete.
+func formatDependents(pass *lint.Pass, n *noderefs.Node, pronoun string) string {
 	count, noun := len(n.Nodesets.Only(noderefs.Untrimmed)), "log segment"
 	if count == 0 {
 		count, noun = cmp.Or(max(len(n.Current), len(n.Next), len(n.Pinned), len(n.Frozen)), len(n.Sequences.Only(noderefs.Open))), "partition"
 	}
-	needs := wording.Counted(count, noun, "still needs ", "still need ") + it
+	actions := wording.Counted(count, noun, "still needs ", "still need ") + pronoun
 	if !pass.IsComplete(documents.BifrostConfig) || !pass.IsComplete(documents.EpochMetadata) {
-		return "at least " + needs
+		return "at least " + actions
 	}
-	return needs
+	return actions
 }
 
-// usesOf says briefly what names a node, and where the first thing of each kind does.
-func usesOf(n *noderefs.Node) (text string, places []lint.Related) {
+// describeReferences summarizes the segments and partitions that reference a node, and returns the
+// position of the first reference of each kind.
+func describeReferences(n *noderefs.Node) (text string, related []lint.Related) {
 	var uses []string
 	if open := n.Nodesets.Only(noderefs.Open); len(open) > 0 {
-		uses = append(uses, listed(open, "open segment", ""))
-		places = append(places, lint.Related{Message: "an open segment that lists it", At: open[0].MemberAt(n.ID)})
+		uses = append(uses, formatSegments(open, "open segment", ""))
+		related = append(related, lint.Related{Message: "an open segment that lists it", At: open[0].MemberAt(n.ID)})
 	}
 	if sealed := n.Nodesets.Only(noderefs.Sealed); len(sealed) > 0 {
-		uses = append(uses, listed(sealed, "sealed segment", ""))
-		places = append(places, lint.Related{Message: "a sealed segment that lists it", At: sealed[0].MemberAt(n.ID)})
+		uses = append(uses, formatSegments(sealed, "sealed segment", ""))
+		related = append(related, lint.Related{Message: "a sealed segment that lists it", At: sealed[0].MemberAt(n.ID)})
 	}
 	if open := n.Sequences.Only(noderefs.Open); len(open) > 0 {
-		uses = append(uses, listed(open, "open segment", " that it sequences"))
-		places = append(places, lint.Related{Message: "an open segment that it sequences", At: open[0].Log.SequencerAt(open[0].Place)})
+		uses = append(uses, formatSegments(open, "open segment", " that it sequences"))
+		related = append(related, lint.Related{Message: "an open segment that it sequences", At: open[0].Log.SequencerAt(open[0].Place)})
 	}
-	of := func(what string, ids []cluster.PartitionID) string {
-		return ifAny(ids, what+" of "+wording.Numbered("partition", ids))
+	formatPartitions := func(what string, ids []cluster.PartitionID) string {
+		return textIfAny(ids, what+" of "+wording.Numbered("partition", ids))
 	}
 	uses = append(uses, nonEmpty(
-		of("the replica set", n.Current), of("the pending replica set", n.Next), of("the leadership pin", n.Pinned), of("the frozen leadership", n.Frozen),
+		formatPartitions("the replica set", n.Current), formatPartitions("the pending replica set", n.Next),
+		formatPartitions("the leadership pin", n.Pinned), formatPartitions("the frozen leadership", n.Frozen),
 	)...)
 	if n.PartitionAt.Source != nil {
-		places = append(places, lint.Related{Message: "a partition that names it", At: n.PartitionAt})
+		related = append(related, lint.Related{Message: "a partition that names it", At: n.PartitionAt})
 	}
-	return wording.And(uses), places
+	return wording.And(uses), related
 }
 
-// listed is "2 open segments (1_1 and 3_1)"; empty if there are none.
-func listed(segments noderefs.Segments, noun, after string) string {
-	return ifAny(segments, counted(segments, noun)+after+" ("+wording.And(segments)+")")
+// formatSegments returns a phrase such as "2 open segments (1_1 and 3_1)", with suffix after the
+// noun. It returns "" if there are no segments.
+func formatSegments(segments noderefs.Segments, noun, suffix string) string {
+	return textIfAny(segments, formatCount(segments, noun)+suffix+" ("+wording.And(segments)+")")
 }
 
-// tally is "2 open tails (1_1 and 3_1) and 9 sealed segments (0_0, 1_0 and 7 more)".
-func tally(segments noderefs.Segments) string {
+// summarizeSegments returns a phrase such as "2 open tails (1_1 and 3_1) and 9 sealed segments
+// (0_0, 1_0 and 7 more)".
+func summarizeSegments(segments noderefs.Segments) string {
 	open, sealed := segments.Only(noderefs.Open), segments.Only(noderefs.Sealed|noderefs.Trimmed)
-	parts := nonEmpty(listed(open, "open tail", ""), listed(sealed, "sealed segment", ""))
+	parts := nonEmpty(formatSegments(open, "open tail", ""), formatSegments(sealed, "sealed segment", ""))
 	return cmp.Or(strings.Join(parts, " and "), "no segment")
 }
 
-// inNodesets says which nodesets a node is in. Where not all logs could be read there may be more.
-func inNodesets(pass *lint.Pass, segments noderefs.Segments) string {
+// formatNodesetMembership returns a clause that lists the segments whose nodesets contain a node,
+// and that mentions if the log metadata is missing or incomplete.
+func formatNodesetMembership(pass *lint.Pass, segments noderefs.Segments) string {
 	const in = "it is in the nodeset of "
 	switch {
 	case pass.IsComplete(documents.BifrostConfig):
-		return in + tally(segments)
+		return in + summarizeSegments(segments)
 	case pass.Snapshot.Logs == nil:
 		return in + "segments that are not known: the log metadata was not captured"
 	case len(segments) == 0:
 		return in + "segments that are not known: not all of the log metadata could be read"
 	}
-	return in + "at least " + tally(segments)
+	return in + "at least " + summarizeSegments(segments)
 }

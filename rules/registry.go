@@ -1,10 +1,13 @@
-// Package rules says what can be wrong with a Restate cluster, judged by a snapshot of its metadata.
+// Package rules contains the checks that restate-lint runs on a capture of a Restate cluster. They
+// are written against package lint, and callers pass them to analyze.Check.
 //
-// A rule is a value in a file of its own: its identity, and the function that checks it. Registering it is all that is needed.
-// What it checks and why is in docs/<rule id>.md, and its cases are in testdata/<rule id>.
+// Each rule is a lint.Rule in its own file, and registers itself. The declaration includes the
+// findings of other rules that it explains, so adding a rule does not change the engine. A rule's
+// documentation is in docs/<rule id>.md, and its test cases are in testdata/<rule id>.
 //
-// A finding takes its steps from the table of actions in package condition. A remedy that no other rule has stays in the file of
-// its rule, as a constant sentence with values: do("Set {} to 2.", setting).
+// Findings take common remediation steps from the actions of package remediation. A step that only
+// one rule needs is written in that rule's file as a constant template with arguments:
+// manualStep("Set {} to 2.", setting).
 package rules
 
 import (
@@ -23,7 +26,7 @@ var registry []*lint.Rule
 //go:embed docs
 var docs embed.FS
 
-// register adds a rule to All.
+// register loads the rule's documentation and adds the rule to the list that All returns.
 func register(rule lint.Rule) *lint.Rule { //nolint:unparam // a declaration needs a value
 	registry = append(registry, lint.Documented(docs, rule))
 	return registry[len(registry)-1]
@@ -36,17 +39,19 @@ func All() []*lint.Rule {
 
 // Find returns the rule with the given id, or nil.
 func Find(id string) *lint.Rule {
-	return find(registry, func(r *lint.Rule) bool { return r.ID == id })
+	return findFirst(registry, func(r *lint.Rule) bool { return r.ID == id })
 }
 
-// Matching returns those of some rules whose ids match a pattern, and at least one. The error says which rule may be meant.
+// Matching returns the rules in all whose ids match the glob pattern, in the syntax of path.Match.
+// It returns an error if the pattern is malformed or matches no rule. In the second case, the error
+// suggests a similar id if there is one.
 func Matching(all []*lint.Rule, pattern string) (matching []*lint.Rule, err error) {
 	if _, err := path.Match(pattern, ""); err != nil {
 		return nil, fmt.Errorf("%q is not a pattern", pattern)
 	}
-	matching = those(all, func(rule *lint.Rule) bool { ok, _ := path.Match(pattern, rule.ID); return ok })
+	matching = filter(all, func(rule *lint.Rule) bool { ok, _ := path.Match(pattern, rule.ID); return ok })
 	if len(matching) == 0 {
-		ids := mapped(all, func(rule *lint.Rule) string { return rule.ID })
+		ids := mapSlice(all, func(rule *lint.Rule) string { return rule.ID })
 		return nil, fmt.Errorf("%q is not a rule%s", pattern, spelling.DidYouMean(pattern, ids))
 	}
 	return matching, nil

@@ -21,35 +21,37 @@ var _ = register(lint.Rule{
 	Urgency:  lint.Urgency{Priority: 40},
 	Explains: []lint.Explanation{nodeLossCausesOutage, nodeLossAffectsNodesets, explainsDeadNode},
 	Run: func(pass *lint.Pass) {
-		left := those(slices.Collect(pass.Snapshot.Nodes.All()), func(n *snapshots.Node) bool { return n.Removed || n.Storage == cluster.StorageDisabled })
+		left := filter(slices.Collect(pass.Snapshot.Nodes.All()), func(n *snapshots.Node) bool {
+			return n.Removed || n.Storage == cluster.StorageDisabled
+		})
 		index := referencesTo(pass, left)
 		for _, node := range left {
 			pass.Has(documents.EpochMetadata)
 			if n := index.Of(node.ID); node.Removed && n.Needed() || len(n.Nodesets.Only(noderefs.Untrimmed)) > 0 {
-				pass.Report(tooEarly(pass, node, index))
+				pass.Report(removedTooEarlyFinding(pass, node, index))
 			}
 		}
 	},
 })
 
-func tooEarly(pass *lint.Pass, node *snapshots.Node, index *noderefs.Index) lint.Finding {
+func removedTooEarlyFinding(pass *lint.Pass, node *snapshots.Node, index *noderefs.Index) lint.Finding {
 	n := index.Of(node.ID)
-	listed, places := usesOf(n)
-	needs, left := remediation.RemovalActions(pass.Condition, index, n, true), "removed"
+	listed, related := describeReferences(n)
+	actions, left := remediation.RemovalActions(pass.Condition, index, n, true), "removed"
 	if !node.Removed {
 		left = "disabled"
-		needs[remediation.EnableLogServerReads] = message.Nodes(n.ID)
+		actions[remediation.EnableLogServerReads] = message.Nodes(n.ID)
 	}
 	finding := lint.Finding{
-		Subject:      subjectNode(node),
-		Phrase:       "was " + left + " too early: " + whatNeeds(pass, n, "it"),
-		PluralPhrase: "were " + left + " too early: " + whatNeeds(pass, n, "each of them"),
+		Subject:      nodeSubject(node),
+		Phrase:       "was " + left + " too early: " + formatDependents(pass, n, "it"),
+		PluralPhrase: "were " + left + " too early: " + formatDependents(pass, n, "each of them"),
 		Observed:     "still listed by " + listed,
 		Expected:     "a node that leaves when nothing lists it any more",
 		Why:          "The copies on it are gone. Their records have fewer copies than configured.",
 		At:           node.At,
-		Related:      places,
-		Steps:        needs.Steps(pass.Snapshot),
+		Related:      related,
+		Steps:        actions.Steps(pass.Snapshot),
 	}
 	if !node.Removed {
 		finding.Why = "Restate does not read the copies on it any more. Their records have fewer copies than configured."

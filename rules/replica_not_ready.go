@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/analyze/sim"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
@@ -26,59 +27,63 @@ var _ = register(lint.Rule{
 	}},
 	Run: func(pass *lint.Pass) {
 		s := pass.Snapshot
-		patience, now := time.Duration(pass.Option("max-minutes"))*time.Minute, captureTime(s)
-		report := func(id cluster.PartitionID, node cluster.NodeID, says, together, observed, why string, at text.Position) {
+		maxWait, now := time.Duration(pass.Option("max-minutes"))*time.Minute, captureTime(s)
+		report := func(id cluster.PartitionID, node cluster.NodeID, phrase, pluralPhrase, observed, why string, at text.Position) {
 			f := lint.Finding{
-				Subject: lint.Subject{Partition: &id}, Phrase: says, PluralPhrase: together, Observed: observed, Expected: "copies that are ready on all their nodes", Why: why, At: at,
-				Steps: []lint.Step{listPartitions},
+				Subject: lint.Subject{Partition: &id}, Phrase: phrase, PluralPhrase: pluralPhrase, Observed: observed,
+				Expected: "copies that are ready on all their nodes", Why: why, At: at,
+				Steps: []lint.Step{listPartitionsStep},
 			}
 			if node != 0 {
 				f.Subject.Node = new(node)
-				f.Steps = append(f.Steps, readLog(node, say("It says why the copy does not start.")))
+				f.Steps = append(f.Steps, readLogStep(node, message.New("It says why the copy does not start.")))
 				addLogEvidence(pass, &f, node, &id)
 			}
 			pass.Report(f)
 		}
-		named := func(epoch *snapshots.Epoch) bool { return epoch.Current != nil && epoch.Current.Version > 0 }
-		modern := s.Release().AtLeast(1, 4, 0) || slices.ContainsFunc(s.Epochs, named)
+		hasReplicaSet := func(epoch *snapshots.Epoch) bool { return epoch.Current != nil && epoch.Current.Version > 0 }
+		recordsReplicaSets := s.Release().AtLeast(1, 4, 0) || slices.ContainsFunc(s.Epochs, hasReplicaSet)
 		for _, epoch := range s.Epochs {
 			id := epoch.Partition
-			if modern && (!named(epoch) || len(epoch.Current.ReplicaSet) == 0 && epoch.PlacementFreeze == nil) {
+			if recordsReplicaSets && (!hasReplicaSet(epoch) || len(epoch.Current.ReplicaSet) == 0 && epoch.PlacementFreeze == nil) {
 				report(id, 0, "has no nodes in the metadata", "have no nodes in the metadata", "no replica set",
-					"The cluster has to choose them anew. A node of Restate 1.3 or older may have dropped them.", lint.WholeDocument(epoch.Document))
+					"The cluster has to choose them anew. A node of Restate 1.3 or older may have dropped them.",
+					lint.WholeDocument(epoch.Document))
 			}
-			if next := epoch.Next; next != nil && !next.ModifiedAt.IsZero() && now.Sub(next.ModifiedAt) > patience {
+			if next := epoch.Next; next != nil && !next.ModifiedAt.IsZero() && now.Sub(next.ModifiedAt) > maxWait {
 				waited := fmt.Sprintf(" waited %s for new copies", wording.Count(int(now.Sub(next.ModifiedAt).Minutes()), "minute"))
-				report(id, 0, "has"+waited, "have"+waited, "pending: "+idList(next.ReplicaSet),
+				report(id, 0, "has"+waited, "have"+waited, "pending: "+formatNodeIDs(next.ReplicaSet),
 					"They do not get ready. They may have no snapshot to start from, or not run.", next.At)
 			}
-			for _, configuration := range configurations(epoch) {
+			for _, configuration := range partitionConfigurations(epoch) {
 				for _, member := range configuration.ReplicaSet {
 					if node := s.Nodes.Get(member); node != nil && !node.Removed && !node.Unreadable && !isWorker(node) {
-						report(id, member, fmt.Sprintf("has no copy on %v: it is no worker", node), fmt.Sprintf("have no copy on %v: it is no worker", node), fmt.Sprintf("roles %v", node.Roles),
+						report(id, member, fmt.Sprintf("has no copy on %v: it is no worker", node),
+							fmt.Sprintf("have no copy on %v: it is no worker", node), fmt.Sprintf("roles %v", node.Roles),
 							"The partition has one copy fewer than it seems.", configuration.At)
 					}
 				}
 			}
-			if isDown(pass, id) {
-				continue // partition-not-working says why
+			if isPartitionDown(pass, id) {
+				continue // partition-not-working reports this partition
 			}
 			for _, p := range s.Live.ProcessorsOf(id) {
 				state := string(p.ReplayStatus)
 				if p.Broken != "" {
 					state = "parked: " + p.Broken
-				} else if late, known := sim.IsLate(s, id, p.Node.ID); !starting(p) || known && !late {
+				} else if late, known := sim.IsLate(s, id, p.Node.ID); !isStarting(p) || known && !late {
 					continue
 				}
-				report(id, p.Node.ID, fmt.Sprintf("has a copy on %v that does not get ready", p.Node.ID), fmt.Sprintf("have copies on %v that do not get ready", p.Node.ID), state,
+				report(id, p.Node.ID, fmt.Sprintf("has a copy on %v that does not get ready", p.Node.ID),
+					fmt.Sprintf("have copies on %v that do not get ready", p.Node.ID), state,
 					"The partition works with one copy fewer.", p.At())
 			}
 		}
 	},
 })
 
-// captureTime is the latest moment that the capture knows of: it was made then or later. It is the zero time where
-// nothing says.
+// captureTime returns the latest timestamp in the capture, which is a lower bound for the time when
+// it was taken. It returns the zero time if the capture has no timestamps.
 func captureTime(s *snapshots.Snapshot) time.Time {
 	times := []time.Time{{}}
 	if s.Live != nil {
@@ -89,7 +94,7 @@ func captureTime(s *snapshots.Snapshot) time.Time {
 		times = append(times, at)
 	}
 	for _, epoch := range s.Epochs {
-		for _, configuration := range configurations(epoch) {
+		for _, configuration := range partitionConfigurations(epoch) {
 			times = append(times, configuration.ModifiedAt)
 		}
 	}

@@ -25,12 +25,13 @@ var _ = register(lint.Rule{
 		}
 		checkLogDrift(pass)
 		checkPartitionDrift(pass)
-		checkDeclared(pass)
+		checkDeclaredReplication(pass)
 	},
 })
 
-// checkDeclared reports the setting default-replication if the cluster has less. Restate reads it only when it creates a cluster.
-func checkDeclared(pass *lint.Pass) {
+// checkDeclaredReplication reports a default-replication setting that is stronger than the
+// cluster's actual default. Restate reads that setting only when it provisions a cluster.
+func checkDeclaredReplication(pass *lint.Pass) {
 	configured := defaultReplication(pass)
 	if configured.Copies() < 2 {
 		return
@@ -49,7 +50,7 @@ func checkDeclared(pass *lint.Pass) {
 			Why:      "Restate reads this setting only when it creates a cluster. New records have fewer copies than somebody relies on.",
 			At:       at,
 			Related:  lint.See(pass.Snapshot.Logs.DefaultProvider.At, "the default log replication is %v", configured),
-			Steps:    []lint.Step{{Command: say("restatectl config set --log-replication {} --partition-replication {}", argument, argument)}},
+			Steps:    []lint.Step{{Command: message.New("restatectl config set --log-replication {} --partition-replication {}", argument, argument)}},
 		})
 		return true
 	}
@@ -71,7 +72,7 @@ func checkLogDrift(pass *lint.Pass) {
 		return
 	}
 	pass.Has(documents.BifrostConfig)
-	several := len(writers(pass)) > 1
+	several := len(nodesetCandidates(pass)) > 1
 	var behind []*snapshots.Log
 	var observed []string
 	for log := range pass.Snapshot.Logs.All() {
@@ -95,37 +96,41 @@ func checkLogDrift(pass *lint.Pass) {
 		Why:      "New records have fewer copies, or copies in fewer zones, than somebody relies on.",
 		At:       behind[0].ReplicationAt(len(behind[0].Segments) - 1),
 		Related:  lint.See(pass.Snapshot.Logs.DefaultProvider.At, "the default log replication is %v", configured),
-		Steps:    []lint.Step{{Command: reconfigure(logIDs(behind)...)}},
+		Steps:    []lint.Step{{Command: reconfigureLogsCommand(logIDs(behind)...)}},
 	})
 }
 
 func checkPartitionDrift(pass *lint.Pass) {
 	table := pass.Snapshot.Partitions
-	if table == nil || table.Replication.Copies() == 0 || replicasUnsatisfiable(pass, table) {
-		return // not captured, everywhere, not stated, or impossible
+	if table == nil || table.Replication.Copies() == 0 || isPartitionReplicationUnsatisfiable(pass, table) {
+		return // not captured, "everywhere", unset or unsatisfiable
 	}
-	behind := those(pass.Snapshot.Epochs, func(epoch *snapshots.Epoch) bool {
+	behind := filter(pass.Snapshot.Epochs, func(epoch *snapshots.Epoch) bool {
 		current, pending := epoch.Current, epoch.Next != nil && !epoch.Next.Replication.Weaker(table.Replication)
-		return current != nil && current.Version > 0 && current.Replication.Copies() > 0 && current.Replication.Weaker(table.Replication) && !pending
+		return current != nil && current.Version > 0 && current.Replication.Copies() > 0 &&
+			current.Replication.Weaker(table.Replication) && !pending
 	})
-	for _, epochs := range grouped(behind, func(epoch *snapshots.Epoch) bool { return epoch.PlacementFreeze != nil }) {
-		first, ids := epochs[0], mapped(epochs, func(epoch *snapshots.Epoch) cluster.PartitionID { return epoch.Partition })
+	for _, epochs := range groupBy(behind, func(epoch *snapshots.Epoch) bool { return epoch.PlacementFreeze != nil }) {
+		first, ids := epochs[0], mapSlice(epochs, func(epoch *snapshots.Epoch) cluster.PartitionID { return epoch.Partition })
 		f := lint.Finding{
 			Subject: lint.SubjectDocument(documents.PartitionTable, ""),
 			Title:   wording.Counted(len(ids), "partition", "is", "are") + " replicated less than configured",
-			Observed: wording.And(mapped(epochs, func(epoch *snapshots.Epoch) string {
+			Observed: wording.And(mapSlice(epochs, func(epoch *snapshots.Epoch) string {
 				return fmt.Sprintf("partition %d with %v", epoch.Partition, epoch.Current.Replication)
 			})),
 			Expected: "the partition replication " + table.Replication.String(),
 			Why:      "They have fewer copies, or copies in fewer zones, than somebody relies on.",
 			At:       first.Current.ReplicationAt,
 			Related:  lint.See(table.ReplicationAt, "the partition replication is %v", table.Replication),
-			Steps:    []lint.Step{{Do: say("Restate 1.4 to 1.7.2 needs this. Later releases do it by themselves."), Command: say("restatectl partitions reconfigure --id {}", first.Partition)}},
+			Steps: []lint.Step{{
+				Do:      message.New("Restate 1.4 to 1.7.2 needs this. Later releases do it by themselves."),
+				Command: message.New("restatectl partitions reconfigure --id {}", first.Partition),
+			}},
 		}
 		if first.PlacementFreeze != nil {
 			f.Subject.Part = "frozen"
 			f.Why = "Nothing changes that until somebody unfreezes the placement."
-			for _, epoch := range shown(epochs) {
+			for _, epoch := range truncateList(epochs) {
 				f.AddRelated(epoch.PlacementFreeze.At, "partition %d is frozen: %q", epoch.Partition, epoch.PlacementFreeze.Reason)
 			}
 			f.Steps = stepsFor(pass, remediation.UnfreezePlacement, message.Partitions(ids...))

@@ -22,7 +22,7 @@ var _ = register(lint.Rule{
 		if len(nodes) == 0 {
 			return
 		}
-		if inMigration(nodes) {
+		if isMigratingMetadata(nodes) {
 			pass.Report(lint.Finding{
 				Severity: lint.Warning,
 				Subject:  lint.SubjectDocument(documents.NodesConfig, "migration"),
@@ -31,7 +31,7 @@ var _ = register(lint.Rule{
 				Expected: "workers and log servers",
 				Why:      "All nodes run with --metadata-migration-mode.",
 				At:       nodes[0].RolesAt,
-				Steps:    do("Start the nodes without --metadata-migration-mode once the migration is done."),
+				Steps:    manualStep("Start the nodes without --metadata-migration-mode once the migration is done."),
 			})
 			return
 		}
@@ -57,7 +57,7 @@ var _ = register(lint.Rule{
 				Expected: fmt.Sprintf("nodes with the role %s", duty.role),
 				Why:      duty.why,
 				At:       nodes[0].RolesAt,
-				Steps:    do("Add {} to the roles of some nodes and restart them.", duty.role),
+				Steps:    manualStep("Add {} to the roles of some nodes and restart them.", duty.role),
 			})
 		}
 	},

@@ -15,36 +15,40 @@ var _ = register(lint.Rule{
 	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		nodes := registeredNodes(pass)
-		if inMigration(nodes) {
+		if isMigratingMetadata(nodes) {
 			return
 		}
-		workers := workerStatesRecorded(pass)
+		workers := hasWorkerStates(pass)
 		for _, node := range nodes {
-			report := func(says, observed, why string, at text.Position, remedy message.Template) {
+			report := func(phrase, observed, why string, at text.Position, remedy message.Template) {
 				pass.Report(lint.Finding{
-					Subject:  subjectNode(node),
-					Phrase:   says,
+					Subject:  nodeSubject(node),
+					Phrase:   phrase,
 					Observed: observed,
 					Expected: "roles and states that fit together",
 					Why:      why,
 					At:       at,
 					Related:  lint.See(node.RolesAt, "the roles of %v", node.ID),
-					Steps:    do(remedy, node),
+					Steps:    manualStep(remedy, node),
 				})
 			}
 			logServer, read := node.Has(cluster.RoleLogServer), message.Template("Read the log of {}. It says why the role does not start.")
 			switch {
 			case logServer && node.Storage == cluster.StorageProvisioning:
-				report("never started as a log server", "storage state provisioning", "It has the role, but no log writes to it.", node.StorageAt, read)
+				report("never started as a log server", "storage state provisioning",
+					"It has the role, but no log writes to it.", node.StorageAt, read)
 			case logServer && node.Storage == cluster.StorageDisabled && (node.Worker == cluster.WorkerActive || node.IsMetadataMember()):
-				report("cannot start again: its log server is disabled", "storage state disabled", "The log server refuses to start, and the whole process with it.",
+				report("cannot start again: its log server is disabled", "storage state disabled",
+					"The log server refuses to start, and the whole process with it.",
 					node.StorageAt, "Take log-server from the roles of {} before its next restart.")
 			case !logServer && node.Storage == cluster.StorageReadWrite:
-				report("is picked for new log segments, but is no log server", "storage state read-write", "It never answers as a log server.",
+				report("is picked for new log segments, but is no log server", "storage state read-write",
+					"It never answers as a log server.",
 					node.StorageAt, "Add log-server to the roles of {} and restart it.")
 			}
 			if isWorker(node) && node.Worker == cluster.WorkerProvisioning && workers {
-				report("never started as a worker", "worker state provisioning", "It has the role, but takes no partitions.", node.WorkerAt, read)
+				report("never started as a worker", "worker state provisioning",
+					"It has the role, but takes no partitions.", node.WorkerAt, read)
 			}
 		}
 	},

@@ -29,19 +29,25 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A testCase is one small capture and what one rule makes of it. It is a txtar archive in testdata/<rule id>: the
-// comment says what is wrong, the file `want` has the outcome or a line "severity fingerprint" for every finding, the
-// file `target` the release that an upgrade aims at, the file `options` lines such as "max-segments: 4" with what is set
-// for the rule, the file `says` lines that the findings must contain, or must not where "not " stands before them, and all
-// other files are the capture. A name may end in a size, as in "schema_registry.json + 8 MiB", or in "+ raft": the file
-// then says what is in the directory of a metadata server.
+// A testCase is a small capture with the expected result of one rule. It is stored as a txtar
+// archive in testdata/<rule id>, whose comment describes the scenario. These files in the archive
+// are special:
+//
+//   - want: the rule's outcome, or one line "severity fingerprint" per finding.
+//   - target: the release of a planned upgrade.
+//   - options: option values for the rule, such as "max-segments: 4".
+//   - says: lines that the findings must contain, or must not contain if prefixed with "not ".
+//
+// All other files form the capture. A name with a suffix such as " + 8 MiB" pads the file by that
+// size. A name with the suffix " + raft" describes the data directory of a metadata server; see
+// raftDirectory.
 type testCase struct {
-	rule, name string
-	comment    string
-	target     cluster.Release
-	options    map[string]int64
-	files      fstest.MapFS
-	want, says []string
+	rule, name     string
+	comment        string
+	target         cluster.Release
+	options        map[string]int64
+	files          fstest.MapFS
+	want, wantText []string
 }
 
 func loadCases(t *testing.T) []testCase {
@@ -70,7 +76,7 @@ func loadCases(t *testing.T) []testCase {
 				c.want = lines
 				continue
 			case "says":
-				c.says = lines
+				c.wantText = lines
 				continue
 			case "options":
 				c.options = make(map[string]int64)
@@ -92,18 +98,20 @@ func loadCases(t *testing.T) []testCase {
 				maps.Copy(c.files, raftDirectory(t, name, lines))
 				continue
 			}
-			c.files[name] = &fstest.MapFile{Data: append(file.Data, spaces(t, padding)...)}
+			c.files[name] = &fstest.MapFile{Data: append(file.Data, whitespacePadding(t, padding)...)}
 		}
 		cases = append(cases, c)
 	}
 	return cases
 }
 
-// raftDirectory is the directory of a metadata server. The first line says which node it is of, up to which entry it had
-// written down that the voters agree, and who these are: "N1 commit 3 of 1 2 3". Its snapshot is at entry 1 of term 1, with
-// version 1 of nodes_config. Every other line is an entry of the log, such as "2 bifrost_config v3": the term, then what
-// was written, or nothing. "cut 5" takes bytes off the end of the write-ahead log. A last line
-// "cluster x" names the cluster, which is c otherwise.
+// raftDirectory builds the data directory of a metadata server from a textual description.
+//
+// The first line has the node, its commit index and the voters: "N1 commit 3 of 1 2 3". The Raft
+// snapshot is always at entry 1 of term 1, with version 1 of nodes_config. Each further line is a
+// log entry with its term and an optional write, such as "2 bifrost_config v3". The line "cut 5"
+// truncates the write-ahead log by 5 bytes. A last line "cluster x" changes the cluster name from
+// the default "c".
 func raftDirectory(t *testing.T, dir string, lines []string) fstest.MapFS {
 	t.Helper()
 	cluster := "c"
@@ -146,8 +154,9 @@ func raftDirectory(t *testing.T, dir string, lines []string) fstest.MapFS {
 	return server.Files(dir)
 }
 
-// spaces are white space of so many MiB: a file called "schema_registry.json + 8 MiB" is that much larger than it looks.
-func spaces(t *testing.T, size string) []byte {
+// whitespacePadding returns as many spaces as size specifies, in the form "8 MiB". It returns nil
+// for an empty size.
+func whitespacePadding(t *testing.T, size string) []byte {
 	t.Helper()
 	if size == "" {
 		return nil
@@ -159,8 +168,9 @@ func spaces(t *testing.T, size string) []byte {
 	return bytes.Repeat([]byte(" "), n<<20)
 }
 
-// check runs one rule over a capture and prints what the file `want` should hold.
-func check(t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.Release, set map[string]int64) (*analyze.Result, []string) {
+// runRule runs one rule on the capture in files. It returns the result, and its summary in the
+// format of a test case's want file.
+func runRule(t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.Release, set map[string]int64) (*analyze.Result, []string) {
 	t.Helper()
 	snapshot, _ := load.Read("case", files, fileNames(files)...)
 	result := analyze.Check(snapshot, []*lint.Rule{rule},
@@ -179,8 +189,8 @@ func check(t *testing.T, rule *lint.Rule, files fstest.MapFS, target cluster.Rel
 	return result, lines
 }
 
-// write puts what was found into the file of the case.
-func (c testCase) write(t *testing.T, found []string) {
+// updateWant replaces the want file in the test case's archive with the lines in found.
+func (c testCase) updateWant(t *testing.T, found []string) {
 	t.Helper()
 	path := filepath.Join("testdata", c.rule, c.name+".txtar")
 	archive, err := txtar.ParseFile(path)
@@ -205,7 +215,7 @@ func fileNames(files fstest.MapFS) (names []string) {
 	return names
 }
 
-func TestCasesGiveTheFindingsTheyName(t *testing.T) {
+func TestRules_Cases(t *testing.T) {
 	for _, c := range loadCases(t) {
 		t.Run(c.rule+"/"+c.name, func(t *testing.T) {
 			rule := rules.Find(c.rule)
@@ -215,28 +225,28 @@ func TestCasesGiveTheFindingsTheyName(t *testing.T) {
 			if c.comment == "" {
 				t.Error("the case has no comment that says what is wrong with the capture")
 			}
-			result, got := check(t, rule, c.files, c.target, c.options)
+			result, got := runRule(t, rule, c.files, c.target, c.options)
 			if flag.Lookup("update").Value.String() == "true" && os.Getenv("CI") == "" {
-				c.write(t, got)
+				c.updateWant(t, got)
 			} else if !slices.Equal(got, c.want) {
 				t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(c.want, "\n"))
 			}
-			said := ""
+			output := ""
 			for _, f := range result.Findings {
-				complete(t, f)
-				said += told(f)
+				checkFindingComplete(t, f)
+				output += findingText(f)
 			}
-			for _, line := range c.says {
-				if unwanted, not := strings.CutPrefix(line, "not "); not == strings.Contains(said, unwanted) {
-					t.Errorf("the findings should say: %s\nthey say:\n%s", line, said)
+			for _, line := range c.wantText {
+				if unwanted, not := strings.CutPrefix(line, "not "); not == strings.Contains(output, unwanted) {
+					t.Errorf("the findings should contain: %s\ngot:\n%s", line, output)
 				}
 			}
 		})
 	}
 }
 
-// told is everything that a reader gets from a finding.
-func told(f lint.Finding) string {
+// findingText returns all user-visible text of a finding.
+func findingText(f lint.Finding) string {
 	lines := append([]string{f.Message, "expected: " + f.Expected, "at: " + f.At.Pointer}, remediation.FormatSteps(f.Steps, "# ")...)
 	for _, related := range f.Related {
 		lines = append(lines, "see: "+related.Message)
@@ -244,46 +254,49 @@ func told(f lint.Finding) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// complete checks that a finding has everything that a reader needs.
-func complete(t *testing.T, f lint.Finding) {
+// checkFindingComplete fails the test if the finding lacks text or a position, or has a malformed
+// step.
+func checkFindingComplete(t *testing.T, f lint.Finding) {
 	t.Helper()
 	switch {
 	case f.Title == "" || f.Message == "" || f.Expected == "" && f.Observed == "":
 		t.Errorf("%s: title, message, observed or expected is missing: %+v", f.Fingerprint, f)
 	case f.At.File == "" || f.At.Line == 0 || f.At.Column == 0:
-		t.Errorf("%s: it has no place in a source: %+v", f.Fingerprint, f.At)
+		t.Errorf("%s: it has no source position: %+v", f.Fingerprint, f.At)
 	case strings.Contains(f.Title, "\n") || strings.HasSuffix(f.Title, ".") || strings.Contains(f.Message, "%!"):
 		t.Errorf("%s: bad text: %q", f.Fingerprint, f.Message)
 	}
 	for i := range f.Steps {
 		switch step := f.Steps[i].Text(); {
-		case step.Command == "" && step.Do == "" || step.Do != "" && !strings.HasSuffix(step.Do, ".") || step.Do != "" && strings.ToUpper(step.Do[:1]) != step.Do[:1]:
+		case step.Command == "" && step.Do == "" || step.Do != "" && !strings.HasSuffix(step.Do, ".") ||
+			step.Do != "" && strings.ToUpper(step.Do[:1]) != step.Do[:1]:
 			t.Errorf("%s: a step is a command or a sentence: %+v", f.Fingerprint, step)
 		case step.Command != "" && !strings.HasPrefix(step.Command, "restate"):
 			t.Errorf("%s: not a command: %q", f.Fingerprint, step.Command)
-		case strings.Contains(step.Command, "metadata put"), strings.Contains(step.Command, "metadata patch"), strings.Contains(step.Command, "#"):
+		case strings.Contains(step.Command, "metadata put"), strings.Contains(step.Command, "metadata patch"),
+			strings.Contains(step.Command, "#"):
 			t.Errorf("%s: it writes metadata by hand, or has to be cut before it can be pasted: %s", f.Fingerprint, step.Command)
 		}
 	}
 	for _, related := range f.Related {
 		if related.Message == "" || related.At.Line == 0 {
-			t.Errorf("%s: related place without message or line: %+v", f.Fingerprint, related)
+			t.Errorf("%s: related position without message or line: %+v", f.Fingerprint, related)
 		}
 	}
 }
 
-func isFound(want []string) bool {
+func expectsFindings(want []string) bool {
 	return slices.ContainsFunc(want, func(line string) bool { return strings.Contains(line, "@") })
 }
 
-func TestEveryRuleHasACaseThatHitsAndOneThatIsSilent(t *testing.T) {
+func TestRules_HavePositiveAndNegativeCases(t *testing.T) {
 	cases := loadCases(t)
 	for _, rule := range rules.All() {
 		var hits, silent int
 		for _, c := range cases {
 			switch {
 			case c.rule != rule.ID:
-			case isFound(c.want):
+			case expectsFindings(c.want):
 				hits++
 			case slices.Equal(c.want, []string{"passed"}):
 				silent++
@@ -295,23 +308,23 @@ func TestEveryRuleHasACaseThatHitsAndOneThatIsSilent(t *testing.T) {
 	}
 }
 
-// Without one of the documents that a rule needs, and what a node remembers of it, the very captures that it finds something in leave it
-// undecided.
-func TestEveryRuleIsUndecidedWithoutWhatItNeeds(t *testing.T) {
+// A capture in which a rule reports a finding must leave the rule undecided once a required
+// document is removed, along with the nodes' cached copies of that document.
+func TestRules_UndecidedWithoutRequiredDocuments(t *testing.T) {
 	for _, c := range loadCases(t) {
 		rule := rules.Find(c.rule)
-		if rule == nil || !isFound(c.want) {
+		if rule == nil || !expectsFindings(c.want) {
 			continue
 		}
 		for _, kind := range rule.Requires {
 			t.Run(fmt.Sprintf("%s/%s/without %s", c.rule, c.name, kind), func(t *testing.T) {
 				without := fstest.MapFS{}
 				for name, file := range c.files {
-					if !holds(t, name, file, kind) {
+					if !containsDocument(t, name, file, kind) {
 						without[name] = file
 					}
 				}
-				result, _ := check(t, rule, without, c.target, c.options)
+				result, _ := runRule(t, rule, without, c.target, c.options)
 				outcome := result.Outcomes[0]
 				if outcome.State != analyze.Undecided || !slices.Contains(outcome.Missing, kind) {
 					t.Errorf("got %s, missing %q; want undecided for lack of %s", outcome.State, outcome.Missing, kind)
@@ -321,27 +334,27 @@ func TestEveryRuleIsUndecidedWithoutWhatItNeeds(t *testing.T) {
 	}
 }
 
-func holds(t *testing.T, name string, file *fstest.MapFile, kind documents.Kind) bool {
+func containsDocument(t *testing.T, name string, file *fstest.MapFile, kind documents.Kind) bool {
 	t.Helper()
 	s, _ := load.Read("", fstest.MapFS{name: file}, name)
 	return s.Document(kind) != nil || s.Remembered(kind) || kind == documents.ServerConfigs && s.Captured(kind)
 }
 
-var idPattern = regexp.MustCompile(`^[a-z]+(-[a-z0-9]+)+$`)
+var kebabCasePattern = regexp.MustCompile(`^[a-z]+(-[a-z0-9]+)+$`)
 
-func TestEveryRuleDocumentsItself(t *testing.T) {
+func TestRules_AreDocumented(t *testing.T) {
 	all := rules.All()
 	for i, rule := range all {
 		if i > 0 && all[i-1].ID == rule.ID {
 			t.Errorf("%s is registered twice, or two rules are called so", rule.ID)
 		}
-		if !idPattern.MatchString(rule.ID) {
+		if !kebabCasePattern.MatchString(rule.ID) {
 			t.Errorf("%q is not kebab case", rule.ID)
 		}
 		doc := rule.Doc
 		if rule.Severity == 0 || rule.Category == "" || rule.Summary == "" || rule.Run == nil ||
 			doc.Checks == "" || doc.Why == "" || doc.Legal == "" || doc.Fix == "" || len(doc.Evidence) == 0 {
-			t.Errorf("%s: something of its documentation is missing", rule.ID)
+			t.Errorf("%s: the documentation is incomplete", rule.ID)
 		}
 		if strings.HasSuffix(rule.Summary, ".") || strings.Contains(rule.Summary, "\n") {
 			t.Errorf("%s: the summary is one line without a full stop: %q", rule.ID, rule.Summary)
@@ -354,14 +367,14 @@ func TestEveryRuleDocumentsItself(t *testing.T) {
 	}
 }
 
-func TestNoPageIsWithoutARule(t *testing.T) {
+func TestDocs_EveryPageHasARule(t *testing.T) {
 	pages, err := filepath.Glob("docs/*")
 	if want := len(rules.All()); err != nil || len(pages) != want {
 		t.Errorf("%d pages for %d rules and gates: %v", len(pages), want, err)
 	}
 }
 
-func TestNoFolderOfCasesIsWithoutARule(t *testing.T) {
+func TestTestdata_EveryDirectoryHasARule(t *testing.T) {
 	folders, err := fs.ReadDir(os.DirFS("testdata"), ".")
 	if err != nil {
 		t.Fatal(err)
@@ -373,20 +386,20 @@ func TestNoFolderOfCasesIsWithoutARule(t *testing.T) {
 	}
 }
 
-// What cannot be read is not absent: a capture whose logs are cut off or damaged makes no rule find anything that it does
-// not find in the whole of it, but for the rules that are about such captures. And location-inconsistent says itself what
-// replication-unsatisfiable says where the default replication is known.
-func TestUnreadableLogsMakeNoRuleFindMore(t *testing.T) {
+// Unreadable data must not be treated as absent: truncating or corrupting the log metadata may not
+// add findings. Rules about damaged captures are exempt. So is location-inconsistent, which yields
+// to replication-unsatisfiable only when the default replication is readable.
+func TestRules_UnreadableLogsAddNoFindings(t *testing.T) {
 	var selected []*lint.Rule
 	for _, rule := range rules.All() {
 		if rule.Category != lint.Capture && rule.ID != "metadata-corrupt" && rule.ID != "location-inconsistent" {
 			selected = append(selected, rule)
 		}
 	}
-	next := 0 // each case meets some of the damages, and each damage many cases
+	next := 0 // rotate the corruptions over the cases
 	for _, c := range loadCases(t) {
 		for _, name := range fileNames(c.files) {
-			if !holds(t, name, c.files[name], documents.BifrostConfig) {
+			if !containsDocument(t, name, c.files[name], documents.BifrostConfig) {
 				continue
 			}
 			whole := fingerprints(t, c.files, selected)
@@ -403,7 +416,8 @@ func TestUnreadableLogsMakeNoRuleFindMore(t *testing.T) {
 				files[name] = &fstest.MapFile{Data: []byte(text)}
 				for _, found := range fingerprints(t, files, selected) {
 					if !slices.Contains(whole, found) {
-						t.Errorf("%s/%s: %s is found only where the logs end with …%.60q", c.rule, c.name, found, text[max(0, len(text)-60):])
+						t.Errorf("%s/%s: %s is found only where the logs end with …%.60q", c.rule, c.name, found,
+							text[max(0, len(text)-60):])
 					}
 				}
 			}
@@ -413,37 +427,38 @@ func TestUnreadableLogsMakeNoRuleFindMore(t *testing.T) {
 
 func fingerprints(t *testing.T, files fstest.MapFS, selected []*lint.Rule) (list []string) {
 	t.Helper()
-	for _, f := range analyzed(t, files, selected).Findings {
+	for _, f := range runRules(t, files, selected).Findings {
 		list = append(list, f.Fingerprint)
 	}
 	return list
 }
 
-// The same goes for all that a rule finds.
-func TestFindingsOfARuleAreCountedBeyondThoseThatAreKept(t *testing.T) {
+// Findings beyond the limit per rule are dropped but counted. The limit grows with the size of the
+// capture.
+func TestReport_CountsFindingsBeyondRuleLimit(t *testing.T) {
 	const each = lint.FindingsOfLog / 2
 	var logs []string
 	for id := range 2 * lint.FindingsOfRule / each {
 		logs = append(logs, fmt.Sprintf(`[%d,{"chain":[%s]}]`, id, strings.Repeat(`,[]`, each)[1:]))
 	}
 	text := `{"version":1,"logs":[` + strings.Join(logs, ",") + `]}`
-	small, _ := check(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(text)}}, cluster.Release{}, nil)
+	small, _ := runRule(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(text)}}, cluster.Release{}, nil)
 	if most := 2*lint.FindingsOfLog + len(text)/lint.BytesOfFinding; len(small.Findings) != most {
 		t.Errorf("%d findings are kept of %d bytes, want %d", len(small.Findings), len(text), most)
 	}
 	text += strings.Repeat(" ", lint.FindingsOfRule*lint.BytesOfFinding)
-	result, _ := check(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(text)}}, cluster.Release{}, nil)
+	result, _ := runRule(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(text)}}, cluster.Release{}, nil)
 	if total := result.Outcomes[0].Findings; total != 2*lint.FindingsOfRule || len(result.Findings) != lint.FindingsOfRule {
 		t.Errorf("%d findings are counted and %d kept", total, len(result.Findings))
 	}
 }
 
-// Of a log that is broken all over, the first findings are kept in their order, and all are counted.
-func TestFindingsOfALogAreCountedBeyondThoseThatAreKept(t *testing.T) {
+// For a thoroughly corrupt log, the first findings are kept in chain order, and all are counted.
+func TestReport_CountsFindingsBeyondLogLimit(t *testing.T) {
 	const segments = 3 * lint.FindingsOfLog
 	chain := strings.Repeat(`,[]`, segments)[1:]
 	logs := fmt.Sprintf(`{"version":1,"logs":[[1,{"chain":[%s]}],[0,{"chain":[%[1]s]}]]}`, chain)
-	result, _ := check(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(logs)}}, cluster.Release{}, nil)
+	result, _ := runRule(t, rules.Find("metadata-corrupt"), fstest.MapFS{"logs.json": {Data: []byte(logs)}}, cluster.Release{}, nil)
 	if total := result.Outcomes[0].Findings; total != 2*segments || len(result.Findings) != 2*lint.FindingsOfLog {
 		t.Errorf("%d findings are counted and %d kept", total, len(result.Findings))
 	}
@@ -454,19 +469,21 @@ func TestFindingsOfALogAreCountedBeyondThoseThatAreKept(t *testing.T) {
 	}
 }
 
-// The steps of all findings, for each rule. Those that differ from others in numbers alone are not repeated. -update writes them anew.
-func TestStepsOfFindings(t *testing.T) {
+// The golden file lists the remediation steps of all test cases by rule, omitting those that differ
+// only in numbers. Run with -update to rewrite it.
+func TestRules_StepsMatchGolden(t *testing.T) {
 	var text strings.Builder
-	said, numbers := make(map[string]bool), regexp.MustCompile(`[\d, -]+`)
+	seen, numbers := make(map[string]bool), regexp.MustCompile(`[\d, -]+`)
 	for _, c := range loadCases(t) {
-		result, _ := check(t, rules.Find(c.rule), c.files, c.target, c.options)
+		result, _ := runRule(t, rules.Find(c.rule), c.files, c.target, c.options)
 		for _, f := range result.Findings {
 			steps := strings.Join(remediation.FormatSteps(f.Steps, "- "), "\n  ")
-			if alike := c.rule + numbers.ReplaceAllString(steps, ""); steps != "" && !said[alike] {
-				said[alike] = true
+			if alike := c.rule + numbers.ReplaceAllString(steps, ""); steps != "" && !seen[alike] {
+				seen[alike] = true
 				fmt.Fprintf(&text, "== %s: %s\n  %s\n", c.rule, f.Title, steps)
 			}
 		}
 	}
-	goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"), goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, "steps", []byte(text.String()))
+	goldie.New(t, goldie.WithFixtureDir("testdata/golden"), goldie.WithNameSuffix(".txt"),
+		goldie.WithDiffEngine(goldie.ClassicDiff)).Assert(t, "steps", []byte(text.String()))
 }

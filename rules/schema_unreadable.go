@@ -23,15 +23,16 @@ var _ = register(lint.Rule{
 		if s.Schema != nil {
 			f.At = lint.WholeDocument(s.Schema)
 		}
-		blind := s.Nodes.Registered(func(node *snapshots.Node) bool { return !s.ReadsSchema(node.Release) })
+		incompatible := s.Nodes.Registered(func(node *snapshots.Node) bool { return !s.ReadsSchema(node.Release) })
 		switch {
-		case s.CompactSchema && !s.ReadsSchema(release) && (!pass.Target.IsZero() || len(blind) > 0):
+		case s.CompactSchema && !s.ReadsSchema(release) && (!pass.Target.IsZero() || len(incompatible) > 0):
 			f.Title = fmt.Sprintf("No partition can start: Restate %v cannot read the service registry", release)
-			f.Steps = do("Start all nodes with Restate 1.8.1 or newer again.")
-			if pass.Target.IsZero() && len(blind) < len(registeredNodes(pass)) {
+			f.Steps = manualStep("Start all nodes with Restate 1.8.1 or newer again.")
+			if pass.Target.IsZero() && len(incompatible) < len(registeredNodes(pass)) {
 				f.Severity = lint.Warning
-				f.Steps = do("Start {} with Restate 1.8.1 or newer again.", wording.And(blind))
-				f.Title = fmt.Sprintf("%s cannot start partitions: Restate %v cannot read the service registry", wording.And(blind), release)
+				f.Steps = manualStep("Start {} with Restate 1.8.1 or newer again.", wording.And(incompatible))
+				f.Title = fmt.Sprintf("%s cannot start partitions: Restate %v cannot read the service registry",
+					wording.And(incompatible), release)
 			}
 			f.Observed, f.Expected = "the compact form of Restate 1.8", "a form that all nodes can read"
 			f.Why = "Restate 1.8 wrote it in a new form."
@@ -39,7 +40,7 @@ var _ = register(lint.Rule{
 			f.Title = "Restate 1.8 cannot read the service registry: it has the form of Restate 1.4"
 			f.Observed, f.Expected = "services and deployments", "deployments_v2"
 			f.Why = "It has not changed since."
-			f.Steps = do("Start a node with Restate 1.7 once. It converts the registry.")
+			f.Steps = manualStep("Start a node with Restate 1.7 once. It converts the registry.")
 			if !release.AtLeast(1, 8, 0) {
 				f.Severity = lint.Warning
 			}

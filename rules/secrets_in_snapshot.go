@@ -17,16 +17,16 @@ var _ = register(lint.Rule{
 	Requires: []documents.Kind{documents.SchemaRegistry},
 	Run: func(pass *lint.Pass) {
 		registry := pass.Snapshot.Registry
-		report := func(subject lint.Subject, of string, secrets []schema.Secret) {
-			places := slices.Compact(mapped(secrets, func(secret schema.Secret) string { return secret.What }))
+		report := func(subject lint.Subject, owner string, secrets []schema.Secret) {
+			fields := slices.Compact(mapSlice(secrets, func(secret schema.Secret) string { return secret.What }))
 			pass.Report(lint.Finding{
 				Subject:  subject,
-				Title:    fmt.Sprintf("The capture seems to contain a secret of %s: %s", of, wording.And(places)),
-				Observed: wording.And(places) + " (the value is not shown)",
+				Title:    fmt.Sprintf("The capture seems to contain a secret of %s: %s", owner, wording.And(fields)),
+				Observed: wording.And(fields) + " (the value is not shown)",
 				Expected: "a capture without secrets",
 				Why:      "Whoever gets the capture gets it, too.",
 				At:       secrets[0].At,
-				Steps:    do("Remove the value before you share the capture; if you have shared it, renew it."),
+				Steps:    manualStep("Remove the value before you share the capture; if you have shared it, renew it."),
 			})
 		}
 		for i := range registry.Deployments {
@@ -34,8 +34,8 @@ var _ = register(lint.Rule{
 				report(lint.Subject{Deployment: d.ID.String()}, "deployment "+d.ID.String(), d.Secrets)
 			}
 		}
-		for _, secrets := range grouped(registry.Secrets, func(secret schema.Secret) string { return secret.Of }) {
-			report(lint.SubjectDocument(documents.SchemaRegistry, partName(secrets[0].Of)), secrets[0].Of, secrets)
+		for _, secrets := range groupBy(registry.Secrets, func(secret schema.Secret) string { return secret.Of }) {
+			report(lint.SubjectDocument(documents.SchemaRegistry, subjectPart(secrets[0].Of)), secrets[0].Of, secrets)
 		}
 	},
 })

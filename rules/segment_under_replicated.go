@@ -16,10 +16,11 @@ var _ = register(lint.Rule{
 	Requires: []documents.Kind{documents.NodesConfig, documents.BifrostConfig},
 	Explains: []lint.Explanation{lint.Explain(lint.SameLog, "log-not-trimmed")},
 	Run: func(pass *lint.Pass) {
-		for log, i := range segments(pass) {
+		for log, i := range replicatedSegments(pass) {
 			placement := log.Segments[i].Placement
-			if copies := placement.Replication.Copies(); !pass.Requires(copies > 0, documents.BifrostConfig) || placement.Count.Distinct < copies {
-				continue // it never had enough nodes: metadata-corrupt says so
+			if copies := placement.Replication.Copies(); !pass.Requires(copies > 0, documents.BifrostConfig) ||
+				placement.Count.Distinct < copies {
+				continue // the nodeset was always too small, which metadata-corrupt reports
 			}
 			if placement.Count.Lost == 0 || pass.SkipIfAtLimit(log, 1) {
 				continue
@@ -30,9 +31,9 @@ var _ = register(lint.Rule{
 			if len(missing) == 0 {
 				continue
 			}
-			have, want := shortfalls(missing)
+			have, want := formatShortfalls(missing)
 			f := lint.Finding{
-				Subject:  subjectSegment(log, i),
+				Subject:  segmentSubject(log, i),
 				Phrase:   "has too few copies left",
 				Nodeset:  cluster.Describe(members),
 				Observed: have + " with its records",
@@ -40,7 +41,7 @@ var _ = register(lint.Rule{
 				Why:      fmt.Sprintf("The segment needs replication %v. The next lost disk may take the last copy of a record.", placement.Replication),
 				At:       log.ReplicationAt(i),
 				Related:  relatedMembers(pass, members, cluster.Member.Lost),
-				Steps:    segmentSteps(pass, log, i),
+				Steps:    replaceSegmentSteps(pass, log, i),
 			}
 			if len(left) == 0 {
 				f.Severity = lint.Error

@@ -14,19 +14,22 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-// repairs are what to do about the reasons that servers log.
-var repairs = map[serverlog.Reason]lint.Step{
-	serverlog.DiskFull:      {Do: say("Free space on its disk, then restart the server.")},
-	serverlog.NewerMetadata: {Do: say("Start the newer release on all nodes again.")},
+// stepsByLoggedReason maps the failure reasons that servers log to their remediation.
+var stepsByLoggedReason = map[serverlog.Reason]lint.Step{
+	serverlog.DiskFull:      {Do: message.New("Free space on its disk, then restart the server.")},
+	serverlog.NewerMetadata: {Do: message.New("Start the newer release on all nodes again.")},
 }
 
-// readLog is the step to read the log of a node.
-func readLog(node fmt.Stringer, says message.Message) lint.Step {
-	return lint.Step{Action: remediation.DiagnoseCrashLoop, Do: slices.Concat(say("Read the log of {}.", node), says)}
+// readLogStep returns the step to read a node's server log. hint, which may be nil, is appended as
+// a second sentence.
+func readLogStep(node fmt.Stringer, hint message.Message) lint.Step {
+	return lint.Step{Action: remediation.DiagnoseCrashLoop, Do: slices.Concat(message.New("Read the log of {}.", node), hint)}
 }
 
-// logged adds to a finding what a server log says about a node, or about a partition on any node: why it does not work, and since when. Nobody
-// has to read that log any more.
+// addLogEvidence extends f with the cause and the start time of a failure, if a captured server log
+// has an unresolved error about it. If partition is nil, it looks for an error of the node.
+// Otherwise it looks for an error of the partition on that node, or on any node if node is 0. The
+// step to read the server log is then replaced by a specific remediation, if one is known.
 func addLogEvidence(p *lint.Pass, f *lint.Finding, node cluster.NodeID, partition *cluster.PartitionID) {
 	i := slices.IndexFunc(p.Snapshot.UnresolvedErrors, func(t serverlog.Message) bool {
 		if partition != nil {
@@ -38,7 +41,8 @@ func addLogEvidence(p *lint.Pass, f *lint.Finding, node cluster.NodeID, partitio
 		return
 	}
 	t := &p.Snapshot.UnresolvedErrors[i]
-	f.Why = strings.TrimSpace(fmt.Sprintf("The log of %v says why, since %s UTC: %v. %s", t.By.Node.ID, t.At.UTC().Format(time.DateTime), t.Reason, f.Why))
+	f.Why = strings.TrimSpace(fmt.Sprintf("The log of %v says why, since %s UTC: %v. %s", t.By.Node.ID,
+		t.At.UTC().Format(time.DateTime), t.Reason, f.Why))
 	f.AddRelated(t.Source.At(t.Offset, ""), "the log says why")
 	f.Steps = slices.DeleteFunc(slices.Clone(f.Steps), func(s lint.Step) bool { return s.Action == remediation.DiagnoseCrashLoop })
 	if t.Reason == serverlog.ForeignSnapshots {
@@ -47,13 +51,14 @@ func addLogEvidence(p *lint.Pass, f *lint.Finding, node cluster.NodeID, partitio
 	if t.About != "" {
 		f.Steps = stepsFor(p, remediation.KillInvocation, message.Args{Partitions: []cluster.PartitionID{*partition}, Text: t.About})
 	}
-	if remedy, known := repairs[t.Reason]; known {
+	if remedy, known := stepsByLoggedReason[t.Reason]; known {
 		f.Steps = append([]lint.Step{remedy}, f.Steps...)
 	}
 }
 
-// blamesOther reports whether a server logs why it does not start a partition, and the reason is not the missing log.
-func blamesOther(p *lint.Pass, partition *snapshots.Partition) bool {
+// hasLoggedStartFailure reports whether a server log has an unresolved error that explains why the
+// partition's processor fails.
+func hasLoggedStartFailure(p *lint.Pass, partition *snapshots.Partition) bool {
 	return slices.ContainsFunc(p.Snapshot.UnresolvedErrors, func(t serverlog.Message) bool {
 		return t.Kind == serverlog.ProcessorFailed && t.ID == uint32(partition.ID)
 	})

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -25,18 +26,18 @@ var _ = register(lint.Rule{
 		live := pass.Snapshot.Live
 		for _, config := range pass.Snapshot.Configs {
 			if config.Container != nil {
-				continue // it may not be deployed yet
+				continue // the container definition may not be deployed yet
 			}
 			differing, equal := make(map[cluster.NodeID][]string), make(map[string]bool)
 			for setting, value := range config.All() {
-				if slices.Contains(ofANode, setting) || overridden(pass.Snapshot, setting) {
+				if slices.Contains(perNodeSettings, setting) || isOverridden(pass.Snapshot, setting) {
 					continue
 				}
 				for _, running := range live.SettingsOf(setting) {
-					if !runsWith(live, config, running.Node) {
+					if !configAppliesTo(live, config, running.Node) {
 						continue
 					}
-					if follows, known := runsAs(running, value); follows {
+					if follows, known := matchesConfiguredValue(running, value); follows {
 						equal[setting] = true
 					} else if known {
 						differing[running.Node] = append(differing[running.Node], setting)
@@ -45,15 +46,16 @@ var _ = register(lint.Rule{
 			}
 			for _, id := range slices.Sorted(maps.Keys(differing)) {
 				settings := differing[id]
-				if config.NodeName == "" { // it is that of some nodes only, if one of them has the value
+				// if any node has the value, the file may apply to only some nodes
+				if config.NodeName == "" {
 					settings = slices.DeleteFunc(settings, func(setting string) bool { return equal[setting] })
 				}
 				if len(settings) == 0 {
 					continue
 				}
-				sentence := say("Restart {} to apply the file. If nothing changes, it reads another file (see --config-file and RESTATE_CONFIG), or a variable or flag sets the value.", id)
-				if file := readsFile(pass.Snapshot, id); file != "" {
-					sentence = say("{} reads {}. If that is this file, restart it. If not, change that one. If nothing changes then, a variable or flag sets the value.", id, file)
+				sentence := message.New("Restart {} to apply the file. If nothing changes, it reads another file (see --config-file and RESTATE_CONFIG), or a variable or flag sets the value.", id)
+				if file := loggedConfigFile(pass.Snapshot, id); file != "" {
+					sentence = message.New("{} reads {}. If that is this file, restart it. If not, change that one. If nothing changes then, a variable or flag sets the value.", id, file)
 				}
 				pass.Report(lint.Finding{
 					Subject:      lint.Subject{Node: &id, NodeName: config.NodeName},
@@ -63,17 +65,18 @@ var _ = register(lint.Rule{
 					Expected:     "the values of " + config.Source.Name.String(),
 					Why:          "The server did not take over the file, or reads another one.",
 					At:           config.At(settings[0]),
-					Related:      lint.See(settingOf(pass, id, settings[0]).At(), "what %v runs with", id),
-					Steps:        []lint.Step{restart(pass, sentence, pass.Snapshot.Nodes.Get(id))},
+					Related:      lint.See(liveSetting(pass, id, settings[0]).At(), "what %v runs with", id),
+					Steps:        []lint.Step{restartStep(pass, sentence, pass.Snapshot.Nodes.Get(id))},
 				})
 			}
 		}
 	},
 })
 
-// runsAs reports whether a node runs with the value that a file has: sizes and durations have many spellings. known is false for values that
-// cannot be compared.
-func runsAs(running *snapshots.Setting, value any) (same, known bool) {
+// matchesConfiguredValue reports whether a running node's setting equals the value from a
+// configuration file, allowing for different spellings of sizes and durations. known is false if
+// the two cannot be compared.
+func matchesConfiguredValue(running *snapshots.Setting, value any) (same, known bool) {
 	if running.Is(serverconfig.Redacted) {
 		return false, false
 	}
@@ -89,23 +92,25 @@ func runsAs(running *snapshots.Setting, value any) (same, known bool) {
 		if running.Is(value) {
 			return true, true
 		}
-		forms := []string{value} // 5m may be five minutes or five megabytes
+		forms := []string{value} // 5m can mean five minutes or five megabytes
 		if bytes, ok := serverconfig.ParseSize(value); ok {
 			forms = append(forms, serverconfig.FormatSize(bytes))
 		}
 		if duration, ok := serverconfig.ParseDuration(value); ok {
 			forms = append(forms, text.FormatDuration(duration))
 		}
-		if slices.Contains(comparedTexts, running.Key) {
-			forms = append(forms, value+"/", strings.TrimSuffix(value, "/"), snapshots.WithoutLogin(value)) // as captures have it
+		if slices.Contains(comparableStringSettings, running.Key) {
+			// captures omit credentials
+			forms = append(forms, value+"/", strings.TrimSuffix(value, "/"), snapshots.WithoutLogin(value))
 		}
 		return slices.ContainsFunc(forms, running.Is), len(forms) > 1
 	}
 	return false, false
 }
 
-// comparedTexts are settings with texts that have one spelling.
-var comparedTexts = []string{snapshots.SnapshotDestination, snapshots.MetadataStore, "metadata-client.path", "bifrost.default-provider"}
+// comparableStringSettings are the string settings whose values have only one spelling.
+var comparableStringSettings = []string{snapshots.SnapshotDestination, snapshots.MetadataStore, "metadata-client.path",
+	"bifrost.default-provider"}
 
 func endpointSet[T any](addresses []T) map[endpoint]bool {
 	set := make(map[endpoint]bool)
@@ -116,8 +121,9 @@ func endpointSet[T any](addresses []T) map[endpoint]bool {
 	return set
 }
 
-// readsFile is the configuration file that a node read at its last start, by its log; empty if that is not known.
-func readsFile(s *snapshots.Snapshot, id cluster.NodeID) (file string) {
+// loggedConfigFile returns the configuration file that the node loaded at its last start according
+// to its server log, or "" if unknown.
+func loggedConfigFile(s *snapshots.Snapshot, id cluster.NodeID) (file string) {
 	for _, log := range s.ServerLogs {
 		for _, process := range log.Processes {
 			if process.Node.ID == id && process.Config != "" {
@@ -128,16 +134,23 @@ func readsFile(s *snapshots.Snapshot, id cluster.NodeID) (file string) {
 	return file
 }
 
-// ofANode are settings that the environment of a container often has, though there is a file for all.
-var ofANode = []string{"node-name", "cluster-name", "force-node-id", "location", "roles", "auto-provision", "base-dir", "listen-mode", "bind-address", "bind-ip", "bind-port",
+// perNodeSettings are commonly set per node in the environment, even if all nodes share one
+// configuration file.
+var perNodeSettings = []string{"node-name", "cluster-name", "force-node-id", "location", "roles", "auto-provision",
+	"base-dir", "listen-mode", "bind-address", "bind-ip", "bind-port",
 	"advertised-address", "advertised-host", "log-filter", "log-format", "log-disable-ansi-codes"}
 
-// runsWith reports whether a configuration is that of a node. One without a name is that of all.
-func runsWith(live *snapshots.Live, config *serverconfig.Server, id cluster.NodeID) bool {
-	return config.NodeName == "" || slices.ContainsFunc(live.SettingsOf("node-name"), func(s *snapshots.Setting) bool { return s.Node == id && s.Is(string(config.NodeName)) })
+// configAppliesTo reports whether config belongs to the node id. A configuration without a node
+// name applies to all nodes.
+func configAppliesTo(live *snapshots.Live, config *serverconfig.Server, id cluster.NodeID) bool {
+	return config.NodeName == "" || slices.ContainsFunc(live.SettingsOf("node-name"), func(s *snapshots.Setting) bool {
+		return s.Node == id && s.Is(string(config.NodeName))
+	})
 }
 
-// overridden reports whether a variable, or a captured compose file or manifest, sets something besides the files.
-func overridden(s *snapshots.Snapshot, setting string) bool {
-	return slices.Contains(s.Overridden, setting) || slices.ContainsFunc(s.Configs, func(c *serverconfig.Server) bool { return c.Container != nil && c.Has(setting) })
+// isOverridden reports whether an environment variable, a compose file or a Kubernetes manifest in
+// the capture overrides the setting.
+func isOverridden(s *snapshots.Snapshot, setting string) bool {
+	return slices.Contains(s.Overridden, setting) ||
+		slices.ContainsFunc(s.Configs, func(c *serverconfig.Server) bool { return c.Container != nil && c.Has(setting) })
 }

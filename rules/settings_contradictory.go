@@ -24,67 +24,79 @@ var _ = register(lint.Rule{
 	Category: lint.Nodes,
 	Run: func(pass *lint.Pass) {
 		if !pass.Snapshot.OnlySettings() {
-			return // running nodes know better
+			return // the nodes of a real cluster are the better source
 		}
 		for _, config := range pass.Snapshot.Configs {
 			checkProbes(pass, config)
 			if !config.Mounted {
-				checkRelations(pass, config)
+				checkContradictions(pass, config)
 			}
 		}
 	},
 })
 
-func checkRelations(pass *lint.Pass, config *serverconfig.Server) {
+func checkContradictions(pass *lint.Pass, config *serverconfig.Server) {
 	special := []contradiction{{
-		setting: sharedPort(config), says: "has a port that the server uses already", expected: "three different ports",
-		do: say("Choose another port: 5122 is for nodes, 9070 for the admin API, 8080 for requests."),
+		setting: findPortConflict(config), phrase: "has a port that the server uses already", expected: "three different ports",
+		fix: message.New("Choose another port: 5122 is for nodes, 9070 for the admin API, 8080 for requests."),
 	}, {
-		setting: slowHeartbeat(config), says: "is wrong: raft-heartbeat-tick must be below raft-election-tick", expected: "fewer ticks for a heartbeat, such as 2 and 10",
-		do: say("Raise raft-election-tick, or lower raft-heartbeat-tick."),
+		setting:  findRaftTickConflict(config),
+		phrase:   "is wrong: raft-heartbeat-tick must be below raft-election-tick",
+		expected: "fewer ticks for a heartbeat, such as 2 and 10",
+		fix:      message.New("Raise raft-election-tick, or lower raft-heartbeat-tick."),
 	}}
 	for _, c := range slices.Concat(special, contradictions) {
-		if c.setting != "" && config.Has(c.setting) && c.in(config) {
-			reportSetting(pass, config, c.setting, lint.Finding{Severity: c.severity, Phrase: c.says, Expected: c.expected, Why: cmp.Or(c.why, stops), Steps: []lint.Step{{Do: c.do}}})
+		if c.setting != "" && config.Has(c.setting) && c.appliesTo(config) {
+			reportSetting(pass, config, c.setting, lint.Finding{
+				Severity: c.severity,
+				Phrase:   c.phrase,
+				Expected: c.expected,
+				Why:      cmp.Or(c.why, exitsOnStartup),
+				Steps:    []lint.Step{{Do: c.fix}},
+			})
 		}
 	}
 }
 
-// A contradiction is a setting that is wrong while others have certain values. Unless it says why, the server ends at the start.
+// A contradiction is a setting that is invalid in combination with other settings. It applies if
+// the value of setting matches valuePattern and all patterns in conditions match. An empty why
+// means that the server exits on startup.
 type contradiction struct {
-	setting, is         string
-	while               values
-	severity            lint.Severity
-	says, expected, why string
-	do                  message.Message
+	setting, valuePattern string
+	conditions            settingPatterns
+	severity              lint.Severity
+	phrase, expected, why string
+	fix                   message.Message
 }
 
-// values are patterns by settings or variables, as fits takes them. What nobody set is "none".
-type values map[string]string
+// settingPatterns maps settings and environment variables to patterns for settingMatches. An unset
+// value is matched as "none".
+type settingPatterns map[string]string
 
-func (c contradiction) in(config *serverconfig.Server) bool {
-	for other, pattern := range c.while {
-		if !fits(config, other, pattern) {
+func (c contradiction) appliesTo(config *serverconfig.Server) bool {
+	for other, pattern := range c.conditions {
+		if !settingMatches(config, other, pattern) {
 			return false
 		}
 	}
-	return fits(config, c.setting, c.is)
+	return settingMatches(config, c.setting, c.valuePattern)
 }
 
-// fits reports whether the value of a setting is known and matches a pattern, or does not match one that begins with "!".
-func fits(config *serverconfig.Server, setting, pattern string) bool {
+// settingMatches reports whether the value of a setting is known and matches the regular expression
+// pattern. A leading "!" negates the pattern, and an unset value is matched as "none".
+func settingMatches(config *serverconfig.Server, setting, pattern string) bool {
 	value, wanted := "none", true
 	switch {
 	case config.Refused(setting):
-		return false // nothing follows from it
+		return false // an invalid value allows no conclusion
 	case config.Get(setting) != nil:
 		value = config.Value(setting)
 	case strings.HasSuffix(setting, "aws-allow-http") && config.Reads("AWS_ALLOW_HTTP"):
 		value = "true"
 	case config.Has(setting) || config.Reads(setting) || config.Container != nil && config.Container.Open:
-		return false // it comes from elsewhere
+		return false // the value comes from a source that was not captured
 	case config.Container == nil && serverconfig.Find(setting) == nil:
-		return false // a file does not tell of variables
+		return false // a TOML file does not show environment variables
 	}
 	if rest, ok := strings.CutPrefix(pattern, "!"); ok {
 		pattern, wanted = rest, false
@@ -93,113 +105,149 @@ func fits(config *serverconfig.Server, setting, pattern string) bool {
 }
 
 const (
-	snapshotsIn = "worker.snapshots."
-	metadataIn  = "metadata-client."
-	// azureAccount is a variable: no setting has the account.
-	azureAccount = "AZURE_STORAGE_ACCOUNT_NAME"
-	unset        = "^none$"
-	inS3         = "^(?i:s3a?)://"
-	stops        = "The server ends at the start."
-	bucket       = `^(?i:s3a?|gs|adl|az|azure|abfss?)://.|^https://[^/]*(?:amazonaws|windows|cloudflarestorage|microsoft)\.(?:com|net)(?:/|$)`
-	levels       = `\[|^(?:[^=,]*|[^=,]+=\s*(?i:error|warn|info|debug|trace|off|[0-5])?\s*)(?:,(?:[^=,]*|[^=,]+=\s*(?i:error|warn|info|debug|trace|off|[0-5])?\s*))*$`
+	snapshotSettingsPrefix = "worker.snapshots."
+	metadataClientPrefix   = "metadata-client."
+	// azureAccountVariable is the environment variable for the Azure storage account, which has no
+	// equivalent setting.
+	azureAccountVariable = "AZURE_STORAGE_ACCOUNT_NAME"
+	unsetPattern         = "^none$"
+	s3URLPattern         = "^(?i:s3a?)://"
+	exitsOnStartup       = "The server ends at the start."
+	bucketURLPattern     = `^(?i:s3a?|gs|adl|az|azure|abfss?)://.|^https://[^/]*(?:amazonaws|windows|cloudflarestorage|microsoft)\.(?:com|net)(?:/|$)`
+	logFilterPattern     = `\[|^(?:[^=,]*|[^=,]+=\s*(?i:error|warn|info|debug|trace|off|[0-5])?\s*)(?:,(?:[^=,]*|[^=,]+=\s*(?i:error|warn|info|debug|trace|off|[0-5])?\s*))*$`
 )
 
-// ofS3 are the contradictions among the settings for S3 in a table. They count only while the server uses S3 there.
-func ofS3(table string, used values) []contradiction {
-	while := func(more values) values {
-		maps.Copy(more, used)
+// s3Contradictions returns the contradictions among the S3 settings with the prefix table. They
+// apply only if the patterns in usesS3 match.
+func s3Contradictions(table string, usesS3 settingPatterns) []contradiction {
+	withS3 := func(more settingPatterns) settingPatterns {
+		maps.Copy(more, usesS3)
 		return more
 	}
 	return []contradiction{{
-		setting: table + "aws-endpoint-url", is: "^(?i:http):", while: while(values{table + "aws-allow-http": "^(none|false)$"}),
-		says: "begins with http://, which aws-allow-http must allow", expected: table + "aws-allow-http = true", do: say("Set {}aws-allow-http to true.", table),
+		setting: table + "aws-endpoint-url", valuePattern: "^(?i:http):", conditions: withS3(settingPatterns{table +
+			"aws-allow-http": "^(none|false)$"}),
+		phrase: "begins with http://, which aws-allow-http must allow", expected: table + "aws-allow-http = true",
+		fix: message.New("Set {}aws-allow-http to true.", table),
 	}, {
-		setting: table + "aws-access-key-id", while: while(values{table + "aws-secret-access-key": unset}),
-		says: "has no aws-secret-access-key beside it", expected: "both, or none of them", do: say("Set {}aws-secret-access-key as well.", table),
+		setting: table + "aws-access-key-id", conditions: withS3(settingPatterns{table + "aws-secret-access-key": unsetPattern}),
+		phrase: "has no aws-secret-access-key beside it", expected: "both, or none of them",
+		fix: message.New("Set {}aws-secret-access-key as well.", table),
 	}, {
 		setting: table + "aws-endpoint-url", severity: lint.Warning,
-		while: while(values{table + "aws-region": unset, table + "aws-profile": unset, "AWS_REGION": unset, "AWS_DEFAULT_REGION": unset, "AWS_PROFILE": unset}),
-		says:  "has no aws-region beside it", expected: "a region", why: "The server ends at the start, unless it runs in AWS.", do: say("Set {}aws-region as well.", table),
+		conditions: withS3(settingPatterns{
+			table + "aws-region":  unsetPattern,
+			table + "aws-profile": unsetPattern,
+			"AWS_REGION":          unsetPattern,
+			"AWS_DEFAULT_REGION":  unsetPattern,
+			"AWS_PROFILE":         unsetPattern,
+		}),
+		phrase: "has no aws-region beside it", expected: "a region",
+		why: "The server ends at the start, unless it runs in AWS.", fix: message.New("Set {}aws-region as well.", table),
 	}}
 }
 
-// needsDestination is the contradiction of an interval for snapshots without a place for them.
+// needsDestination returns the contradiction of a snapshot interval without a snapshot destination.
+// interval is the name of the setting within worker.snapshots.
 func needsDestination(interval string) contradiction {
 	return contradiction{
-		setting: snapshotsIn + interval, while: values{snapshots.SnapshotDestination: unset},
-		says: "needs a destination", expected: "worker.snapshots.destination as well", do: say("Set worker.snapshots.destination, or take the interval out."),
+		setting: snapshotSettingsPrefix + interval, conditions: settingPatterns{snapshots.SnapshotDestination: unsetPattern},
+		phrase: "needs a destination", expected: "worker.snapshots.destination as well",
+		fix: message.New("Set worker.snapshots.destination, or take the interval out."),
 	}
 }
 
 var contradictions = slices.Concat(
-	ofS3(snapshotsIn, values{snapshots.SnapshotDestination: inS3}),
-	ofS3(metadataIn, values{snapshots.MetadataStore: "^object-store$", metadataIn + "path": inS3}),
+	s3Contradictions(snapshotSettingsPrefix, settingPatterns{snapshots.SnapshotDestination: s3URLPattern}),
+	s3Contradictions(metadataClientPrefix, settingPatterns{
+		snapshots.MetadataStore:       "^object-store$",
+		metadataClientPrefix + "path": s3URLPattern,
+	}),
 	[]contradiction{needsDestination("snapshot-interval"), needsDestination("snapshot-interval-num-records"), {
-		setting: snapshots.SnapshotDestination, is: "!" + bucket,
-		says: "leads to no bucket", expected: "an address that begins with s3://, gs:// or az://", do: say("Write the address of a bucket, such as s3://bucket/path."),
+		setting: snapshots.SnapshotDestination, valuePattern: "!" + bucketURLPattern,
+		phrase: "leads to no bucket", expected: "an address that begins with s3://, gs:// or az://",
+		fix: message.New("Write the address of a bucket, such as s3://bucket/path."),
 	}, {
-		setting: snapshots.SnapshotDestination, is: `^(?i:adl|az|azure|abfss?)://[^/.]*(?:/|$)`, while: values{azureAccount: unset},
-		says: "needs " + azureAccount, expected: "the name of the storage account in " + azureAccount, do: say("Set {} in the environment of the container.", azureAccount),
+		setting: snapshots.SnapshotDestination, valuePattern: `^(?i:adl|az|azure|abfss?)://[^/.]*(?:/|$)`,
+		conditions: settingPatterns{azureAccountVariable: unsetPattern},
+		phrase:     "needs " + azureAccountVariable,
+		expected:   "the name of the storage account in " + azureAccountVariable,
+		fix:        message.New("Set {} in the environment of the container.", azureAccountVariable),
 	}, {
-		setting: metadataIn + "path", is: "!^(s3|gs)://.", while: values{snapshots.MetadataStore: "^object-store$"},
-		says: "leads to no bucket", expected: "an address that begins with s3:// or gs://", do: say("Write the address of a bucket, such as s3://bucket/path."),
+		setting: metadataClientPrefix + "path", valuePattern: "!^(s3|gs)://.",
+		conditions: settingPatterns{snapshots.MetadataStore: "^object-store$"},
+		phrase:     "leads to no bucket", expected: "an address that begins with s3:// or gs://",
+		fix: message.New("Write the address of a bucket, such as s3://bucket/path."),
 	}, {
-		setting: metadataIn + "path", while: values{snapshots.MetadataStore: unset},
-		says: "is ignored without metadata-client.type: the server keeps its metadata on its own disk", expected: `metadata-client.type = "object-store"`,
-		why: "Without a type, the server takes its own store, and says nothing.", do: say(`Set metadata-client.type to "object-store", or take the path out.`),
+		setting: metadataClientPrefix + "path", conditions: settingPatterns{snapshots.MetadataStore: unsetPattern},
+		phrase:   "is ignored without metadata-client.type: the server keeps its metadata on its own disk",
+		expected: `metadata-client.type = "object-store"`,
+		why:      "Without a type, the server takes its own store, and says nothing.",
+		fix:      message.New(`Set metadata-client.type to "object-store", or take the path out.`),
 	}, {
-		setting: snapshots.MetadataStore, is: "^(object-store|etcd|dynamo-db)$", while: values{"roles": "none|metadata-server"},
-		says: "does not go with the role metadata-server, which nodes have by default", expected: "roles without metadata-server",
-		do: say(`Set roles = ["http-ingress", "admin", "worker", "log-server"].`),
+		setting: snapshots.MetadataStore, valuePattern: "^(object-store|etcd|dynamo-db)$",
+		conditions: settingPatterns{"roles": "none|metadata-server"},
+		phrase:     "does not go with the role metadata-server, which nodes have by default", expected: "roles without metadata-server",
+		fix: message.New(`Set roles = ["http-ingress", "admin", "worker", "log-server"].`),
 	}, {
-		setting: metadataIn + "address", while: values{snapshots.MetadataAddresses: "!" + unset},
-		says: "stands beside metadata-client.addresses", expected: "one of them", do: say("Take metadata-client.address out."),
+		setting: metadataClientPrefix + "address", conditions: settingPatterns{snapshots.MetadataAddresses: "!" + unsetPattern},
+		phrase: "stands beside metadata-client.addresses", expected: "one of them", fix: message.New("Take metadata-client.address out."),
 	}, {
-		setting: "tls.require-client-auth", is: "true", while: values{"tls.allowed-subject-names": unset},
-		says: "needs tls.allowed-subject-names", expected: "the names of the clients", do: say("Set tls.allowed-subject-names."),
+		setting: "tls.require-client-auth", valuePattern: "true", conditions: settingPatterns{"tls.allowed-subject-names": unsetPattern},
+		phrase: "needs tls.allowed-subject-names", expected: "the names of the clients", fix: message.New("Set tls.allowed-subject-names."),
 	}, {
-		setting: "advertised-address", is: `^:?\d+$`,
-		says: "has a port, and no host", expected: "an address such as http://host:5122", why: "Nobody reaches the node there.", do: say("Write the whole address, such as http://host:5122."),
+		setting: "advertised-address", valuePattern: `^:?\d+$`,
+		phrase: "has a port, and no host", expected: "an address such as http://host:5122",
+		why: "Nobody reaches the node there.", fix: message.New("Write the whole address, such as http://host:5122."),
 	}, {
-		setting: "advertised-address", is: "^(?i:http):", while: values{"tls.mode": "^require$"},
-		says: "begins with http://, and tls.mode is require", expected: "an address that begins with https://", do: say("Write https:// in advertised-address."),
+		setting: "advertised-address", valuePattern: "^(?i:http):", conditions: settingPatterns{"tls.mode": "^require$"},
+		phrase: "begins with http://, and tls.mode is require", expected: "an address that begins with https://",
+		fix: message.New("Write https:// in advertised-address."),
 	}, {
-		setting: "advertised-address", is: "^(?i:https):", while: values{"tls.mode": "^(off|none)$"},
-		says: "begins with https://, and TLS is off", expected: "http://, or [tls] with a mode, cert-file, key-file and ca-files", why: "The server runs, and answers on no port.",
-		do: say("Write http:// in advertised-address, or set tls.mode to require and the files of the certificate in [tls]."),
+		setting: "advertised-address", valuePattern: "^(?i:https):", conditions: settingPatterns{"tls.mode": "^(off|none)$"},
+		phrase:   "begins with https://, and TLS is off",
+		expected: "http://, or [tls] with a mode, cert-file, key-file and ca-files", why: "The server runs, and answers on no port.",
+		fix: message.New("Write http:// in advertised-address, or set tls.mode to require and the files of the certificate in [tls]."),
 	}, {
-		setting: "tls.ca-files", is: `^\[\]$`, while: values{"tls.mode": "!^(off|none)$"},
-		says: "is empty", expected: "the certificate of whoever signed those of the nodes", do: say("Write the file of that certificate in tls.ca-files."),
+		setting: "tls.ca-files", valuePattern: `^\[\]$`, conditions: settingPatterns{"tls.mode": "!^(off|none)$"},
+		phrase: "is empty", expected: "the certificate of whoever signed those of the nodes",
+		fix: message.New("Write the file of that certificate in tls.ca-files."),
 	}, {
-		setting: "bifrost.default-provider", is: "in-memory",
-		says: "is in-memory, which keeps nothing", expected: "replicated", why: "The partitions do not start.", do: say("Set bifrost.default-provider to replicated."),
+		setting: "bifrost.default-provider", valuePattern: "in-memory",
+		phrase: "is in-memory, which keeps nothing", expected: "replicated", why: "The partitions do not start.",
+		fix: message.New("Set bifrost.default-provider to replicated."),
 	}, {
-		setting: "log-filter", is: "!" + levels,
-		says: "has a level that does not exist", expected: "error, warn, info, debug, trace or off", do: say("Write levels as in warn,restate=info."),
+		setting: "log-filter", valuePattern: "!" + logFilterPattern,
+		phrase: "has a level that does not exist", expected: "error, warn, info, debug, trace or off",
+		fix: message.New("Write levels as in warn,restate=info."),
 	}, {
-		setting: "tracing-endpoint", is: `!^[\w+.-]+://`,
-		says: "is no URL", expected: "an address such as http://host:4317", do: say("Write the address with http:// or https://."),
+		setting: "tracing-endpoint", valuePattern: `!^[\w+.-]+://`,
+		phrase: "is no URL", expected: "an address such as http://host:4317",
+		fix: message.New("Write the address with http:// or https://."),
 	}, {
-		setting: "default-thread-stack-size", is: `^(\d{1,4}|[1-6]?\d ?[kK]i?[bB]?)$`,
-		says: "is too small", expected: "a stack such as 2MB", why: "The server crashes at the start.", do: say("Set it to 2MB, or take it out."),
+		setting: "default-thread-stack-size", valuePattern: `^(\d{1,4}|[1-6]?\d ?[kK]i?[bB]?)$`,
+		phrase: "is too small", expected: "a stack such as 2MB", why: "The server crashes at the start.",
+		fix: message.New("Set it to 2MB, or take it out."),
 	}},
 )
 
-// A listener is a part of the server with a port of its own.
+// A listener is a network endpoint of a Restate server with its own port.
 type listener struct {
-	table, port string
-	// role is what a node needs to have the part; empty if all have it.
+	settingPrefix, defaultPort string
+	// role is the node role that enables the listener, or empty if every node has the listener.
 	role string
-	// health is the path at which it says that it is well.
-	health string
+	// healthPath is the URL path of the listener's health check.
+	healthPath string
 }
 
-var listeners = []listener{{"", "5122", "", "/health"}, {"admin.", "9070", "admin", "/health"}, {"ingress.", "8080", "http-ingress", "/restate/health"}}
+var listeners = []listener{{"", "5122", "", "/health"}, {"admin.", "9070", "admin", "/health"},
+	{"ingress.", "8080", "http-ingress", "/restate/health"}}
 
-// at returns where a part listens, and the setting that says so; no setting where that is the default. Without a host, it listens at all addresses.
-func (l listener) at(config *serverconfig.Server) (setting, host, port string) {
+// bindAddress returns the host and the port that the listener binds to, and the setting that
+// specifies them. setting is empty for the default, and host is empty for all interfaces.
+func (l listener) bindAddress(config *serverconfig.Server) (setting, host, port string) {
 	for _, own := range []string{"bind-address", "bind-port"} {
-		setting = l.table + own
+		setting = l.settingPrefix + own
 		if !config.Has(setting) {
 			continue
 		}
@@ -212,21 +260,23 @@ func (l listener) at(config *serverconfig.Server) (setting, host, port string) {
 		}
 		return setting, host, strconv.Itoa(int(address.Port()))
 	}
-	return "", "", l.port
+	return "", "", l.defaultPort
 }
 
-// sharedPort returns a setting with a port at which another part of the server listens; empty if there is none.
-func sharedPort(config *serverconfig.Server) string {
+// findPortConflict returns a setting that binds a listener to the port of another listener, or ""
+// if there is no conflict.
+func findPortConflict(config *serverconfig.Server) string {
 	if config.Has("use-random-ports") || config.Has("listen-mode") {
 		return ""
 	}
-	used := make(map[string]string) // the settings by the ports
+	used := make(map[string]string) // maps each port to its setting
 	for _, l := range listeners {
-		setting, host, port := l.at(config)
+		setting, host, port := l.bindAddress(config)
 		other, taken := used[port]
 		switch {
-		case fits(config, "roles", "!none|"+l.role):
-		case host != "" || port == "0" || setting != "" && config.Get(setting) == nil: // other addresses can share a port
+		case settingMatches(config, "roles", "!none|"+l.role):
+		// listeners on different addresses can share a port
+		case host != "" || port == "0" || setting != "" && config.Get(setting) == nil:
 		case taken:
 			return cmp.Or(setting, other)
 		default:
@@ -236,42 +286,46 @@ func sharedPort(config *serverconfig.Server) string {
 	return ""
 }
 
-// askedForHealth matches the paths that people ask to learn whether a server is well. Others may be those of services.
-var askedForHealth = regexp.MustCompile(`^/(?:restate/)?(?:[\w-]*(?:health|ready|live|ping|status)\w*)?$`)
+// healthPathPattern matches URL paths that look like health checks. Any other path may belong to a
+// service.
+var healthPathPattern = regexp.MustCompile(`^/(?:restate/)?(?:[\w-]*(?:health|ready|live|ping|status)\w*)?$`)
 
-// answers reports whether a part of the server answers a probe. The admin API of Restate 1.7 knows one path more.
-func (l listener) answers(path string, release cluster.Release) bool {
+// servesProbePath reports whether the listener can serve a health probe for path in the given
+// release. The admin API serves /cluster-health only before Restate 1.8. A path that does not look
+// like a health check is assumed to work.
+func (l listener) servesProbePath(path string, release cluster.Release) bool {
 	path, _, _ = strings.Cut(path, "?")
-	more := l.table == "admin." && (path == "/" || path == "/cluster-health" && !release.AtLeast(1, 8, 0))
-	return path == l.health || more || !askedForHealth.MatchString(path)
+	more := l.settingPrefix == "admin." && (path == "/" || path == "/cluster-health" && !release.AtLeast(1, 8, 0))
+	return path == l.healthPath || more || !healthPathPattern.MatchString(path)
 }
 
-// checkProbes looks whether the server answers those who ask whether it is well.
+// checkProbes reports container health probes for paths that the server does not serve.
 func checkProbes(pass *lint.Pass, config *serverconfig.Server) {
 	if config.Container == nil {
 		return
 	}
-	release := releaseOf(pass, config)
+	release := releaseForConfig(pass, config)
 	for _, probe := range config.Container.Probes {
 		for _, l := range listeners {
-			if _, _, port := l.at(config); port != probe.Port || l.answers(probe.Path, release) {
+			if _, _, port := l.bindAddress(config); port != probe.Port || l.servesProbePath(probe.Path, release) {
 				continue
 			}
 			pass.Report(lint.Finding{
-				Subject:  subjectServer(config, "health"),
+				Subject:  serverSubject(config, "health"),
 				Title:    fmt.Sprintf("%s does not answer %s at port %s", serverName(config), text.Untrusted(probe.Path), probe.Port),
 				Observed: fmt.Sprintf("Restate %v does not know the path there", release),
-				Expected: l.health + " at port " + probe.Port,
+				Expected: l.healthPath + " at port " + probe.Port,
 				Why:      "The container never counts as healthy. It is restarted again and again, or gets no requests.",
 				At:       config.Source.At(probe.Start, ""),
-				Steps:    do("Ask for {} at port {} instead.", l.health, probe.Port),
+				Steps:    manualStep("Ask for {} at port {} instead.", l.healthPath, probe.Port),
 			})
 		}
 	}
 }
 
-// slowHeartbeat returns a setting with which leaders of the metadata store are given up before they say that they live; empty if all is well.
-func slowHeartbeat(config *serverconfig.Server) string {
+// findRaftTickConflict returns the setting that makes the Raft election timeout no longer than the
+// heartbeat interval, or "" if the two are consistent.
+func findRaftTickConflict(config *serverconfig.Server) string {
 	const election, heartbeat = "metadata-server.raft-election-tick", "metadata-server.raft-heartbeat-tick"
 	ticks := map[string]int64{election: 10, heartbeat: 2}
 	setting := ""

@@ -9,15 +9,17 @@ import (
 	"restate-lint/snapshots/serverconfig"
 )
 
-// Only the table says which settings there are. A rule that names another one would never find anything.
-func TestRulesNameOnlySettingsThatServersKnow(t *testing.T) {
-	names := slices.Concat(filledIn, ofANode, mustAgree, otherMemory, comparedTexts, []string{rocksdbMemory, autoProvision})
+// Every setting that a rule names must be in the table of known settings. A misspelled name would
+// never match.
+func TestRules_NameOnlyKnownSettings(t *testing.T) {
+	names := slices.Concat(placeholderProneSettings, perNodeSettings, clusterWideSettings, otherMemorySettings,
+		comparableStringSettings, []string{rocksdbMemorySetting, autoProvisionSetting})
 	for _, c := range contradictions {
-		names = slices.AppendSeq(append(names, c.setting), maps.Keys(c.while))
+		names = slices.AppendSeq(append(names, c.setting), maps.Keys(c.conditions))
 	}
 	for _, name := range names {
 		if isVariable := name == strings.ToUpper(name); serverconfig.Find(name) == nil && !isVariable {
-			t.Errorf("no server knows %s", name)
+			t.Errorf("%s is not a known setting", name)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -22,8 +23,8 @@ var _ = register(lint.Rule{
 			pass.Requires(s.Document(kind) != nil, kind)
 		}
 		foreign := make(map[cluster.PartitionID]bool)
-		belongs := func(o *repository.Origin, more func() lint.Finding) {
-			f := foreignOrigin(pass, o)
+		checkOrigin := func(o *repository.Origin, more func() lint.Finding) {
+			f := foreignSnapshotFinding(pass, o)
 			if f.Phrase == "" {
 				f = more()
 			}
@@ -34,26 +35,30 @@ var _ = register(lint.Rule{
 				}
 				f.Subject = lint.Subject{Partition: &id}
 				f.Why = "No new copy can start from it, or it starts with wrong data."
-				f.Steps = []lint.Step{{Do: say("Check worker.snapshots.destination: each cluster needs a prefix of its own.")}, {Command: createSnapshot(id)}}
+				f.Steps = []lint.Step{{Do: message.New("Check worker.snapshots.destination: each cluster needs a prefix of its own.")}, {Command: createSnapshotCommand(id)}}
 				if name, fingerprint := s.Foreign(o); name || fingerprint {
-					f.Steps[0] = lint.Step{Do: say("Give this cluster a worker.snapshots.destination of its own, and restart its nodes."), Warning: say("Delete no snapshot: the other cluster needs them.")}
+					f.Steps[0] = lint.Step{
+						Do:      message.New("Give this cluster a worker.snapshots.destination of its own, and restart its nodes."),
+						Warning: message.New("Delete no snapshot: the other cluster needs them."),
+					}
 				}
 				pass.Report(f)
 			}
 		}
 		for _, latest := range s.Repository.Latest {
-			belongs(&latest.Origin, func() lint.Finding { return aheadOfTail(pass, latest) })
-			missingFolders(pass, latest)
-			wrongOrder(pass, latest)
+			checkOrigin(&latest.Origin, func() lint.Finding { return snapshotAheadOfLogFinding(pass, latest) })
+			reportMissingSnapshots(pass, latest)
+			reportRetainedOrder(pass, latest)
 		}
 		for _, stored := range s.Repository.Stored {
-			belongs(&stored.Origin, func() lint.Finding { return otherKeys(pass, stored) })
+			checkOrigin(&stored.Origin, func() lint.Finding { return keyRangeMismatchFinding(pass, stored) })
 		}
 	},
 })
 
-// foreignOrigin says why a file of the repository is not one of its partition of this cluster. The finding is empty if it is.
-func foreignOrigin(pass *lint.Pass, o *repository.Origin) (f lint.Finding) {
+// foreignSnapshotFinding returns a finding if a file in the snapshot repository belongs to another
+// cluster, partition or log. Otherwise it returns the zero Finding.
+func foreignSnapshotFinding(pass *lint.Pass, o *repository.Origin) (f lint.Finding) {
 	nodes, partition := pass.Snapshot.Nodes, pass.Snapshot.Partitions.Get(o.Partition)
 	switch name, fingerprint := pass.Snapshot.Foreign(o); {
 	case name:
@@ -92,7 +97,9 @@ func foreignOrigin(pass *lint.Pass, o *repository.Origin) (f lint.Finding) {
 	return f
 }
 
-func otherKeys(pass *lint.Pass, stored *repository.StoredSnapshot) (f lint.Finding) {
+// keyRangeMismatchFinding returns a finding if the snapshot's key range differs from that of its
+// partition. Otherwise it returns the zero Finding.
+func keyRangeMismatchFinding(pass *lint.Pass, stored *repository.StoredSnapshot) (f lint.Finding) {
 	partition := pass.Snapshot.Partitions.Get(stored.Partition)
 	if partition == nil || !stored.HasRange || partition.Start == stored.Start && partition.End == stored.End ||
 		pass.Snapshot.Inexact(stored.Document) || pass.Snapshot.Inexact(pass.Snapshot.Partitions.Document) {
@@ -107,8 +114,10 @@ func otherKeys(pass *lint.Pass, stored *repository.StoredSnapshot) (f lint.Findi
 	}
 }
 
-func aheadOfTail(pass *lint.Pass, latest *repository.LatestSnapshot) (f lint.Finding) {
-	id := cluster.LogID(latest.Partition) // by default both have the same number
+// snapshotAheadOfLogFinding returns a finding if the snapshot includes records beyond the end of
+// its sealed log. Otherwise it returns the zero Finding.
+func snapshotAheadOfLogFinding(pass *lint.Pass, latest *repository.LatestSnapshot) (f lint.Finding) {
+	id := cluster.LogID(latest.Partition) // by default, log and partition have the same id
 	if partition := pass.Snapshot.Partitions.Get(latest.Partition); partition != nil {
 		id = partition.Log
 	}
@@ -126,28 +135,33 @@ func aheadOfTail(pass *lint.Pass, latest *repository.LatestSnapshot) (f lint.Fin
 	}
 }
 
-// missingFolders looks for the snapshots that a latest.json names.
-func missingFolders(pass *lint.Pass, latest *repository.LatestSnapshot) {
-	kept := pass.Snapshot.Repository
+// reportMissingSnapshots reports the snapshots that a partition's latest.json references, but that
+// are absent or truncated in the repository.
+func reportMissingSnapshots(pass *lint.Pass, latest *repository.LatestSnapshot) {
+	repo := pass.Snapshot.Repository
 	missing := func(s *repository.PartitionSnapshot) bool {
-		folder, known := kept.Folder(latest, s.Path)
-		return s.Path != "" && pass.Requires(known, documents.SnapshotRepository) && !folder.Metadata && pass.Snapshot.Captured(documents.SnapshotRepository)
+		folder, known := repo.Folder(latest, s.Path)
+		return s.Path != "" && pass.Requires(known, documents.SnapshotRepository) && !folder.Metadata &&
+			pass.Snapshot.Captured(documents.SnapshotRepository)
 	}
-	finding := func(which, says, together string, s *repository.PartitionSnapshot) lint.Finding {
+	finding := func(which, phrase, pluralPhrase string, s *repository.PartitionSnapshot) lint.Finding {
 		return lint.Finding{
 			Subject:      lint.Subject{Partition: &latest.Partition, Part: which},
-			Phrase:       says,
-			PluralPhrase: together,
+			Phrase:       phrase,
+			PluralPhrase: pluralPhrase,
 			Observed:     fmt.Sprintf("partition %d: no %s/metadata.json", latest.Partition, s.Path),
 			Expected:     "the folder of the snapshot, with its metadata.json",
 			Why:          "No new copy of the partition can start from it.",
 			At:           s.At,
-			Steps:        []lint.Step{{Do: say("Create a snapshot while a node that holds the partition runs."), Command: createSnapshot(latest.Partition)}, listPartitions},
+			Steps: []lint.Step{{
+				Do:      message.New("Create a snapshot while a node that holds the partition runs."),
+				Command: createSnapshotCommand(latest.Partition),
+			}, listPartitionsStep},
 		}
 	}
 	if missing(&latest.PartitionSnapshot) {
 		pass.Report(finding("latest", "is without its newest snapshot", "are without their newest snapshots", &latest.PartitionSnapshot))
-	} else if of, file, size := kept.Cut(latest.Partition, latest.Path); of != nil {
+	} else if of, file, size := repo.Cut(latest.Partition, latest.Path); of != nil {
 		f := finding("latest", "has a damaged newest snapshot", "have damaged newest snapshots", &latest.PartitionSnapshot)
 		f.Observed, f.Expected = fmt.Sprintf("%s has %d bytes", file.Name, size), fmt.Sprintf("%d bytes, as its metadata.json says", file.Size)
 		if size == 0 {
@@ -167,7 +181,7 @@ func missingFolders(pass *lint.Pass, latest *repository.LatestSnapshot) {
 	}
 }
 
-func wrongOrder(pass *lint.Pass, latest *repository.LatestSnapshot) {
+func reportRetainedOrder(pass *lint.Pass, latest *repository.LatestSnapshot) {
 	for i, s := range latest.Retained {
 		if i == 0 && s.ID == latest.ID || i > 0 && s.MinAppliedLSN <= latest.Retained[i-1].MinAppliedLSN {
 			continue
@@ -180,7 +194,7 @@ func wrongOrder(pass *lint.Pass, latest *repository.LatestSnapshot) {
 			Expected: "the latest snapshot first, and then older ones",
 			Why:      "Somebody edited latest.json, or two clusters write it.",
 			At:       s.At,
-			Steps:    []lint.Step{{Command: createSnapshot(latest.Partition)}},
+			Steps:    []lint.Step{{Command: createSnapshotCommand(latest.Partition)}},
 		})
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots/documents"
 	"restate-lint/snapshots/schema"
 	"restate-lint/snapshots/text"
@@ -41,7 +42,7 @@ var _ = register(lint.Rule{
 				Expected: "a service and handler that are registered",
 				Why:      "The records of the topic are not delivered.",
 				At:       subscription.At,
-				Steps:    []lint.Step{{Command: say("restate subscriptions list")}},
+				Steps:    []lint.Step{{Command: message.New("restate subscriptions list")}},
 			})
 		}
 	},

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"restate-lint/analyze/lint"
+	"restate-lint/analyze/message"
 	"restate-lint/snapshots"
 	"restate-lint/snapshots/cluster"
 	"restate-lint/snapshots/documents"
@@ -19,18 +20,20 @@ var _ = register(lint.Rule{
 	Requires: []documents.Kind{documents.NodesConfig},
 	Run: func(pass *lint.Pass) {
 		nodes := pass.Snapshot.Nodes
-		running := those(registeredNodes(pass), func(n *snapshots.Node) bool { return !pass.Condition.IsUnresponsive(n.ID) })
-		silent := those(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
+		running := filter(registeredNodes(pass), func(n *snapshots.Node) bool { return !pass.Condition.IsUnresponsive(n.ID) })
+		unversioned := filter(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
 		running = slices.DeleteFunc(running, func(n *snapshots.Node) bool { return n.Release.IsZero() })
 		if len(running) == 0 {
 			return
 		}
 		slices.SortStableFunc(running, func(a, b *snapshots.Node) int { return a.Release.Compare(b.Release) })
-		releases := grouped(running, func(n *snapshots.Node) cluster.Release { return n.Release })
+		releases := groupBy(running, func(n *snapshots.Node) cluster.Release { return n.Release })
 		first, last := running[0], releases[len(releases)-1][0]
 		oldest, newest := first.Release, last.Release
 		behind := slices.Concat(releases[:len(releases)-1]...)
-		runs := mapped(shown(releases), func(of []*snapshots.Node) string { return fmt.Sprint(wording.Say(of, "runs ", "run "), of[0].Release) })
+		runs := mapSlice(truncateList(releases), func(of []*snapshots.Node) string {
+			return fmt.Sprint(wording.Say(of, "runs ", "run "), of[0].Release)
+		})
 		f := lint.Finding{
 			Subject:  lint.SubjectDocument(documents.NodesConfig, "releases"),
 			Title:    strings.Join(runs, "; "),
@@ -38,25 +41,30 @@ var _ = register(lint.Rule{
 			Expected: "one release on all nodes",
 			At:       first.ReleaseAt,
 			Related:  lint.See(last.ReleaseAt, "%v runs %v", last.ID, newest),
-			Steps:    []lint.Step{restart(pass, say("Upgrade {} to {}{}.", wording.And(behind), newest, inTurn(behind)), behind...)},
+			Steps: []lint.Step{restartStep(pass,
+				message.New("Upgrade {} to {}{}.", wording.And(behind), newest, rollingRestartSuffix(behind)), behind...)},
 		}
 		switch apart := newest.Minor - oldest.Minor; {
 		case len(nodes.Features) > 0 && oldest.Major == 1 && oldest.Minor < 7:
 			f.Why = fmt.Sprintf("Restate %v deletes the feature %s when it writes metadata. Requests that ran once can then run again.", oldest, strings.Join(nodes.Features, ", "))
 			f.AddRelated(nodes.FeaturesAt, "the features of the cluster")
 			old := releases[0]
-			f.Steps = []lint.Step{restart(pass, say("Restart {} with Restate 1.7 or later{}.", wording.And(old), inTurn(old)), old...)}
+			f.Steps = []lint.Step{restartStep(pass,
+				message.New("Restart {} with Restate 1.7 or later{}.", wording.And(old), rollingRestartSuffix(old)), old...)}
 		case newest.Major != oldest.Major || apart > 1:
 			f.Why = "They may not understand each other. Older nodes can delete settings of the cluster."
 		case apart == 1:
 			f.Severity = lint.Warning
 			f.Why = "That is fine during an upgrade, but not for long."
-		case len(silent) > 0:
+		case len(unversioned) > 0:
 			f.Severity = lint.Note
-			f.Title = fmt.Sprintf("%s no release; others run %v", wording.Say(silent, "states", "state"), newest)
+			f.Title = fmt.Sprintf("%s no release; others run %v", wording.Say(unversioned, "states", "state"), newest)
 			f.Why = "Such a node runs 1.5 or older, or a node of 1.5 wrote the nodes configuration last."
-			f.At = silent[0].ReleaseAt
-			f.Steps = []lint.Step{{Do: say("On each of these nodes, see which release it runs."), Command: say("restate-server --version")}}
+			f.At = unversioned[0].ReleaseAt
+			f.Steps = []lint.Step{{
+				Do:      message.New("On each of these nodes, see which release it runs."),
+				Command: message.New("restate-server --version"),
+			}}
 		default:
 			return
 		}

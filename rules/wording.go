@@ -8,35 +8,39 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// idList names nodes in ascending order, whatever order they are given in.
-func idList(ids []cluster.NodeID) string { return wording.And(slices.Sorted(slices.Values(ids))) }
+// formatNodeIDs lists the ids in ascending order, as in "N1, N2 and N4".
+func formatNodeIDs(ids []cluster.NodeID) string {
+	return wording.And(slices.Sorted(slices.Values(ids)))
+}
 
-// shortfalls says what is missing: "3 nodes and 1 zone" of "5 nodes and 2 zones".
-func shortfalls(missing []cluster.Shortfall) (have, want string) {
-	haves := mapped(missing, func(s cluster.Shortfall) string { return wording.Count(s.Have, s.Scope.String()) })
-	wants := mapped(missing, func(s cluster.Shortfall) string { return wording.Count(s.Want, s.Scope.String()) })
+// formatShortfalls returns the available and the required counts of the shortfalls, as in "3 nodes
+// and 1 zone" and "5 nodes and 2 zones".
+func formatShortfalls(missing []cluster.Shortfall) (have, want string) {
+	haves := mapSlice(missing, func(s cluster.Shortfall) string { return wording.Count(s.Have, s.Scope.String()) })
+	wants := mapSlice(missing, func(s cluster.Shortfall) string { return wording.Count(s.Want, s.Scope.String()) })
 	return wording.And(haves), wording.And(wants)
 }
 
-// partName makes a value fit to be a part of a subject: "{node: 3, zone: 2}" becomes "node-3-zone-2".
-func partName(text string) string {
+// subjectPart converts text into a value for lint.Subject.Part: "{node: 3, zone: 2}" becomes
+// "node-3-zone-2".
+func subjectPart(text string) string {
 	return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune("{}:, ", r) }), "-")
 }
 
-// ifAny is a text about some things; empty if there are none.
-func ifAny[T any](things []T, text string) string {
-	if len(things) == 0 {
+// textIfAny returns text, or "" if items is empty.
+func textIfAny[T any](items []T, text string) string {
+	if len(items) == 0 {
 		return ""
 	}
 	return text
 }
 
-// nonEmpty leaves out the texts that say nothing.
+// nonEmpty returns the texts that are not empty.
 func nonEmpty(texts ...string) []string {
-	return those(texts, func(text string) bool { return text != "" })
+	return filter(texts, func(text string) bool { return text != "" })
 }
 
-// counted is "2 logs" of as many things; empty if there are none.
-func counted[T any](things []T, noun string) string {
-	return ifAny(things, wording.Count(len(things), noun))
+// formatCount returns the number of items with the noun, as in "2 logs", or "" if items is empty.
+func formatCount[T any](items []T, noun string) string {
+	return textIfAny(items, wording.Count(len(items), noun))
 }
