@@ -12,137 +12,157 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// WipedLogServers returns the log servers whose older records are gone although nobody says so, each with the sealed segments that lost
-// a copy. Such a server runs, with a log store that somebody emptied. Away are servers without records of some segments that may just have been down while
-// others wrote them: that is legal, and nothing in the capture tells it from a lost disk.
+// WipedLogServers finds log servers that have lost older records without being marked as data-loss.
+// Both maps list, by node, the loglets of which the node lacks a copy. wiped holds the servers
+// whose log store was emptied or restored from an older copy. possiblyAbsent holds those that may
+// merely have been down while the segments were written, which is legal and which the capture
+// cannot distinguish from a lost disk.
 //
-// When a segment is sealed, its end is copied to all its servers. A server without a single record in any of them was emptied if it sequenced one itself: it
-// was up then. One segment proves nothing: sealing does not wait for the last server. Neither do segments of which each record has a single copy. Records
-// behind the missing ones do not clear a server: it may have got them since it was emptied.
+// Sealing copies the end of a segment to all of its log servers. A server that has no record of any
+// sealed segment was wiped if it sequenced one of them, because it was running then. A single
+// segment proves nothing, since sealing does not wait for the last server, and neither do segments
+// with a replication factor of 1. Newer records do not clear a server, which may have received them
+// after the wipe.
 //
-// A server that lacks records which it sequenced itself, in an earlier run, had confirmed them: its disk was restored from an older copy.
-func (s *Snapshot) WipedLogServers() (emptied, away map[cluster.NodeID][]cluster.LogletID) {
-	emptied, away = make(map[cluster.NodeID][]cluster.LogletID), make(map[cluster.NodeID][]cluster.LogletID)
+// A server that lacks records which it sequenced in an earlier generation had acknowledged them, so
+// its disk was restored from an older copy.
+func (s *Snapshot) WipedLogServers() (wiped, possiblyAbsent map[cluster.NodeID][]cluster.LogletID) {
+	wiped, possiblyAbsent = make(map[cluster.NodeID][]cluster.LogletID), make(map[cluster.NodeID][]cluster.LogletID)
 	if s.Live == nil || len(s.Live.Loglets) == 0 {
-		return emptied, away
+		return wiped, possiblyAbsent
 	}
-	sound := make(map[cluster.NodeID]bool)
-	wrote := make(map[cluster.NodeID]bool)
+	hasOldRecords := make(map[cluster.NodeID]bool)
+	sequenced := make(map[cluster.NodeID]bool)
 	restored := make(map[cluster.NodeID][]cluster.LogletID)
 	for log := range s.Logs.All() {
-		lacks := make(map[cluster.NodeID]bool) // older records of this log
+		lacks := make(map[cluster.NodeID]bool) // nodes that lack older records of this log
 		for i := range log.Segments {
 			segment := &log.Segments[i]
-			var without []cluster.NodeID
+			var withoutRecords []cluster.NodeID
 			written := false
-			for _, worker := range s.Live.workers(segment) {
-				if worker.restored() {
+			for _, worker := range s.Live.logletWorkers(segment) {
+				if worker.isRestoredFromOlderCopy() {
 					restored[worker.Node.ID] = append(restored[worker.Node.ID], segment.Loglet)
 				}
 				switch {
 				case log.Open(i):
 				case worker.LocalTail > 1:
 					written = written || segment.Placement.Replication.Copies() > 1
-					sound[worker.Node.ID] = sound[worker.Node.ID] || !lacks[worker.Node.ID]
+					hasOldRecords[worker.Node.ID] = hasOldRecords[worker.Node.ID] || !lacks[worker.Node.ID]
 				case slices.Contains(segment.Placement.Nodeset, worker.Node.ID):
-					without = append(without, worker.Node.ID)
+					withoutRecords = append(withoutRecords, worker.Node.ID)
 				}
 			}
-			for _, id := range without {
+			for _, id := range withoutRecords {
 				if written {
-					away[id], lacks[id] = append(away[id], segment.Loglet), true
-					wrote[id] = wrote[id] || segment.Sequencer.ID == id
+					possiblyAbsent[id], lacks[id] = append(possiblyAbsent[id], segment.Loglet), true
+					sequenced[id] = sequenced[id] || segment.Sequencer.ID == id
 				}
 			}
 		}
 	}
-	for id, segments := range away {
-		if sound[id] || len(segments) < 2 || restored[id] != nil {
-			delete(away, id)
-		} else if wrote[id] {
-			delete(away, id)
-			emptied[id] = segments
+	for id, segments := range possiblyAbsent {
+		if hasOldRecords[id] || len(segments) < 2 || restored[id] != nil {
+			delete(possiblyAbsent, id)
+		} else if sequenced[id] {
+			delete(possiblyAbsent, id)
+			wiped[id] = segments
 		}
 	}
-	maps.Copy(emptied, restored)
-	return emptied, away
+	maps.Copy(wiped, restored)
+	return wiped, possiblyAbsent
 }
 
-// fewRecords is how many records a log server may lack although it sequenced them: the others confirmed the last ones without it.
-const fewRecords = 16
+// maxSequencerLag is the number of records that a healthy log server may lack although its own node
+// sequenced them: the other servers can form the write quorum for the last records.
+const maxSequencerLag = 16
 
-// restored reports whether a log server lacks records that it sequenced in an earlier run.
-func (w *LogletWorker) restored() bool {
-	return w.Sequencer.ID == w.Node.ID && w.Sequencer.Generation < w.Node.Generation && !w.RejectsWrites && w.GlobalTail > w.LocalTail+fewRecords
+// isRestoredFromOlderCopy reports whether the log server lacks records that its own node sequenced
+// in an earlier generation.
+func (scanner *LogletWorker) isRestoredFromOlderCopy() bool {
+	return scanner.Sequencer.ID == scanner.Node.ID && scanner.Sequencer.Generation < scanner.Node.Generation &&
+		!scanner.RejectsWrites && scanner.GlobalTail > scanner.LocalTail+maxSequencerLag
 }
 
-// Restored reports whether the disk of a node was restored from an older copy.
+// HasRestoredDisk reports whether the log store of node id was evidently restored from an older
+// copy. See WipedLogServers.
 func (s *Snapshot) Restored(id cluster.NodeID) bool {
-	return s.Live != nil && slices.ContainsFunc(s.Live.Loglets, func(w LogletWorker) bool { return w.Node.ID == id && w.restored() })
+	return s.Live != nil && slices.ContainsFunc(s.Live.Loglets, func(scanner LogletWorker) bool {
+		return scanner.Node.ID == id && scanner.isRestoredFromOlderCopy()
+	})
 }
 
-// A Contradiction is what a document of the store and a node say of the same thing, although both cannot be true.
+// A Contradiction is a pair of incompatible statements: one in a document of the metadata store
+// (StoredPos), the other in the response of a running node (ReportedPos).
 type Contradiction struct {
 	What         string
 	Stored, Said text.Position
 }
 
-// ClusterMismatch returns why the captured nodes configuration cannot be of the cluster whose nodes answered; nil if it can be. A node changes its
-// name and address only when it starts, and its generation only grows.
+// ClusterMismatch returns evidence that the captured nodes configuration and the responding nodes
+// belong to different clusters, or nil if there is none. It relies on two invariants: a node
+// changes its name and address only when it starts, and its generation never decreases.
 func (s *Snapshot) ClusterMismatch() *Contradiction {
 	if s.Nodes == nil || s.Live == nil || s.Remembered(documents.NodesConfig) {
 		return nil
 	}
 	for _, setting := range s.Live.SettingsOf("cluster-name") {
 		if s.Nodes.ClusterName != "" && !setting.Is(string(s.Nodes.ClusterName)) {
-			what := fmt.Sprintf("nodes_config is of cluster %v, %v of another one", s.Nodes.ClusterName, setting.Node)
-			return &Contradiction{What: what, Stored: s.Nodes.Document.At(s.Nodes.Document.Offset, ""), Said: setting.At()}
+			description := fmt.Sprintf("nodes_config is of cluster %v, %v of another one", s.Nodes.ClusterName, setting.Node)
+			return &Contradiction{What: description, Stored: s.Nodes.Document.At(s.Nodes.Document.Offset, ""), Said: setting.At()}
 		}
 	}
 	live := s.Live.Memory.Nodes
 	if live == nil || s.Nodes.Document.Version == 0 || live.Document.Version == 0 {
 		return nil
 	}
-	newer := cmp.Compare(live.Document.Version, s.Nodes.Document.Version)
-	for said := range live.All() {
-		node := s.Nodes.Get(said.ID)
-		if node == nil || node.Generation.Generation == 0 || said.Generation.Generation == 0 || said.Address == "" { // removed, or not said
+	versionOrder := cmp.Compare(live.Document.Version, s.Nodes.Document.Version)
+	for reported := range live.All() {
+		node := s.Nodes.Get(reported.ID)
+		// removed, or not reported
+		if node == nil || node.Generation.Generation == 0 || reported.Generation.Generation == 0 || reported.Address == "" {
 			continue
 		}
-		grown := cmp.Compare(said.Generation.Generation, node.Generation.Generation)
-		if grown*newer < 0 || grown != 0 && newer == 0 || grown == 0 && (said.Name != node.Name || said.Address != node.Address) {
-			what := fmt.Sprintf("%v (%v) at %v in nodes_config, %v (%v) at %v in sql/nodes", node.Generation, node.Name, node.Address, said.Generation, said.Name, said.Address)
-			return &Contradiction{What: what, Stored: node.At, Said: said.At}
+		generationOrder := cmp.Compare(reported.Generation.Generation, node.Generation.Generation)
+		if generationOrder*versionOrder < 0 || generationOrder != 0 && versionOrder == 0 ||
+			generationOrder == 0 && (reported.Name != node.Name || reported.Address != node.Address) {
+			description := fmt.Sprintf("%v (%v) at %v in nodes_config, %v (%v) at %v in sql/nodes", node.Generation,
+				node.Name, node.Address, reported.Generation, reported.Name, reported.Address)
+			return &Contradiction{What: description, Stored: node.At, Said: reported.At}
 		}
 	}
 	return nil
 }
 
-// A Flaw keeps Restate from starting a copy of a partition from a snapshot.
+// A SnapshotDefect is a reason why Restate cannot bootstrap a replica from a partition snapshot.
 type Flaw string
 
-// The flaws of snapshots.
+// The defects of partition snapshots. Each value completes a sentence about the snapshot.
 const (
 	ForeignSnapshot Flaw = "belongs to another cluster"
 	MissingSnapshot Flaw = "is missing in the repository"
 	DamagedSnapshot Flaw = "is damaged"
 )
 
-// Flaw returns what is wrong with the newest snapshot of a partition; empty where nothing is known to be.
+// SnapshotDefect returns the defect of the partition snapshot that latest points to, or "" if none
+// is known.
 func (s *Snapshot) Flaw(latest *repository.LatestSnapshot) Flaw {
 	if name, fingerprint := s.Foreign(&latest.Origin); name || fingerprint {
 		return ForeignSnapshot
 	}
-	if folder, known := s.Repository.Folder(latest, latest.Path); latest.Path != "" && known && !folder.Metadata && s.Captured(documents.SnapshotRepository) {
+	if folder, known := s.Repository.Folder(latest, latest.Path); latest.Path != "" && known && !folder.Metadata &&
+		s.Captured(documents.SnapshotRepository) {
 		return MissingSnapshot
 	}
-	if cut, _, _ := s.Repository.Cut(latest.Partition, latest.Path); cut != nil {
+	if damaged, _, _ := s.Repository.Cut(latest.Partition, latest.Path); damaged != nil {
 		return DamagedSnapshot
 	}
 	return ""
 }
 
-// Foreign reports whether a file of the repository has the name or the fingerprint of another cluster.
+// OriginMismatch reports whether the cluster name and the fingerprint in a file of the snapshot
+// repository differ from those in the nodes configuration. Missing values and rounded fingerprints
+// never differ.
 func (s *Snapshot) Foreign(o *repository.Origin) (name, fingerprint bool) {
 	if s.Nodes == nil {
 		return false, false

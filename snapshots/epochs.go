@@ -12,34 +12,39 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// An Epoch is the epoch metadata of one partition (pp_epoch_<partition id>): who leads it and where its replicas are.
+// An Epoch is the epoch metadata of one partition (key pp_epoch_<partition id>): its leader and its
+// replica sets.
 type Epoch struct {
 	Document  *documents.Document
 	Partition cluster.PartitionID
-	// Epoch is the leader epoch. Restate up to 1.3 kept none: it equalled the version.
+	// Epoch is the leader epoch. Restate 1.3 and older did not store it, and used the document
+	// version.
 	Epoch cluster.LeaderEpoch
-	// Leader is the last node that claimed leadership, which does not prove that it leads; nil when none did.
+	// Leader is the last node that claimed leadership, or nil if none has. The node may no longer
+	// lead.
 	Leader *Leader
-	// Current and Next are the replica sets; nil where the document has none (Current: Restate up to 1.3; Next: no
-	// reconfiguration is pending).
+	// Current and Next are the current replica set and the target of a pending reconfiguration.
+	// Current is nil up to Restate 1.3; Next is nil if no reconfiguration is pending.
 	Current, Next *PartitionConfiguration
-	// PlacementFreeze keeps the controller from changing the replica set; nil when it is free to (Restate 1.7.3).
+	// PlacementFreeze, if not nil, prevents the cluster controller from changing the replica set
+	// (since Restate 1.7.3).
 	PlacementFreeze *Freeze
-	// LeadershipFreeze blocks every election of a leader, even when the leader is dead; nil when there is none. Affinity is
-	// who ought to lead; nil when anybody may (both Restate 1.7).
+	// LeadershipFreeze, if not nil, blocks leader elections, even when the leader is dead (since
+	// Restate 1.7).
 	LeadershipFreeze *Freeze
-	Affinity         *Affinity
+	// Affinity is the preferred leader, or nil if there is no preference (since Restate 1.7).
+	Affinity *Affinity
 }
 
-// An Affinity says who ought to lead a partition: one node, or any node at a location.
+// An Affinity names the preferred leader of a partition: one node, or any node at a location.
 type Affinity struct {
-	// Node is set unless Location is.
+	// Node is the preferred node. It is unset if Location is set.
 	Node     cluster.NodeID
 	Location text.Untrusted
 	At       text.Position
 }
 
-// String is "N4" or "location eu.a". The location is any text.
+// String formats the affinity as "N4" or "location eu.a".
 func (a *Affinity) String() string {
 	if a.Location != "" {
 		return "location " + a.Location.String()
@@ -47,33 +52,34 @@ func (a *Affinity) String() string {
 	return a.Node.String()
 }
 
-// A Freeze stops what the controller would do by itself until somebody lifts it.
+// A Freeze suspends an automatic action of the cluster controller until an operator lifts it.
 type Freeze struct {
-	// Reason is what the operator gave; it may be empty.
+	// Reason is the operator's explanation for the freeze. It may be empty.
 	Reason text.Untrusted
 	At     text.Position
 }
 
-// A Leader is a claim to lead a partition.
+// A Leader is a node's claim to the leadership of a partition.
 type Leader struct {
 	Node cluster.GenerationalNodeID
 	At   text.Position
 }
 
-// A PartitionConfiguration says which nodes replicate a partition.
+// A PartitionConfiguration is the replica set of a partition, with its replication property.
 type PartitionConfiguration struct {
-	// Version 0 is invalid: the cluster controller has to choose a configuration.
+	// Version is 0 for a placeholder that the cluster controller has yet to replace.
 	Version     cluster.Version
 	Replication cluster.Replication
 	ReplicaSet  []cluster.NodeID
-	// ModifiedAt is the zero time where it is not recorded.
+	// ModifiedAt is the time of the last change, or the zero time if it was not recorded.
 	ModifiedAt time.Time
-	// At is the replica set, ReplicationAt the replication; the configuration where they are left out.
+	// Pos and ReplicationPos are the positions of the replica set and of the replication property.
+	// For an omitted field they are the position of the configuration.
 	At, ReplicationAt text.Position
 }
 
-// decodeEpoch makes the epoch metadata of a document. It is nil if the partition is unknown: before a leader was chosen, only the key or the
-// file name tells it.
+// decodeEpoch decodes an epoch metadata document. It returns nil if the partition is unknown: until
+// the first leader is elected, only the store key or the file name identifies it.
 func decodeEpoch(d *documents.RawDocument) *Epoch {
 	stored, isStored := documents.EpochKey(d.StoreKey)
 	named, isNamed := documents.EpochKey(documents.KeyOf(string(d.Source.Name)))
@@ -103,25 +109,27 @@ func decodeEpoch(d *documents.RawDocument) *Epoch {
 	return e
 }
 
-// decode reads the epoch metadata of a partition: its document, or its row of the table partitions.
+// decode fills e from an epoch metadata document or from a row of the table partitions.
 func (e *Epoch) decode(fields *text.Object) {
 	if epoch := fields.Get("epoch", "leader epoch"); !epoch.IsNull() {
-		e.Epoch = leaderEpoch(epoch)
+		e.Epoch = decodeLeaderEpoch(epoch)
 	}
 	node := fields.Optional("leader_metadata", "leader", nil).Object().Get("node_id", "leader")
-	if id, ok := generationalNodeID(node); ok {
+	if id, ok := decodeGenerationalNodeID(node); ok {
 		e.Leader = &Leader{Node: id, At: node.At()}
 	}
 	e.Current = decodeConfiguration(fields.Optional("current", "current configuration", nil).Object())
 	e.Next = decodeConfiguration(fields.Optional("next", "next configuration", nil).Object())
-	e.PlacementFreeze = decodeFreeze(fields.Optional("placement_policy", "placement policy", nil).Object().Get("freeze", "placement freeze"))
+	placement := fields.Optional("placement_policy", "placement policy", nil).Object()
+	e.PlacementFreeze = decodeFreeze(placement.Get("freeze", "placement freeze"))
 	leadership := fields.Optional("leadership_policy", "leadership policy", nil).Object()
 	e.LeadershipFreeze = decodeFreeze(leadership.Get("freeze", "leadership freeze"))
 	e.Affinity = decodeAffinity(leadership.Optional("affinity", "leadership affinity", nil).Object())
 }
 
-// leaderEpoch reads a number, or a text such as "e2": tables differ.
-func leaderEpoch(v text.Value) cluster.LeaderEpoch {
+// decodeLeaderEpoch decodes a leader epoch. Some tables print it as a number, others as a string
+// such as "e2".
+func decodeLeaderEpoch(v text.Value) cluster.LeaderEpoch {
 	if n, err := strconv.ParseUint(strings.TrimPrefix(v.Str, "e"), 10, 64); err == nil && v.InRow() {
 		return cluster.LeaderEpoch(n)
 	}
@@ -151,17 +159,21 @@ func decodeConfiguration(fields *text.Object) *PartitionConfiguration {
 		return nil
 	}
 	fields.Of = " of the " + fields.Name()
-	c := &PartitionConfiguration{Version: text.Uint[cluster.Version](fields.Get("version", "version")), At: fields.At(), ReplicationAt: fields.At()}
+	c := &PartitionConfiguration{
+		Version:       text.Uint[cluster.Version](fields.Get("version", "version")),
+		At:            fields.At(),
+		ReplicationAt: fields.At(),
+	}
 	if ms, _ := fields.Optional("modified_at", "modification time", nil).UpTo(math.MaxInt64); ms > 0 {
 		c.ModifiedAt = time.UnixMilli(int64(ms)).UTC()
 	}
-	// The placeholder that a controller replaces (version 0) states no replication worth checking.
+	// Version 0 is a placeholder, whose replication property is not worth checking.
 	if c.Version != 0 {
-		c.Replication = replication(fields.Optional("replication", "replication", &c.ReplicationAt))
+		c.Replication = decodeReplication(fields.Optional("replication", "replication", &c.ReplicationAt))
 	}
 	replicas := fields.Optional("replica_set", "replica set", &c.At)
 	if replicas.InRow() {
-		c.ReplicaSet = text.Parsed(replicas, nodeList, "")
+		c.ReplicaSet = text.Parsed(replicas, parseNodeList, "")
 		return c
 	}
 	for member := range replicas.Elements(text.MaxElements) {

@@ -13,175 +13,187 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// maxRows bounds what is kept of all tables: Restate has at most 65,536 partitions. Tests make it small.
+// maxRows limits the rows kept from all SQL tables together. Restate has at most 65,536 partitions.
+// It is a variable so that tests can lower it.
 var maxRows = 1 << 18
 
-// damagedShown bounds how many damaged rows of a table are named one by one.
-const damagedShown = 10
+// maxRowErrors limits how many damaged rows of a table are reported individually.
+const maxRowErrors = 10
 
-// A result is what one source has of one table.
-type result struct {
+// A queryResult describes the rows of one SQL table in one source, and their errors.
+type queryResult struct {
 	*documents.Document
-	table   *table
-	gaps    []string
-	damaged int
+	table      *tableSpec
+	gaps       []string
+	errorCount int
 }
 
-func (of *result) damage(reason string) {
-	of.Complete = false
-	of.damaged++
-	if of.damaged <= damagedShown {
-		of.gaps = append(of.gaps, reason)
+func (res *queryResult) addError(reason string) {
+	res.Complete = false
+	res.errorCount++
+	if res.errorCount <= maxRowErrors {
+		res.gaps = append(res.gaps, reason)
 	}
 }
 
-// A resultReader reads the results of `restatectl sql` in one source: arrays of rows, or a row on each line.
+// A resultReader parses the output of `restatectl sql` in one source: JSON arrays of rows, or one
+// row per line.
 type resultReader struct {
-	w       *text.Scanner
-	source  *text.Source
-	live    *Live
-	results []*result
-	cells   cells  // of the row at hand, reused
-	table   *table // that it is of
-	lines   int    // rows that stood by themselves
-	// unknown are damaged rows before it was clear which table they are of.
-	unknown []string
+	scanner      *text.Scanner
+	source       *text.Source
+	live         *Live
+	results      []*queryResult
+	cells        rowCells   // the current row; reused
+	table        *tableSpec // the table of the current row
+	lineRowCount int        // rows read outside of an array
+	// unattributedErrors describes damaged rows that were read before their table was identified.
+	unattributedErrors []string
 }
 
-// rowHead is how much of a row is looked at to tell that it is one.
-const rowHead = 4 << 10
+// rowSniffSize is the number of bytes inspected to recognize a JSON object as a row.
+const rowSniffSize = 4 << 10
 
-// hasField reports whether the object that comes next has one of the fields in its head.
-func hasField(w *text.Scanner, names ...string) bool {
-	c, _ := w.Peek()
-	head := w.Ahead(rowHead)
-	head = head[:min(len(head), rowHead)]
+// nextHasAnyField reports whether the scanner's next value is an object with one of the named
+// fields in its first rowSniffSize bytes.
+func nextHasAnyField(scanner *text.Scanner, names ...string) bool {
+	c, _ := scanner.Peek()
+	head := scanner.Ahead(rowSniffSize)
+	head = head[:min(len(head), rowSniffSize)]
 	return c == '{' && slices.ContainsFunc(names, func(name string) bool {
-		return bytes.Contains(head, []byte(name)) && gjson.GetBytes(head, name).Exists() // the first is much quicker
+		// bytes.Contains is a fast prefilter
+		return bytes.Contains(head, []byte(name)) && gjson.GetBytes(head, name).Exists()
 	})
 }
 
-// startsRow reports whether the object that comes next is a row: it says which partition, log or node it is about, and is no document of a
-// repository, which does so too.
-func startsRow(w *text.Scanner) bool {
-	return !hasField(w, "version", "cluster_name") && hasField(w, "plain_node_id", "partition_id", "log_id")
+// nextIsRow reports whether the scanner's next object is a table row: it has a partition, log or
+// node id, and lacks the fields of snapshot repository files, which also have such ids.
+func nextIsRow(scanner *text.Scanner) bool {
+	return !nextHasAnyField(scanner, "version", "cluster_name") && nextHasAnyField(scanner, "plain_node_id", "partition_id", "log_id")
 }
 
-// array reads the array that comes next, and reports whether it has rows. Nothing behind it can be read after an error.
-func (r *resultReader) array() (ok bool, err error) {
-	var of *result
-	start := r.w.Offset()
+// readArray reads the next JSON array and reports whether it contained rows of a known table. After
+// an error, the rest of the source cannot be read.
+func (r *resultReader) readArray() (ok bool, err error) {
+	var res *queryResult
+	start := r.scanner.Offset()
 	rows := true
 	next := 0
-	err = r.w.Each('[', math.MaxInt, func(n int) error {
-		rows = rows && (n > 0 || startsRow(r.w))
+	err = r.scanner.Each('[', math.MaxInt, func(n int) error {
+		rows = rows && (n > 0 || nextIsRow(r.scanner))
 		if !rows {
-			return r.w.Skip()
+			return r.scanner.Skip()
 		}
-		err := r.read(n)
+		err := r.scanRow(n)
 		if err == nil {
-			of, rows = r.row(of, start)
+			res, rows = r.addRow(res, start)
 			next = n + 1
 		}
 		return err
 	})
-	if err != nil && of != nil {
-		of.damage(fmt.Sprintf("unreadable from row %d on: %v", next, err))
+	if err != nil && res != nil {
+		res.addError(fmt.Sprintf("unreadable from row %d on: %v", next, err))
 	}
-	return of != nil, err
+	return res != nil, err
 }
 
-// line reads a row that stands by itself, as --jsonl prints them. ok is false if a document comes next; nothing is consumed then. kept is
-// false for a row of a table that nobody needs.
-func (r *resultReader) line() (kept, ok bool) {
-	var last *result
+// readLine reads one row in the format of `restatectl sql --jsonl`. If the next object is a
+// document instead, ok is false and nothing is consumed. kept is false for a row of an unknown
+// table.
+func (r *resultReader) readLine() (kept, ok bool) {
+	var last *queryResult
 	if len(r.results) > 0 {
 		last = r.results[len(r.results)-1]
 	}
-	at := r.w.Offset()
-	if err := r.read(r.lines); err != nil {
-		r.w.Line() // the damage ends with the line
-	} else if r.cells.Cell("version").Exists() { // no table has it, and every document
-		r.w.Advance(int(at - r.w.Offset()))
+	at := r.scanner.Offset()
+	if err := r.scanRow(r.lineRowCount); err != nil {
+		r.scanner.Line() // resume at the next line
+	} else if r.cells.Cell("version").Exists() { // every document has this field, and no table
+		r.scanner.Advance(int(at - r.scanner.Offset()))
 		return false, false
 	}
-	of, _ := r.row(last, at)
-	r.lines++
-	return of != nil, true
+	res, _ := r.addRow(last, at)
+	r.lineRowCount++
+	return res != nil, true
 }
 
-// read makes the value that comes next the row at hand.
-func (r *resultReader) read(number int) error {
-	same, err := r.cells.Read(r.w, r.source, number)
-	r.cells.row = row{offset: int64(r.cells.Index), number: number}
+// scanRow reads the next JSON value as the current row, whose zero-based index is number.
+func (r *resultReader) scanRow(number int) error {
+	same, err := r.cells.Read(r.scanner, r.source, number)
+	r.cells.rowRef = rowRef{offset: int64(r.cells.Index), number: number}
 	if !same {
-		r.table = tableOf(&r.cells)
+		r.table = detectTable(&r.cells)
 	}
 	return err
 }
 
-// row adds the row at hand to its result, and returns that. known is false for a row of a table that nobody needs.
-func (r *resultReader) row(of *result, start int64) (now *result, known bool) {
-	wrong := func(reason string) string {
+// addRow adds the current row to the result for its table, and returns that result. res is the
+// result of the previous row, or nil. known is false if the row belongs to no known table and res
+// is nil.
+func (r *resultReader) addRow(res *queryResult, start int64) (current *queryResult, known bool) {
+	locate := func(reason string) string {
 		return fmt.Sprintf("row %d (byte %d): %s", r.cells.number, r.cells.offset, reason)
 	}
 	if !r.cells.Found {
-		if of != nil {
-			of.damage(wrong(text.ErrNotJSON.Error()))
-		} else if len(r.unknown) < damagedShown {
-			r.unknown = append(r.unknown, wrong(text.ErrNotJSON.Error()))
+		if res != nil {
+			res.addError(locate(text.ErrNotJSON.Error()))
+		} else if len(r.unattributedErrors) < maxRowErrors {
+			r.unattributedErrors = append(r.unattributedErrors, locate(text.ErrNotJSON.Error()))
 		}
-		return of, true
+		return res, true
 	}
 	t := r.table
 	if t == nil {
-		return of, of != nil
+		return res, res != nil
 	}
-	if of == nil || of.table != t {
-		of = r.result(t, start)
+	if res == nil || res.table != t {
+		res = r.resultFor(t, start)
 	}
-	r.cells.document, r.cells.Columns = of.Document, t.columns
-	if r.live.rows() >= maxRows {
-		r.cells.problem(fmt.Sprintf("the tables have more than %d rows", maxRows))
+	r.cells.document, r.cells.Columns = res.Document, t.columns
+	if r.live.rowCount() >= maxRows {
+		r.cells.addProblem(fmt.Sprintf("the tables have more than %d rows", maxRows))
 	} else if !t.add(r.live, &r.cells) {
-		r.cells.problem("it does not say what it is about")
+		r.cells.addProblem("it does not say what it is about")
 	}
 	for _, reason := range slices.Compact(r.cells.Problems) {
-		of.damage(wrong(reason))
+		res.addError(locate(reason))
 	}
-	return of, true
+	return res, true
 }
 
-func (r *resultReader) result(t *table, start int64) *result {
-	i := slices.IndexFunc(r.results, func(known *result) bool { return known.table == t })
+func (r *resultReader) resultFor(t *tableSpec, start int64) *queryResult {
+	i := slices.IndexFunc(r.results, func(known *queryResult) bool { return known.table == t })
 	if i < 0 {
 		i = len(r.results)
-		r.results = append(r.results, &result{Document: &documents.Document{Kind: t.kind, Source: r.source, Offset: start, Complete: true}, table: t})
+		r.results = append(r.results, &queryResult{
+			Document: &documents.Document{Kind: t.kind, Source: r.source, Offset: start, Complete: true},
+			table:    t,
+		})
 	}
-	for _, reason := range r.unknown {
-		r.results[i].damage(reason)
+	for _, reason := range r.unattributedErrors {
+		r.results[i].addError(reason)
 	}
-	r.unknown = nil
+	r.unattributedErrors = nil
 	return r.results[i]
 }
 
-// adopt takes over what another reader has of nodes, processors and loglets, each if there is no such table yet.
-func (r *resultReader) adopt(other *resultReader) {
-	for _, of := range other.results {
-		if slices.ContainsFunc(r.results, func(known *result) bool { return known.table == of.table }) {
+// addMissingTables copies the tables nodes, partition_state and loglet_workers from other, unless r
+// already has them.
+func (r *resultReader) addMissingTables(other *resultReader) {
+	for _, res := range other.results {
+		if slices.ContainsFunc(r.results, func(known *queryResult) bool { return known.table == res.table }) {
 			continue
 		}
-		switch of.Kind {
+		switch res.Kind {
 		case documents.LiveNodes:
 			r.live.Nodes = append(r.live.Nodes, other.live.Nodes...)
 		case documents.LiveProcessors:
 			r.live.Processors = append(r.live.Processors, other.live.Processors...)
-			r.live.idle(other.live.At, time.Time{})
+			r.live.recordReport(other.live.At, time.Time{})
 		case documents.LiveLoglets:
 			r.live.Loglets = append(r.live.Loglets, other.live.Loglets...)
 		default:
 			continue
 		}
-		r.results = append(r.results, of)
+		r.results = append(r.results, res)
 	}
 }

@@ -13,17 +13,18 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// readSegments describes everything that is read of log metadata, with its positions.
-func readSegments(document []byte, general bool) string {
-	defer func(before bool) { generalOnly = before }(generalOnly)
-	generalOnly = general
-	s, _ := read(map[string]string{"bifrost_config.json": string(document)})
+// describeLogs parses a bifrost_config document and formats everything that was decoded, including
+// offsets. general disables the fast path.
+func describeLogs(document []byte, general bool) string {
+	defer func(before bool) { disableFastPath = before }(disableFastPath)
+	disableFastPath = general
+	s, _ := readFiles(map[string]string{"bifrost_config.json": string(document)})
 	var b strings.Builder
 	fmt.Fprintln(&b, s.Gaps)
 	for log := range s.Logs.All() {
 		fmt.Fprintln(&b, "log", log.ID, log.offset, log.Defects, log.Seal)
-		for _, odd := range log.Oddities {
-			fmt.Fprintln(&b, odd.Kind, odd.At.Offset, odd.At.Pointer, odd.What, odd.Value, odd.Want)
+		for _, anomaly := range log.Oddities {
+			fmt.Fprintln(&b, anomaly.Kind, anomaly.At.Offset, anomaly.At.Pointer, anomaly.What, anomaly.Value, anomaly.Want)
 		}
 		for _, segment := range log.Segments {
 			placement := segment.Placement
@@ -38,16 +39,17 @@ func readSegments(document []byte, general bool) string {
 	return b.String()
 }
 
-// The short way to read a segment gives the same as the general one, or leaves the segment to it.
-func TestBothWaysToReadSegmentsAgree(t *testing.T) {
+// For real and mutated documents, the segment fast path must produce the same model as the general
+// parser.
+func TestSegmentTemplate_MatchesGeneralParser(t *testing.T) {
 	files, err := filepath.Glob("testdata/captures/*/*/metadata/bifrost_config.json")
 	if err != nil || len(files) == 0 {
 		t.Fatal("no captures", err)
 	}
 	compare := func(document []byte, change string) {
 		t.Helper()
-		if short, general := readSegments(document, false), readSegments(document, true); short != general {
-			t.Errorf("%s: the short way gives\n%.2000s\nand the general one\n%.2000s", change, short, general)
+		if short, general := describeLogs(document, false), describeLogs(document, true); short != general {
+			t.Errorf("%s: the fast path gives\n%.2000s\nand the general parser\n%.2000s", change, short, general)
 		}
 	}
 	random := rand.New(rand.NewPCG(13, 13))
@@ -62,12 +64,19 @@ func TestBothWaysToReadSegmentsAgree(t *testing.T) {
 		}
 		for _, change := range [][2]string{
 			{`"index": 0`, `"index": 00`}, {`"index": 0`, `"index": -0`}, {`"index": 0`, `"index": 4294967296`}, {`"index": 0`, `"index": 1e0`}, {`"index": 0`, `"index": null`},
-			{`"index": 0`, `"index": 0, "index": 1`}, {`"index": 0`, `"index": 0, "created_at": 1`}, {`"index": 0`, `"index": 0, "created_at": -1`}, {`"index": 0`, `"index": 0, "new": {}`},
+			{`"index": 0`, `"index": 0, "index": 1`}, {`"index": 0`, `"index": 0, "created_at": 1`}, {`"index": 0`,
+				`"index": 0, "created_at": -1`}, {`"index": 0`, `"index": 0, "new": {}`},
 			{`"replicated"`, `"replicated "`}, {`"kind"`, `"kin\u0064"`}, {`N1:`, `N01:`}, {`N1:`, `N4294967296:`}, {`N1:`, `N:`}, {`:1\"`, `:\"`}, {`:1\"`, `:4294967296\"`},
-			{`\"nodeset\":[`, `\"nodeset\":[01,`}, {`\"nodeset\":[`, `\"nodeset\":[1,1,`}, {`\"nodeset\":[`, `\"nodeset\":[\"N1\",`}, {`\"nodeset\":[`, `\"nodeset\":[],\"x\":[`}, {`\"nodeset\":[`, `\"nodeset\":[4294967296,`},
-			{`\"nodeset\":[`, `\"nodeset\":[9007199254740993,`}, {`\"loglet_id\":`, `\"loglet_id\":1844674407370955161`}, {`\"loglet_id\":`, `\"loglet_id\":0`}, {`\"replication\":{`, `\"replication\":{\"node\":0,`},
-			{`\"replication\":{`, `\"replication\":{\"node\":1,\"node\":2,`}, {`\"replication\":{`, `\"replication\":{\"\\u006eode\":1,`}, {`\"replication\":{`, `\"replication\":{\"x\":[1],`}, {`\"replication\":{`, `\"replication\":{\"zone\":300,`},
-			{`\"replication\":{`, "\\\"replication\\\":{\\\"\xff\\\":1,"}, {`\"replication\":{`, "\\\"replication\\\":{\\\"\x01\\\":1,"}, {`\"replication\":{`, `\"replication\":{ `},
+			{`\"nodeset\":[`, `\"nodeset\":[01,`}, {`\"nodeset\":[`, `\"nodeset\":[1,1,`}, {`\"nodeset\":[`,
+				`\"nodeset\":[\"N1\",`}, {`\"nodeset\":[`, `\"nodeset\":[],\"x\":[`}, {`\"nodeset\":[`, `\"nodeset\":[4294967296,`},
+			{`\"nodeset\":[`, `\"nodeset\":[9007199254740993,`},
+			{`\"loglet_id\":`, `\"loglet_id\":1844674407370955161`}, {`\"loglet_id\":`, `\"loglet_id\":0`},
+			{`\"replication\":{`, `\"replication\":{\"node\":0,`},
+			{`\"replication\":{`, `\"replication\":{\"node\":1,\"node\":2,`}, {`\"replication\":{`,
+				`\"replication\":{\"\\u006eode\":1,`}, {`\"replication\":{`, `\"replication\":{\"x\":[1],`},
+			{`\"replication\":{`, `\"replication\":{\"zone\":300,`},
+			{`\"replication\":{`, "\\\"replication\\\":{\\\"\xff\\\":1,"},
+			{`\"replication\":{`, "\\\"replication\\\":{\\\"\x01\\\":1,"}, {`\"replication\":{`, `\"replication\":{ `},
 		} {
 			compare(bytes.ReplaceAll(document, []byte(change[0]), []byte(change[1])), file+": "+change[1])
 		}
@@ -81,7 +90,8 @@ func TestBothWaysToReadSegmentsAgree(t *testing.T) {
 	}
 }
 
-// BenchmarkLongNodesets reads as many nodes that nobody knows in one nodeset, and in a thousand. The first may take five times as long.
+// BenchmarkLongNodesets parses 100,000 unknown node ids, once as a single nodeset and once spread
+// over 1,000. It fails if the single nodeset takes more than five times as long.
 func BenchmarkLongNodesets(b *testing.B) {
 	read := func(nodesets int) time.Duration {
 		var chain []string

@@ -14,105 +14,119 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A Manifest says how a capture was taken. `restate-lint capture` writes it; one made by hand may say no more than when.
+// A Manifest records how a capture was taken (capture.json). `restate-lint capture` writes it; a
+// handwritten manifest may contain only the time.
 type Manifest struct {
-	// CapturedAt is when the capture began; the zero time if the manifest does not say.
+	// CapturedAt is when the capture began, or the zero time if unknown.
 	CapturedAt time.Time
-	// Node is the node that answered the queries; 0 if the manifest does not say.
+	// Node is the node that served the SQL queries, or 0 if unknown.
 	Node cluster.NodeID
-	// Addresses are those that restatectl was given.
+	// Addresses lists the node addresses that were passed to restatectl.
 	Addresses []text.Untrusted
-	// Requests are what restatectl was asked for.
+	// Requests lists the documents and tables that were requested from restatectl.
 	Requests []Request
-	// Store has what the nodes got when each of them asked the metadata store for a small document.
+	// StoreResponses holds the results of reading a small document from the metadata store through
+	// each node.
 	Store []StoreAnswer
-	// NoSnapshots is true when the place for partition snapshots was asked for its files, and has none.
+	// NoSnapshots is set if the snapshot repository was listed and found empty.
 	NoSnapshots bool
 
-	why      map[cluster.NodeID]FailureReason // nodes did not answer
-	slow     bool                             // a request to the metadata store took long
-	empty    bool                             // some answer had no content, and so has its file
-	answered bool                             // some request was
-	relayed  []cluster.NodeID
-	failures map[FailureReason]bool
+	nodeFailures map[cluster.NodeID]FailureReason // why each node did not respond
+	storeSlow    bool                             // a metadata store request was slow
+	// some command had no output, so its file is empty
+	hasEmptyOutput bool
+	anySucceeded   bool // at least one restatectl command succeeded
+	relayingNodes  []cluster.NodeID
+	failureReasons map[FailureReason]bool
 }
 
-// A Request asked for one document.
+// A Request is the outcome of asking restatectl for one document or table.
 type Request struct {
-	// Key is that of the metadata store, or the kind of a table.
+	// Key is the metadata key, or "sql/" followed by the table name.
 	Key    string
 	Kind   documents.Kind
 	Failed bool
-	// Absent is true when there is no such key or table.
+	// NotFound is set if the key or table does not exist.
 	Absent bool
-	// Problem is what restatectl complained of; a query may also succeed without the rows of some node.
+	// ErrorText is restatectl's error output, truncated. It can be set for a successful query that
+	// lacks the rows of some nodes.
 	Problem string
 
-	unreached []cluster.NodeID // whose rows are missing
+	missingNodes []cluster.NodeID // nodes whose rows are missing
 }
 
-// A StoreAnswer is what one node got from the metadata store.
+// A StoreResponse is the result of reading from the metadata store through one node.
 type StoreAnswer struct {
 	Node     cluster.NodeID
 	Answered bool
-	Took     time.Duration // in whole seconds. A store that one node does not reach makes it wait.
+	Took     time.Duration // in whole seconds; high if the node cannot reach the store
 }
 
-// manifestHead is how much of a file's head tells whether it is a manifest.
-const manifestHead = 512
+// manifestSniffSize is the number of bytes inspected to recognize a file as a manifest.
+const manifestSniffSize = 512
 
 func isManifest(head []byte) bool {
 	return bytes.HasPrefix(head, []byte("{")) && bytes.Contains(head, []byte(`"captured_at"`))
 }
 
-// absent is what restatectl says of a key or a table that does not exist. Before Restate 1.8 it printed null for a key.
-var absent = text.LazyRegexp(`(?i)\b(key|table)\b.*\b(not found|not exist|no value)\b`)
+// notFoundPattern matches restatectl's error for a key or table that does not exist. Before Restate
+// 1.8, restatectl printed null for a missing key.
+var notFoundPattern = text.LazyRegexp(`(?i)\b(key|table)\b.*\b(not found|not exist|no value)\b`)
 
-// storedKey is the document that the metadata store was asked for.
-var storedKey = text.LazyRegexp(`^restatectl (?:.* )?metadata get --key (\S+)$`)
+// metadataGetPattern matches a command that reads from the metadata store, and captures the key.
+var metadataGetPattern = text.LazyRegexp(`^restatectl (?:.* )?metadata get --key (\S+)$`)
 
-// askedNode is the node that a query was for. `restate-lint capture` asks each one which nodes it sees, and then something that it has to ask all others for.
-var askedNode = text.LazyRegexp(`SELECT '(N\d+)' AS (` + seenBy + `|reached_by)`)
+// nodeProbePattern matches the two queries that `restate-lint capture` sends to each node, and
+// captures the node id and the marker column. The seen_by query asks for the node's view of
+// liveness; the reached_by query makes the node contact all of its peers.
+var nodeProbePattern = text.LazyRegexp(`SELECT '(N\d+)' AS (` + seenByColumn + `|reached_by)`)
 
-// CutLength is how much of a complaint was kept, in bytes, by captures that do not say how long each answer took.
+// LegacyErrorLength is the number of bytes to which older captures truncated restatectl's error
+// output. Their manifests are recognizable by the lack of request durations.
 const CutLength = 250
 
-// parseManifest returns nil for a text that is no manifest. The sights are of nodes that were asked.
-func parseManifest(source *text.Source, manifest []byte) (m *Manifest, sights []Observation) {
+// parseManifest parses capture.json, and returns the liveness observations that its command results
+// imply. It returns nil if the text is not a manifest.
+func parseManifest(source *text.Source, manifest []byte) (m *Manifest, observations []Observation) {
 	if !gjson.ValidBytes(manifest) || !gjson.GetBytes(manifest, "captured_at").Exists() {
 		return nil, nil
 	}
-	m = &Manifest{why: make(map[cluster.NodeID]FailureReason), failures: make(map[FailureReason]bool)}
+	m = &Manifest{nodeFailures: make(map[cluster.NodeID]FailureReason), failureReasons: make(map[FailureReason]bool)}
 	for address := range strings.SplitSeq(text.Shorten(gjson.GetBytes(manifest, "address").String(), 300), ",") {
 		if address != "" {
 			m.Addresses = append(m.Addresses, text.Untrusted(address))
 		}
 	}
-	looked := &documents.Document{Kind: nodeTables, Source: source, Complete: true}
-	m.Node, _ = cluster.ParseNodeID(gjson.GetBytes(manifest, "node").String()) // 0 without one
+	statusDocument := &documents.Document{Kind: kindStatus, Source: source, Complete: true}
+	m.Node, _ = cluster.ParseNodeID(gjson.GetBytes(manifest, "node").String()) // 0 if missing
 	m.CapturedAt, _ = time.Parse(time.RFC3339, gjson.GetBytes(manifest, "captured_at").String())
-	var stored []time.Time
-	for _, answer := range gjson.GetBytes(manifest, "asked").ForEach {
-		command, problem := answer.Get("command").String(), answer.Get("error").String()
-		took := time.Duration(min(answer.Get("seconds").Uint(), 3600)) * time.Second
-		request := Request{Failed: answer.Get("exit").Int() != 0, Absent: absent().MatchString(problem), Problem: text.Shorten(problem, 80)}
+	var storeRequestTimes []time.Time
+	for _, entry := range gjson.GetBytes(manifest, "asked").ForEach {
+		command, problem := entry.Get("command").String(), entry.Get("error").String()
+		latency := time.Duration(min(entry.Get("seconds").Uint(), 3600)) * time.Second
+		request := Request{
+			Failed:  entry.Get("exit").Int() != 0,
+			Absent:  notFoundPattern().MatchString(problem),
+			Problem: text.Shorten(problem, 80),
+		}
 		if request.Failed {
-			_, reason := complained(problem)
-			m.failures[reason] = true
+			_, reason := classifyError(problem)
+			m.failureReasons[reason] = true
 			if reason == TLS {
-				continue // nobody was asked
+				continue // the request never reached a node
 			}
 		} else {
-			m.answered = m.answered || problem == "" && strings.HasPrefix(command, "restatectl ") // not what only reads a file
+			// other commands only read files
+			m.anySucceeded = m.anySucceeded || problem == "" && strings.HasPrefix(command, "restatectl ")
 		}
-		if len(sights) < text.MaxElements {
-			sights = append(sights, m.see(&request, answer, looked)...)
+		if len(observations) < text.MaxElements {
+			observations = append(observations, m.extractObservations(&request, entry, statusDocument)...)
 		}
-		if key := storedKey().FindStringSubmatch(command); key != nil {
-			if by, err := cluster.ParseNodeID(answer.Get("through").String()); err == nil && len(m.Store) < text.MaxElements {
-				m.Store = append(m.Store, StoreAnswer{Node: by, Answered: !request.Failed, Took: took})
+		if key := metadataGetPattern().FindStringSubmatch(command); key != nil {
+			if by, err := cluster.ParseNodeID(entry.Get("through").String()); err == nil && len(m.Store) < text.MaxElements {
+				m.Store = append(m.Store, StoreAnswer{Node: by, Answered: !request.Failed, Took: latency})
 				if !request.Failed && strings.Contains(command, " --single-address ") {
-					m.relayed = append(m.relayed, by)
+					m.relayingNodes = append(m.relayingNodes, by)
 				}
 				continue
 			}
@@ -121,130 +135,150 @@ func parseManifest(source *text.Source, manifest []byte) (m *Manifest, sights []
 			table, _, _ := strings.Cut(query, " ")
 			request.Key, request.Kind = documents.LivePrefix+table, documents.Kind(documents.LivePrefix+table)
 		}
-		// aws ends with 1 and says nothing where there is no file. An error has a text, or another code.
-		if strings.HasPrefix(command, "aws s3 ls ") && answer.Get("exit").Int() == 1 && problem == "" ||
-			strings.HasPrefix(command, "find ") && !request.Failed && answer.Get("empty").Bool() {
+		// aws exits with 1 and no message if there are no files. Real errors have a message or
+		// another exit code.
+		if strings.HasPrefix(command, "aws s3 ls ") && entry.Get("exit").Int() == 1 && problem == "" ||
+			strings.HasPrefix(command, "find ") && !request.Failed && entry.Get("empty").Bool() {
 			m.NoSnapshots = true
 		}
-		m.empty = m.empty || answer.Get("empty").Bool()
-		if at, err := time.Parse(time.RFC3339, answer.Get("at").String()); err == nil && request.Kind.Stored() {
-			m.slow = m.slow || took >= slowAnswer
-			if !answer.Get("seconds").Exists() {
-				stored = append(stored, at)
+		m.hasEmptyOutput = m.hasEmptyOutput || entry.Get("empty").Bool()
+		if at, err := time.Parse(time.RFC3339, entry.Get("at").String()); err == nil && request.Kind.Stored() {
+			m.storeSlow = m.storeSlow || latency >= slowStoreLatency
+			if !entry.Get("seconds").Exists() {
+				storeRequestTimes = append(storeRequestTimes, at)
 			}
 		}
 		if request.Kind != "" {
 			m.Requests = append(m.Requests, request)
 		}
 	}
-	slices.SortFunc(stored, time.Time.Compare)
-	for i := range stored[min(len(stored), 1):] { // older captures asked for one after the other, and do not say how long that took
-		m.slow = m.slow || stored[i+1].Sub(stored[i]) >= slowAnswer
+	slices.SortFunc(storeRequestTimes, time.Time.Compare)
+	// older captures record only the start times of sequential requests
+	for i := range storeRequestTimes[min(len(storeRequestTimes), 1):] {
+		m.storeSlow = m.storeSlow || storeRequestTimes[i+1].Sub(storeRequestTimes[i]) >= slowStoreLatency
 	}
-	return m, sights
+	return m, observations
 }
 
-// see returns what an answer tells of nodes, and notes those that did not answer the request. After a failed attempt Restate says for some seconds only
-// that it does not try again: that is no reason.
-func (m *Manifest) see(request *Request, answer gjson.Result, looked *documents.Document) []Observation {
-	problem := answer.Get("error").String()
-	at := row{document: looked, offset: int64(answer.Get("error").Index)}
-	sights := warned(looked.Source, at.offset, problem)
-	for _, sight := range sights {
-		if sight.State != Alive {
-			request.unreached = append(request.unreached, sight.Target.ID)
-			if m.why[sight.Target.ID] == "" && sight.Reason != Throttled {
-				m.why[sight.Target.ID] = sight.Reason
+// extractObservations returns the liveness observations implied by one command result, and adds the
+// unresponsive nodes to request. Throttled is not recorded as a node's failure reason: for a few
+// seconds after a failed connection attempt, Restate reports only that it will not retry yet.
+func (m *Manifest) extractObservations(request *Request, entry gjson.Result, statusDocument *documents.Document) []Observation {
+	problem := entry.Get("error").String()
+	at := rowRef{document: statusDocument, offset: int64(entry.Get("error").Index)}
+	observations := parsePartialResults(statusDocument.Source, at.offset, problem)
+	for _, observation := range observations {
+		if observation.State != Alive {
+			request.missingNodes = append(request.missingNodes, observation.Target.ID)
+			if m.nodeFailures[observation.Target.ID] == "" && observation.Reason != Throttled {
+				m.nodeFailures[observation.Target.ID] = observation.Reason
 			}
 		}
 	}
-	node := askedNode().FindStringSubmatch(answer.Get("command").String())
+	node := nodeProbePattern().FindStringSubmatch(entry.Get("command").String())
 	if node == nil {
-		return sights
+		return observations
 	}
 	id, _ := cluster.ParseNodeID(node[1])
-	for i := range sights {
-		sights[i].document, sights[i].Observer = looked, id
+	for i := range observations {
+		observations[i].document, observations[i].Observer = statusDocument, id
 	}
-	if request.Failed && node[2] == seenBy && id > 0 {
-		sights = append(sights, asked(at, id, problem))
-	} else if !request.Failed && node[2] != seenBy {
-		all := len(problem) < CutLength || answer.Get("seconds").Exists() // else it may name more nodes than were kept
-		all = all && (problem == "" || len(sights) > 0)                   // or name them in another way
-		sights = append(sights, Observation{row: at, Observer: id, Target: cluster.GenerationalNodeID{ID: id}, State: Alive, Direct: all})
+	if request.Failed && node[2] == seenByColumn && id > 0 {
+		observations = append(observations, manifestFile(at, id, problem))
+	} else if !request.Failed && node[2] != seenByColumn {
+		// a truncated error may have named more nodes
+		complete := len(problem) < CutLength || entry.Get("seconds").Exists()
+		// and so may an error in an unknown format
+		complete = complete && (problem == "" || len(observations) > 0)
+		observations = append(observations, Observation{
+			rowRef:   at,
+			Observer: id,
+			Target:   cluster.GenerationalNodeID{ID: id},
+			State:    Alive,
+			Direct:   complete,
+		})
 	}
-	return sights
+	return observations
 }
 
-// incomplete says whose rows a table lacks.
-func (m *Manifest) incomplete(request *Request) string {
+// describePartialResult returns the gap reason for a query that lacks the rows of some nodes.
+func (m *Manifest) describePartialResult(request *Request) string {
 	var nodes []string
-	slices.Sort(request.unreached)
-	for _, id := range slices.Compact(request.unreached) {
+	slices.Sort(request.missingNodes)
+	for _, id := range slices.Compact(request.missingNodes) {
 		node := id.String()
-		if why := m.why[id]; why != "" {
+		if why := m.nodeFailures[id]; why != "" {
 			node += " (" + string(why) + ")"
 		}
 		nodes = append(nodes, node)
 	}
 	if len(nodes) == 0 {
-		return "restatectl warns: " + strings.TrimPrefix(request.Problem, partialResults+" ")
+		return "restatectl warns: " + strings.TrimPrefix(request.Problem, partialResultsPrefix+" ")
 	}
 	return "no answer from " + wording.And(nodes)
 }
 
-// silentReason is the reason of gaps whose documents the metadata store was asked for in vain.
-const silentReason = "the metadata store did not answer"
+// reasonStoreUnresponsive is the reason of a gap for a document that is missing because the
+// metadata store did not respond.
+const reasonStoreUnresponsive = "the metadata store did not answer"
 
-// slowAnswer is how long a request to the metadata store takes if a node tries another one in vain first. Others take a tenth of a second.
-const slowAnswer = 4 * time.Second
+// slowStoreLatency is the latency of a metadata store request in which the node first tries an
+// unreachable server. A normal request takes a tenth of a second.
+const slowStoreLatency = 4 * time.Second
 
-// SlowStore reports whether the metadata store answered slowly: nodes do not reach each other, or lose packets. It may be called on nil.
-func (m *Manifest) SlowStore() bool { return m != nil && m.slow }
+// IsMetadataStoreSlow reports whether a metadata store request was slow, which indicates broken
+// links or packet loss. The receiver may be nil.
+func (m *Manifest) SlowStore() bool { return m != nil && m.storeSlow }
 
-// WithoutStore are the nodes that got nothing from the metadata store, or waited long for it, while others got an answer at once. It may be called on nil.
+// NodesWithoutStoreAccess returns the nodes through which reading from the metadata store failed or
+// was slow. It returns nil unless some other node got a prompt response. The receiver may be nil.
 func (m *Manifest) WithoutStore() (nodes []cluster.NodeID) {
-	if m == nil || !slices.ContainsFunc(m.Store, StoreAnswer.atOnce) {
+	if m == nil || !slices.ContainsFunc(m.Store, StoreAnswer.isPrompt) {
 		return nil
 	}
-	for _, answer := range m.Store {
-		if !answer.atOnce() {
-			nodes = append(nodes, answer.Node)
+	for _, response := range m.Store {
+		if !response.isPrompt() {
+			nodes = append(nodes, response.Node)
 		}
 	}
 	return nodes
 }
 
-// Relayed are the nodes that passed on an answer of the metadata store themselves. It may be called on nil.
+// RelayingNodes returns the nodes that themselves relayed a response from the metadata store, when
+// addressed with --single-address. The receiver may be nil.
 func (m *Manifest) Relayed() []cluster.NodeID {
 	if m == nil {
 		return nil
 	}
-	return m.relayed
+	return m.relayingNodes
 }
 
-// AskedStore reports whether a node was asked to get something from the metadata store. It may be called on nil.
+// QueriedStoreThrough reports whether the capture tried to read from the metadata store through
+// node id. The receiver may be nil.
 func (m *Manifest) AskedStore(id cluster.NodeID) bool {
 	return m != nil && slices.ContainsFunc(m.Store, func(a StoreAnswer) bool { return a.Node == id })
 }
 
-func (a StoreAnswer) atOnce() bool { return a.Answered && a.Took < slowAnswer }
+func (a StoreAnswer) isPrompt() bool { return a.Answered && a.Took < slowStoreLatency }
 
-// MetadataStoreUnresponsive reports whether the metadata store was asked for its documents and gave none. It may be called on nil.
+// MetadataStoreUnresponsive reports whether the capture queried the metadata store and every
+// request failed. The receiver may be nil.
 func (m *Manifest) MetadataStoreUnresponsive() bool {
-	return m != nil && !m.StoreAnswered() && (len(m.Store) > 0 || slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind.Stored() }))
+	return m != nil && !m.StoreAnswered() &&
+		(len(m.Store) > 0 || slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind.Stored() }))
 }
 
-// StoreAnswered reports whether the metadata store gave a document, or said that it has none: its members had a majority then. It may be called on nil.
+// MetadataStoreResponded reports whether the metadata store returned a document or reported a
+// missing key. Either proves that it had a quorum at that time. The receiver may be nil.
 func (m *Manifest) StoreAnswered() bool {
 	return m != nil && (slices.ContainsFunc(m.Store, func(a StoreAnswer) bool { return a.Answered }) ||
 		slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind.Stored() && (!r.Failed || r.Absent) }))
 }
 
-// gaps say why documents that were asked for are not there. Details that differ from one capture to the next, such as addresses,
-// stay in the manifest.
+// gaps returns a gap for each requested document that is missing or partial. Reasons omit details
+// that vary between captures, such as addresses.
 func (m *Manifest) gaps(source text.Untrusted) (gaps []documents.Gap) {
-	silent := m.MetadataStoreUnresponsive()
+	unresponsive := m.MetadataStoreUnresponsive()
 	for _, request := range m.Requests {
 		gap := documents.Gap{Key: request.Key, Kind: request.Kind, Source: source}
 		switch {
@@ -253,21 +287,27 @@ func (m *Manifest) gaps(source text.Untrusted) (gaps []documents.Gap) {
 		case request.Absent && request.Kind.Live(): // older releases have fewer tables
 			continue
 		case request.Absent:
-			gap.Reason, gap.Null = nullReason, true
+			gap.Reason, gap.Null = reasonKeyNotFound, true
 		case !request.Failed:
-			gap.Reason = m.incomplete(&request)
-		case request.Kind.Stored() && silent:
-			gap.Reason, gap.Cause = silentReason, documents.SilentStore
-		case strings.Contains(request.Problem, compactProblem):
-			gap.Reason, gap.Compact = compactReason, true
+			gap.Reason = m.describePartialResult(&request)
+		case request.Kind.Stored() && unresponsive:
+			gap.Reason, gap.Cause = reasonStoreUnresponsive, documents.SilentStore
+		case strings.Contains(request.Problem, compactEncodingError):
+			gap.Reason, gap.Compact = reasonCompactEncoding, true
 		default:
 			gap.Reason, gap.Cause = "restatectl failed: "+request.Problem, documents.FailedRequest
 		}
 		gaps = append(gaps, gap)
 	}
-	for _, kind := range documents.Expected { // nobody goes on asking a silent store
-		if silent && !slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind == kind }) {
-			gaps = append(gaps, documents.Gap{Key: string(kind), Kind: kind, Source: source, Reason: silentReason, Cause: documents.SilentStore})
+	for _, kind := range documents.Expected { // the capture stops querying an unresponsive store
+		if unresponsive && !slices.ContainsFunc(m.Requests, func(r Request) bool { return r.Kind == kind }) {
+			gaps = append(gaps, documents.Gap{
+				Key:    string(kind),
+				Kind:   kind,
+				Source: source,
+				Reason: reasonStoreUnresponsive,
+				Cause:  documents.SilentStore,
+			})
 		}
 	}
 	return gaps

@@ -13,17 +13,18 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// asked is a manifest with the answers to some commands: an exit code and what restatectl complained of.
-func asked(answers ...string) *fstest.MapFile {
-	return &fstest.MapFile{Data: []byte(`{"captured_at": "2026-12-17T15:59:02Z", "asked": [` + strings.Join(answers, ",") + `]}`)}
+// manifestFile returns a capture.json with the given command results, as built by commandResult.
+func manifestFile(results ...string) *fstest.MapFile {
+	return &fstest.MapFile{Data: []byte(`{"captured_at": "2026-12-17T15:59:02Z", "asked": [` + strings.Join(results, ",") + `]}`)}
 }
 
-func answer(command string, exit int, problem string) string {
+func commandResult(command string, exit int, problem string) string {
 	return fmt.Sprintf(`{"command": %q, "exit": %d, "error": %q}`, "restatectl "+command, exit, problem)
 }
 
-// What was asked for and refused is no forgotten file.
-func TestManifestSaysWhyDocumentsAreMissing(t *testing.T) {
+// A document whose request failed is reported with the cause of the failure, instead of as "not
+// captured".
+func TestManifest_ExplainsMissingDocuments(t *testing.T) {
 	const (
 		bifrost  = "metadata get --key bifrost_config"
 		registry = "metadata get --key schema_registry"
@@ -33,37 +34,44 @@ func TestManifestSaysWhyDocumentsAreMissing(t *testing.T) {
 		manifest *fstest.MapFile
 		want     documents.Gap
 	}{
-		"a silent store": {
-			asked(answer(bifrost, 1, "unavailable"), answer(registry, 1, "unavailable")),
+		"unresponsive store": {
+			manifestFile(commandResult(bifrost, 1, "unavailable"), commandResult(registry, 1, "unavailable")),
 			documents.Gap{Key: "bifrost_config", Reason: "the metadata store did not answer", Cause: "silent-store"},
 		},
-		"epochs, which nobody could count": {
-			asked(answer(bifrost, 1, "unavailable")),
+		"epoch metadata with an unresponsive store": {
+			manifestFile(commandResult(bifrost, 1, "unavailable")),
 			documents.Gap{Key: "pp_epoch_N", Reason: "the metadata store did not answer", Cause: "silent-store"},
 		},
 		"a key that does not exist": {
-			asked(answer(bifrost, 0, ""), answer(registry, 1, "Error: key 'schema_registry' does not exist")),
+			manifestFile(commandResult(bifrost, 0, ""), commandResult(registry, 1, "Error: key 'schema_registry' does not exist")),
 			documents.Gap{Key: "schema_registry", Reason: "null: the key does not exist in the metadata store", Null: true},
 		},
 		"a document that restatectl cannot decode": {
-			asked(answer(bifrost, 0, ""), answer(registry, 1, "unknown discriminant '8'")),
-			documents.Gap{Key: "schema_registry", Reason: "this restatectl cannot read the encoding of Restate 1.8: use restatectl 1.8, or add a data directory", Compact: true},
+			manifestFile(commandResult(bifrost, 0, ""), commandResult(registry, 1, "unknown discriminant '8'")),
+			documents.Gap{
+				Key:     "schema_registry",
+				Reason:  "this restatectl cannot read the encoding of Restate 1.8: use restatectl 1.8, or add a data directory",
+				Compact: true,
+			},
 		},
-		"a node that answers, and not with what was asked": {
-			asked(answer(loglets, 0, "WARNING (partial results): N2: Internal error: No such scanner.")),
+		"node responds with an error": {
+			manifestFile(commandResult(loglets, 0, "WARNING (partial results): N2: Internal error: No such scanner.")),
 			documents.Gap{Key: "sql/loglet_workers", Reason: "restatectl warns: N2: Internal error: No such scanner."},
 		},
-		"nodes with a reason": {
-			asked(answer(loglets, 0, "WARNING (partial results): N2: connect throttled; 2s left WARNING (partial results): N3: node N3:1 was shut down or removed"),
-				answer("sql --json SELECT * FROM config", 0, "WARNING (partial results): N2: tcp connect error")),
+		"unresponsive nodes with reasons": {
+			manifestFile(commandResult(loglets, 0,
+				"WARNING (partial results): N2: connect throttled; 2s left WARNING (partial results): N3: node N3:1 was shut down or removed"),
+				commandResult("sql --json SELECT * FROM config", 0, "WARNING (partial results): N2: tcp connect error")),
 			documents.Gap{Key: "sql/loglet_workers", Reason: "no answer from N2 (no connection) and N3 (shut down)"},
 		},
 		"another warning": {
-			asked(answer(loglets, 0, "the clock is slow")),
+			manifestFile(commandResult(loglets, 0, "the clock is slow")),
 			documents.Gap{Key: "sql/loglet_workers", Reason: "restatectl warns: the clock is slow"},
 		},
 		"a table that an older release lacks": {
-			asked(answer(bifrost, 1, "unavailable"), answer(loglets, 1, "Error: Failed to run query code: 'Internal error', message: \"Error during planning: table 'restate.public.loglet_workers' not found\"")),
+			manifestFile(commandResult(bifrost, 1, "unavailable"),
+				commandResult(loglets, 1,
+					"Error: Failed to run query code: 'Internal error', message: \"Error during planning: table 'restate.public.loglet_workers' not found\"")),
 			documents.Gap{Key: "bifrost_config", Reason: "the metadata store did not answer", Cause: "silent-store"},
 		},
 	} {
@@ -81,38 +89,45 @@ func TestManifestSaysWhyDocumentsAreMissing(t *testing.T) {
 				t.Errorf("the gaps are %v, without %v", s.Gaps, test.want)
 			}
 			const table = "sql/loglet_workers"
-			if missed := slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Key == table }); missed != (test.want.Key == table) {
+			if missed := slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool {
+				return gap.Key == table
+			}); missed != (test.want.Key == table) {
 				t.Errorf("%s is missing: %v, in %v", table, missed, s.Gaps)
 			}
 		})
 	}
 }
 
-// Each node is asked for the metadata store. One that does not reach it waits, and is no reserve; the store works all the same.
-func TestNodesTellWhetherTheyReachTheMetadataStore(t *testing.T) {
+// The capture reads from the metadata store through each node. The store counts as responsive as
+// long as one of these reads succeeds.
+func TestManifest_RecordsStoreResponsePerNode(t *testing.T) {
 	get := func(node string, seconds, exit int, problem string) string {
-		text := answer("--connect-timeout 1000 --request-timeout 3000 --single-address http://10.0.0.1:5122/ metadata get --key nodes_config", exit, problem)
+		text := commandResult("--connect-timeout 1000 --request-timeout 3000 --single-address http://10.0.0.1:5122/ metadata get --key nodes_config", exit, problem)
 		return strings.Replace(text, "{", fmt.Sprintf(`{"through": %q, "seconds": %d, `, node, seconds), 1)
 	}
 	slow := get("N2", 3, 1, "Error: http://10.0.0.1:5122/: The operation was cancelled: Timeout expired")
 	minority := get("N3", 0, 1, "Error: http://10.0.0.1:5122/: The service is currently unavailable: other error: [retryable] [http://10.0.0.3:5122/] The service is currently unavailable: not leader")
-	for silent, answers := range map[bool][]string{false: {get("N1", 0, 0, ""), slow, minority}, true: {slow, minority}} {
-		s, err := load.Read("c", fstest.MapFS{"capture.json": asked(answers...), "nodes.json": {Data: []byte(`[{"plain_node_id":"N1","state":"alive"}]`)}}, "capture.json", "nodes.json")
+	for unresponsive, answers := range map[bool][]string{false: {get("N1", 0, 0, ""), slow, minority}, true: {slow, minority}} {
+		s, err := load.Read("c", fstest.MapFS{
+			"capture.json": manifestFile(answers...),
+			"nodes.json":   {Data: []byte(`[{"plain_node_id":"N1","state":"alive"}]`)},
+		}, "capture.json", "nodes.json")
 		if err != nil {
 			t.Fatal(err)
 		}
 		want := []snapshots.StoreAnswer{{Node: 2, Took: 3 * time.Second}, {Node: 3}}
-		if !silent {
+		if !unresponsive {
 			want = append([]snapshots.StoreAnswer{{Node: 1, Answered: true}}, want...)
 		}
-		if !slices.Equal(s.Manifest.Store, want) || s.Manifest.MetadataStoreUnresponsive() != silent {
-			t.Errorf("the store is silent: %v, %+v, not %+v", s.Manifest.MetadataStoreUnresponsive(), s.Manifest.Store, want)
+		if !slices.Equal(s.Manifest.Store, want) || s.Manifest.MetadataStoreUnresponsive() != unresponsive {
+			t.Errorf("store unresponsive: %v, %+v, not %+v", s.Manifest.MetadataStoreUnresponsive(), s.Manifest.Store, want)
 		}
 	}
 }
 
 func FuzzCaptureManifest(f *testing.F) {
-	f.Add(asked(answer("metadata get --key pp_epoch_7", 1, "unavailable"), answer("sql --json SELECT * FROM nodes", 0, "")).Data)
+	f.Add(manifestFile(commandResult("metadata get --key pp_epoch_7", 1, "unavailable"),
+		commandResult("sql --json SELECT * FROM nodes", 0, "")).Data)
 	f.Add([]byte(`{"captured_at": 1e999, "asked": {"a": null}}`))
 	f.Fuzz(func(_ *testing.T, text []byte) {
 		_, _ = load.Read("c", fstest.MapFS{"capture.json": {Data: text}}, "capture.json")

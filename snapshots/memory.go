@@ -9,8 +9,9 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// A memory is what the answering node remembered of one metadata document, by one result of a query.
-type memory struct {
+// cachedRows accumulates the rows of one query result that reflect the queried node's cached copy
+// of a metadata document.
+type cachedRows struct {
 	table      *documents.Document
 	version    cluster.Version
 	nodes      []*Node
@@ -24,17 +25,19 @@ type logSegment struct {
 	Segment
 }
 
-func (m *memory) rows() int { return len(m.nodes) + len(m.segments) + len(m.partitions) }
+func (m *cachedRows) rowCount() int { return len(m.nodes) + len(m.segments) + len(m.partitions) }
 
-// document stands for the one that was remembered. Its kind is the table's: that tells whose word it is.
-func (m *memory) document(version cluster.Version) *documents.Document {
+// document returns a synthetic document with the given version for the cached metadata. It keeps
+// the kind of the table, which shows that the data came from a node and not from the store.
+func (m *cachedRows) document(version cluster.Version) *documents.Document {
 	d := *m.table
 	d.Version = version
 	return &d
 }
 
-// A CachedMetadata is the metadata as the answering node remembered it, which is what it worked with. A part is nil where its table was not captured. It
-// lacks what no table has, such as the provider of new segments.
+// CachedMetadata is the queried node's in-memory copy of the metadata, reconstructed from SQL
+// tables. A field is nil if its table was not captured. Data that no table exposes, such as the
+// default loglet provider, is missing.
 type CachedMetadata struct {
 	Nodes      *NodesConfiguration
 	Logs       *Logs
@@ -42,53 +45,57 @@ type CachedMetadata struct {
 	Epochs     []*Epoch
 }
 
-// recall makes the model of what the answering node remembered. Of several results of a table the one with the most rows counts, then the
-// newest: the view logs_tail_segments has only the last segments.
-func recall(memories map[*documents.Document]*memory) (known CachedMetadata) {
-	for _, m := range slices.SortedFunc(maps.Values(memories), func(a, b *memory) int {
-		return cmp.Or(cmp.Compare(a.rows(), b.rows()), cmp.Compare(a.version, b.version), cmp.Compare(b.table.Source.Name, a.table.Source.Name))
+// buildCachedMetadata reconstructs the queried node's metadata from query results. If a table was
+// captured more than once, the result with the most rows wins, because the view logs_tail_segments
+// has only the last segments. The higher version breaks ties.
+func buildCachedMetadata(results map[*documents.Document]*cachedRows) (cached CachedMetadata) {
+	for _, m := range slices.SortedFunc(maps.Values(results), func(a, b *cachedRows) int {
+		return cmp.Or(cmp.Compare(a.rowCount(), b.rowCount()), cmp.Compare(a.version, b.version),
+			cmp.Compare(b.table.Source.Name, a.table.Source.Name))
 	}) {
 		d := m.document(m.version)
 		at := d.At(d.Offset, "")
 		switch d.Kind {
 		case documents.LiveNodes:
-			known.Nodes = &NodesConfiguration{Document: d, FingerprintAt: at, FeaturesAt: at, listed: d.Complete}
-			known.Nodes.nodes = once(m.nodes, byID)
-			for _, node := range known.Nodes.nodes {
-				known.Nodes.NameLookup = append(known.Nodes.NameLookup, NameLookup{Name: node.Name, Node: node.ID, At: node.At})
+			cached.Nodes = &NodesConfiguration{Document: d, FingerprintAt: at, FeaturesAt: at, allListed: d.Complete}
+			cached.Nodes.nodes = sortUnique(m.nodes, compareNodeIDs)
+			for _, node := range cached.Nodes.nodes {
+				cached.Nodes.NameLookup = append(cached.Nodes.NameLookup, NameLookup{Name: node.Name, Node: node.ID, At: node.At})
 			}
 		case documents.LiveLogs:
-			known.Logs = &Logs{Document: d}
-			segments := once(m.segments, func(a, b logSegment) int {
-				return cmp.Or(cmp.Compare(a.log, b.log), cmp.Compare(a.BaseLSN, b.BaseLSN), cmp.Compare(a.Index, b.Index), cmp.Compare(a.Kind, b.Kind))
+			cached.Logs = &Logs{Document: d}
+			segments := sortUnique(m.segments, func(a, b logSegment) int {
+				return cmp.Or(cmp.Compare(a.log, b.log), cmp.Compare(a.BaseLSN, b.BaseLSN),
+					cmp.Compare(a.Index, b.Index), cmp.Compare(a.Kind, b.Kind))
 			})
 			for i, s := range segments {
 				if i == 0 || segments[i-1].log != s.log {
-					known.Logs.logs = append(known.Logs.logs, &Log{ID: s.log, document: d, table: true, offset: s.offset, number: int(s.row)})
+					cached.Logs.logs = append(cached.Logs.logs,
+						&Log{ID: s.log, document: d, fromTable: true, offset: s.offset, index: int(s.row)})
 				}
-				log := known.Logs.logs[known.Logs.Len()-1]
+				log := cached.Logs.logs[cached.Logs.Len()-1]
 				log.Segments = append(log.Segments, s.Segment)
 			}
-			// Tails alone do not tell what is before them.
-			d.Complete = d.Complete && (known.Logs.Len() < len(segments) || segments[0].BaseLSN == cluster.OldestLSN)
+			// A result with only tail segments does not describe the whole chains.
+			d.Complete = d.Complete && (cached.Logs.Len() < len(segments) || segments[0].BaseLSN == cluster.OldestLSN)
 		case documents.LivePartitions:
-			known.Partitions = &Partitions{Document: d, Count: uint64(len(m.partitions)), ReplicationAt: at}
-			known.Partitions.partitions = once(m.partitions, func(a, b *Partition) int { return cmp.Compare(a.ID, b.ID) })
-			known.Partitions.index()
-			known.Epochs = once(m.epochs, func(a, b *Epoch) int { return cmp.Compare(a.Partition, b.Partition) })
-			for _, epoch := range known.Epochs {
-				epoch.Document = m.document(0) // no table has its version
+			cached.Partitions = &Partitions{Document: d, Count: uint64(len(m.partitions)), ReplicationAt: at}
+			cached.Partitions.partitions = sortUnique(m.partitions, func(a, b *Partition) int { return cmp.Compare(a.ID, b.ID) })
+			cached.Partitions.buildIndex()
+			cached.Epochs = sortUnique(m.epochs, func(a, b *Epoch) int { return cmp.Compare(a.Partition, b.Partition) })
+			for _, epoch := range cached.Epochs {
+				epoch.Document = m.document(0) // no table reports the version of epoch metadata
 			}
 		}
 	}
-	return known
+	return cached
 }
 
-// addRemoved adds a removed node for each id that only nodesets name: the table nodes leaves removed nodes out. Such a node may also never
-// have been registered.
-func (n *NodesConfiguration) addRemoved(all ...*Logs) {
-	if !n.listed {
-		return // it may be in the part that cannot be read
+// addTombstones adds a removed node for each id that appears in a nodeset but not in n, because the
+// table nodes omits removed nodes. Such an id may also never have been registered.
+func (n *NodesConfiguration) addTombstones(all ...*Logs) {
+	if !n.allListed {
+		return // a missing node may be in the unreadable part
 	}
 	at, missing := n.Document.At(n.Document.Offset, ""), make(map[cluster.NodeID]*Node)
 	for _, logs := range all {
@@ -106,13 +113,14 @@ func (n *NodesConfiguration) addRemoved(all ...*Logs) {
 		}
 	}
 	n.nodes = slices.AppendSeq(n.nodes, maps.Values(missing))
-	slices.SortFunc(n.nodes, byID)
+	slices.SortFunc(n.nodes, compareNodeIDs)
 }
 
-// join adds the nodes that joined the cluster after the document was captured, as a newer list has them.
-func (n *NodesConfiguration) join(newer *NodesConfiguration) {
+// addJoinedNodes adds the nodes that are registered in newer but missing from n: they joined after
+// n was captured.
+func (n *NodesConfiguration) addJoinedNodes(newer *NodesConfiguration) {
 	for _, node := range newer.Registered(func(node *Node) bool { return n.Get(node.ID) == nil }) {
 		n.nodes, n.NameLookup = append(n.nodes, node), append(n.NameLookup, NameLookup{Name: node.Name, Node: node.ID, At: node.At})
 	}
-	slices.SortFunc(n.nodes, byID)
+	slices.SortFunc(n.nodes, compareNodeIDs)
 }

@@ -10,14 +10,14 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// decodeNodes makes the nodes configuration of a document.
+// decodeNodes decodes a nodes_config document.
 func decodeNodes(d *documents.RawDocument) *NodesConfiguration {
 	n := &NodesConfiguration{Document: d.Document, FingerprintAt: d.Fields.At(), FeaturesAt: d.Fields.At()}
 	if !d.HasList("nodes") {
 		d.Lacks("list of nodes")
 	}
-	// An entry whose id can be told is added although it cannot be understood: references to it must not pass for those to a node
-	// that was never registered.
+	// Keep an undecodable entry if its id is readable. Otherwise references to it would look like
+	// references to a node that was never registered.
 	failed := d.Each("nodes", func(entry text.Value) bool {
 		node, ok := decodeNode(entry)
 		if node != nil {
@@ -26,8 +26,8 @@ func decodeNodes(d *documents.RawDocument) *NodesConfiguration {
 		return ok
 	})
 	unread, _ := n.Unreadable()
-	n.listed = d.Whole["nodes"] && failed == len(unread)
-	n.sort(d.Fields)
+	n.allListed = d.Whole["nodes"] && failed == len(unread)
+	n.sortAndDeduplicate(d.Fields)
 
 	n.ClusterName = d.Needed("cluster_name", "cluster name").Text()
 	fingerprint := d.Fields.Optional("cluster_fingerprint", "cluster fingerprint", &n.FingerprintAt)
@@ -45,23 +45,31 @@ func decodeNodes(d *documents.RawDocument) *NodesConfiguration {
 	return n
 }
 
-// sort orders the nodes by their ids. Of several entries with one id the first stays; Restate prints the entries in any order, so
-// their places must not decide unless nothing else does.
-func (n *NodesConfiguration) sort(fields *text.Object) {
+// sortAndDeduplicate sorts the nodes by id, keeps one entry per id, and reports the others as
+// anomalies. Restate prints entries in random order, so their content decides which one is kept,
+// and their position only breaks ties.
+func (n *NodesConfiguration) sortAndDeduplicate(fields *text.Object) {
 	rank := func(node *Node) int {
 		return map[cluster.Class]int{cluster.Active: 2, cluster.Removed: 1}[node.class()]
 	}
-	n.nodes = merge(n.nodes, byID, func(a, b *Node) int {
+	n.nodes = mergeDuplicates(n.nodes, compareNodeIDs, func(a, b *Node) int {
 		return -cmp.Or(cmp.Compare(b.Generation.Generation, a.Generation.Generation), cmp.Compare(rank(b), rank(a)),
-			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address), cmp.Compare(a.Storage, b.Storage), cmp.Compare(a.Worker, b.Worker),
+			cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address), cmp.Compare(a.Storage, b.Storage),
+			cmp.Compare(a.Worker, b.Worker),
 			cmp.Compare(a.Metadata, b.Metadata), a.Location.Compare(b.Location), cmp.Compare(a.At.Offset, b.At.Offset))
 	}, func(_ **Node, other *Node) {
-		fields.Add(text.Anomaly{Kind: text.InvalidValue, At: other.At, What: "node id " + other.ID.String(), Value: "registered twice", Want: "one entry for each node id"})
+		fields.Add(text.Anomaly{
+			Kind:  text.InvalidValue,
+			At:    other.At,
+			What:  "node id " + other.ID.String(),
+			Value: "registered twice",
+			Want:  "one entry for each node id",
+		})
 	})
 }
 
-// decodeNode reads an entry [id, "Tombstone"] or [id, {"Node": …}]. The node is nil where not even the id can be told, and
-// Unreadable where nothing else can.
+// decodeNode decodes an entry [id, "Tombstone"] or [id, {"Node": …}]. On failure ok is false, and
+// node is nil if the id is unreadable, or else marked Unreadable.
 func decodeNode(entry text.Value) (node *Node, ok bool) {
 	key, config, ok := entry.Pair()
 	if !ok {
@@ -85,13 +93,15 @@ func decodeNode(entry text.Value) (node *Node, ok bool) {
 	return node, !node.Unreadable
 }
 
-// nodeColumns are those of the table nodes.
+// nodeColumns maps the fields of a node entry to the columns of the table nodes.
 var nodeColumns = text.Columns{
-	{"", "current_generation"}: "gen_node_id", {"roles", "http-ingress"}: "has_ingress_role", {"roles", "admin"}: "has_admin_role", {"roles", "worker"}: "has_worker_role",
+	{"", "current_generation"}: "gen_node_id", {"roles", "http-ingress"}: "has_ingress_role",
+	{"roles", "admin"}: "has_admin_role", {"roles", "worker"}: "has_worker_role",
 	{"roles", "log-server"}: "has_log_server_role", {"roles", "metadata-server"}: "has_metadata_server_role",
 }
 
-// decode reads a registered node: its entry of the nodes configuration, or its row of the table nodes.
+// decode fills a registered node from its entry in the nodes configuration or from its row in the
+// table nodes.
 func (node *Node) decode(fields *text.Object) {
 	fields.Of = " of " + node.ID.String()
 	name := fields.Get("name", "name")
@@ -99,26 +109,31 @@ func (node *Node) decode(fields *text.Object) {
 	node.Address = fields.Optional("address", "address", &node.AddressAt).Text()
 	generation := fields.Get("current_generation", "generation")
 	node.GenerationAt = generation.At()
-	if run, ok := generationalNodeID(generation); ok && (run.ID != node.ID || run.Generation == 0) {
+	if run, ok := decodeGenerationalNodeID(generation); ok && (run.ID != node.ID || run.Generation == 0) {
 		generation.Invalid("a run" + fields.Of + ", counted from 1")
 	} else {
 		node.Generation = run
 	}
 
-	// Each state has an object of its own around it, and may be left out.
+	// Each state is optional, and nested in its own configuration object.
 	state := func(outer, inner, what string, at *text.Position) text.Value {
 		return fields.Optional(outer, what, nil).Object().Optional(inner, what, at)
 	}
-	node.Storage = text.Enum(state("log_server_config", "storage_state", "storage state", &node.StorageAt), cluster.StorageStates, cluster.StorageProvisioning)
-	node.Worker = text.Enum(state("worker_config", "worker_state", "worker state", &node.WorkerAt), cluster.WorkerStates, cluster.WorkerProvisioning)
-	node.Metadata = text.Enum(state("metadata_server_config", "metadata_server_state", "metadata server state", &node.MetadataAt), cluster.MetadataServerStates, "")
-	node.Roles = roles(fields.Optional("roles", "role", &node.RolesAt))
-	node.Location = text.Parsed(fields.Optional("location", "location", &node.LocationAt), cluster.ParseLocation, "a location such as region.zone")
+	node.Storage = text.Enum(state("log_server_config", "storage_state", "storage state", &node.StorageAt),
+		cluster.StorageStates, cluster.StorageProvisioning)
+	node.Worker = text.Enum(state("worker_config", "worker_state", "worker state", &node.WorkerAt),
+		cluster.WorkerStates, cluster.WorkerProvisioning)
+	metadataState := state("metadata_server_config", "metadata_server_state", "metadata server state", &node.MetadataAt)
+	node.Metadata = text.Enum(metadataState, cluster.MetadataServerStates, "")
+	node.Roles = decodeRoles(fields.Optional("roles", "role", &node.RolesAt))
+	node.Location = text.Parsed(fields.Optional("location", "location", &node.LocationAt), cluster.ParseLocation,
+		"a location such as region.zone")
 	node.Release = documents.Release(fields.Optional("binary_version", "binary version", &node.ReleaseAt))
 }
 
-// roles reads a list of them. A table has a column for each.
-func roles(v text.Value) (list []cluster.Role) {
+// decodeRoles decodes a node's roles: an array in a document, or one boolean column per role in a
+// table.
+func decodeRoles(v text.Value) (list []cluster.Role) {
 	if v.InRow() {
 		columns := v.Object()
 		return slices.DeleteFunc(slices.Clone(cluster.Roles), func(role cluster.Role) bool { return !columns.Get(string(role), "").Flag() })
@@ -133,8 +148,8 @@ func roles(v text.Value) (list []cluster.Role) {
 	return list
 }
 
-// generationalNodeID reads one: [id, generation] in a document, "N1:2" in a table.
-func generationalNodeID(v text.Value) (id cluster.GenerationalNodeID, ok bool) {
+// decodeGenerationalNodeID decodes [id, generation] in a document, or "N1:2" in a table.
+func decodeGenerationalNodeID(v text.Value) (id cluster.GenerationalNodeID, ok bool) {
 	if v.InRow() {
 		id = text.Parsed(v, cluster.ParseGenerationalNodeID, "")
 		return id, id.ID > 0

@@ -14,13 +14,14 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// maxCompanion bounds what is read of a file that tells about servers, in bytes. Configurations have some hundred lines.
-const maxCompanion = 4 << 20
+// maxAuxiliaryFileSize is the size limit, in bytes, for files that are parsed as a whole:
+// configurations, listings, manifests and status output. A configuration has a few hundred lines.
+const maxAuxiliaryFileSize = 4 << 20
 
-// notADocument says what is wrong with a file that has no document.
-func notADocument(f *file) string {
+// explainUnrecognizedFile returns the gap reason for a file in which no document was found.
+func explainUnrecognizedFile(f *inputFile) string {
 	if f.key != "" {
-		return notJSON
+		return reasonNotJSON
 	}
 	start := f.Head(512)
 	kind := GapIn(string(f.Name), "").Kind
@@ -29,81 +30,91 @@ func notADocument(f *file) string {
 		return "UTF-16, as PowerShell writes it: save it as UTF-8"
 	case base == "CURRENT" || strings.HasPrefix(base, "MANIFEST-"):
 		return "one file of a RocksDB database: name the directory that all of its files are in"
-	case printed().Match(terminalColours().ReplaceAll(start, nil)):
-		return partOfPrinted + captureInstead
-	case path.Ext(base) == ".toml" && f.Size <= maxCompanion:
-		return serverconfig.Problem(f.Source.Head(maxCompanion))
+	case restatectlHeadingPattern().Match(ansiEscapePattern().ReplaceAll(start, nil)):
+		return reasonPartialOutput + captureHint
+	case path.Ext(base) == ".toml" && f.Size <= maxAuxiliaryFileSize:
+		return serverconfig.Problem(f.Source.Head(maxAuxiliaryFileSize))
 	case kind != "" && path.Ext(base) == "" && !utf8.Valid(start):
 		return fmt.Sprintf("neither JSON nor a value as Restate keeps it: it starts with % x", start[:min(len(start), 8)])
 	case kind == "" && path.Ext(base) != ".json":
 		return "neither a capture nor the configuration of a server"
 	}
-	return notJSON
+	return reasonNotJSON
 }
 
-// captureInstead ends what is said of a text that people have at hand and that is too little for an answer.
-const captureInstead = ". A capture has the rest: restate-lint capture | sh > capture.tar"
+// captureHint is appended to the error for restatectl output that is too little to analyze.
+const captureHint = ". A capture has the rest: restate-lint capture | sh > capture.tar"
 
-// printed begins the tables that restatectl prints for people; a prompt and colours may stand before it.
-var printed = text.LazyRegexp(`Node [Cc]onfiguration \(?v|Logs v\d|Log Id: \d|Alive partition processors|Cluster Configuration|Metadata service\n`)
+// restatectlHeadingPattern matches the headings of restatectl's human-readable tables. It is
+// unanchored because a shell prompt or color codes may precede a heading.
+var restatectlHeadingPattern = text.LazyRegexp(
+	`Node [Cc]onfiguration \(?v|Logs v\d|Log Id: \d|Alive partition processors|Cluster Configuration|Metadata service\n`)
 
-// notJSON is what is wrong with a file that does not even begin like a document.
-const notJSON = "not JSON"
+// reasonNotJSON is the reason of a gap for a file that does not start like a JSON document.
+const reasonNotJSON = "not JSON"
 
-// A file is what is known of a source while it is read.
-type file struct {
+// An inputFile is a source that is being read, with counts of what was found in it.
+type inputFile struct {
 	*text.Source
-	// key is the metadata key that a store keeps it under; empty for a file.
+	// key is the metadata key if the source is a value from a metadata store, and "" for a file.
 	key string
-	// expected says that it should hold a document: somebody asked for it, or its name says so. Exports hold much that is not
-	// metadata, and is passed over.
+	// expected is set if the source should contain a document, because the user named it or its
+	// name suggests one. Other unrecognized files are skipped silently, since exports contain many.
 	expected bool
 
-	documents, others, nulls int
-	// told says that there is a gap already.
-	told bool
+	documentCount, unrecognizedCount, nullCount int
+	// hasGap is set once a gap was created for the file.
+	hasGap bool
 }
 
-func newFile(source *text.Source, key string, alone bool) *file {
+func newInputFile(source *text.Source, key string, explicit bool) *inputFile {
 	name := string(source.Name)
-	return &file{Source: source, key: key, expected: alone || key != "" || documents.NamesDocument(name) || path.Ext(name) == ".json" || printedKind(name) != ""}
+	return &inputFile{
+		Source:   source,
+		key:      key,
+		expected: explicit || key != "" || documents.NamesDocument(name) || path.Ext(name) == ".json" || textFileKind(name) != "",
+	}
 }
 
-// printedKind is what a text tells of, by the place where `restate-lint capture` puts it; empty for any other file. An empty configuration tells nothing.
-func printedKind(name string) documents.Kind {
+// textFileKind returns the kind of a non-JSON file, based on the path at which `restate-lint
+// capture` stores it, or "" for any other path.
+func textFileKind(name string) documents.Kind {
 	dir, base := path.Split(name)
 	dir = path.Base(dir)
 	switch {
 	case dir == "snapshots" && path.Ext(base) == ".txt":
 		return documents.SnapshotRepository
 	case dir == "restatectl" && (base == "status.txt" || base == "metadata-servers.txt"):
-		return nodeTables
+		return kindStatus
 	case dir == "config" && path.Ext(base) == ".toml":
 		return documents.ServerConfigs
 	}
 	return ""
 }
 
-// TableIn is the table that a file is called after, as `restate-lint capture` calls them; empty for any other file.
+// TableForFile returns the kind of SQL table that `restate-lint capture` stores under the given
+// file name (sql-TABLE.json), or "" for any other name.
 func TableIn(name string) documents.Kind {
-	for i := range tables {
-		if table, _ := tables[i].kind.Table(); path.Base(name) == "sql-"+table+".json" {
-			return tables[i].kind
+	for i := range tableSpecs {
+		if table, _ := tableSpecs[i].kind.Table(); path.Base(name) == "sql-"+table+".json" {
+			return tableSpecs[i].kind
 		}
 	}
 	return ""
 }
 
-// lacksRows reports whether a file in which nothing was found should have rows. A table may be empty, but a node that answers knows itself.
-func (f *file) lacksRows() bool {
+// shouldHaveRows reports whether it is an error that no rows were found in the file. Most tables
+// may be empty, but a responding node always lists itself.
+func (f *inputFile) shouldHaveRows() bool {
 	kind := TableIn(string(f.Name))
 	empty := string(bytes.Join(bytes.Fields(f.Head(64)), nil)) == "[]"
-	return kind == documents.LiveNodes || kind != "" && !empty || printedKind(string(f.Name)) == nodeTables
+	return kind == documents.LiveNodes || kind != "" && !empty || textFileKind(string(f.Name)) == kindStatus
 }
 
-// cutOff reports whether a text that was printed ends within a line.
-func (f *file) cutOff() bool {
-	if printedKind(string(f.Name)) == "" || f.Size == 0 {
+// isTruncatedText reports whether a text file written by the capture script ends in the middle of a
+// line.
+func (f *inputFile) isTruncatedText() bool {
+	if textFileKind(string(f.Name)) == "" || f.Size == 0 {
 		return false
 	}
 	end, err := f.Open(f.Size - 1)
@@ -115,18 +126,19 @@ func (f *file) cutOff() bool {
 	return err == nil && string(last) != "\n"
 }
 
-// gap says what is wrong with the file.
-func (f *file) gap(reason string) documents.Gap {
-	f.told = true
+// newGap returns a gap for the file with the given reason, and marks the file as having one.
+func (f *inputFile) newGap(reason string) documents.Gap {
+	f.hasGap = true
 	if f.key != "" {
 		return documents.Gap{Key: f.key, Kind: documents.KindOf(f.key), Source: f.Name, Reason: reason}
 	}
 	return GapIn(string(f.Name), reason)
 }
 
-// GapIn is that of a file which cannot be read. It is about the document that the name of the file promises.
+// GapForFile returns a gap for an unreadable file. The key and kind of the gap are inferred from
+// the file name.
 func GapIn(name, reason string) documents.Gap {
-	key, kind := documents.KeyOf(name), printedKind(name)
+	key, kind := documents.KeyOf(name), textFileKind(name)
 	switch {
 	case documents.KindOf(key) != "":
 		return documents.Gap{Key: key, Kind: documents.KindOf(key), Source: text.Untrusted(name), Reason: reason}

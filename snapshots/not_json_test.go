@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// What stands in the place of a document is never shown: it may hold a secret.
-func TestWhatIsNoDocument(t *testing.T) {
+// The gap reason never quotes the content of a non-JSON file, which may contain secrets.
+func TestReader_ReportsNonJSONWithoutQuotingIt(t *testing.T) {
 	for _, test := range []struct{ name, text, want string }{
 		{"nodes_config.json", "Error: could not connect to http://127.0.0.1:5122\ncaused by: x\n", "not JSON"},
 		{"pp_epoch_0.json", "\n  command not found  \n", "not JSON"},
@@ -23,7 +23,10 @@ func TestWhatIsNoDocument(t *testing.T) {
 		{"nodes_config.json", "Error: \u202egnol", "not JSON"},
 		{"nodes_config.json", "\xff\xfe{\x00", "UTF-16, as PowerShell writes it: save it as UTF-8"},
 	} {
-		s, _ := read(map[string]string{test.name: test.text, "partition_table.json": `{"version":1,"num_partitions":0,"partitions":[]}`})
+		s, _ := readFiles(map[string]string{
+			test.name:              test.text,
+			"partition_table.json": `{"version":1,"num_partitions":0,"partitions":[]}`,
+		})
 		found := false
 		for _, gap := range s.Gaps {
 			if string(gap.Source) == test.name {
@@ -33,7 +36,7 @@ func TestWhatIsNoDocument(t *testing.T) {
 			}
 		}
 		if !found {
-			t.Errorf("%q is no gap", test.text)
+			t.Errorf("no gap for %q", test.text)
 		}
 	}
 }

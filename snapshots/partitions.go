@@ -17,45 +17,49 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// Partitions is the partition table: how the key space is cut.
+// Partitions is the partition table: the division of the key space into partitions.
 type Partitions struct {
 	Document *documents.Document
-	// Count is the number of partitions as the document states it (num_partitions), at most 65,536 in Restate.
+	// Count is the document's field num_partitions. Restate allows at most 65,536.
 	Count uint64
-	// Replication is the zero value when the document does not state it, or says "everywhere", as in Restate 1.2.
+	// Replication is the partition replication. It is the zero value if the field is omitted or is
+	// "everywhere", as in Restate 1.2.
 	Replication cluster.Replication
-	// ReplicationAt is the replication, or the document where it is left out.
+	// ReplicationPos is the position of the replication, or of the document if the field is
+	// omitted.
 	ReplicationAt text.Position
 
-	partitions []*Partition // ascending by id
+	partitions []*Partition // sorted by id
 	byLog      map[cluster.LogID]*Partition
 }
 
-// A Partition is a range of keys.
+// A Partition is one entry of the partition table: a key range and its log.
 type Partition struct {
 	ID cluster.PartitionID
-	// Start and End are the first and the last key; both are part of the range.
+	// Start and End are the inclusive bounds of the key range.
 	Start, End uint64
-	// Log is the log of the partition; by default it has the partition's number.
+	// Log is the id of the partition's log, which defaults to the partition id.
 	Log cluster.LogID
 	At  text.Position
 }
 
-// noPartitions stand for a table that was not captured.
-var noPartitions = new(Partitions)
+// emptyPartitions substitutes for a nil *Partitions in methods that accept a nil receiver.
+var emptyPartitions = new(Partitions)
 
-// Len is the number of partitions that the table lists; tables of Restate 1.0 list none.
-func (p *Partitions) Len() int { return len(cmp.Or(p, noPartitions).partitions) }
+// Len returns the number of partitions listed in the table. Tables of Restate 1.0 list none. The
+// receiver may be nil.
+func (p *Partitions) Len() int { return len(cmp.Or(p, emptyPartitions).partitions) }
 
-// All yields the partitions in ascending order of ids. It may be called on nil.
+// All iterates over the partitions in order of id. The receiver may be nil.
 func (p *Partitions) All() iter.Seq[*Partition] {
-	return slices.Values(cmp.Or(p, noPartitions).partitions)
+	return slices.Values(cmp.Or(p, emptyPartitions).partitions)
 }
 
-// OfLog returns the first partition that reads a log, or nil. It may be called on nil.
-func (p *Partitions) OfLog(id cluster.LogID) *Partition { return cmp.Or(p, noPartitions).byLog[id] }
+// OfLog returns the first partition that reads log id, or nil. The receiver may be nil.
+func (p *Partitions) OfLog(id cluster.LogID) *Partition { return cmp.Or(p, emptyPartitions).byLog[id] }
 
-// IDOfLog returns the id of the partition that a log belongs to. By default both have the same number. It may be called on nil.
+// IDOfLog returns the id of the partition that reads log id. If the table has none, it assumes the
+// default of equal ids. The receiver may be nil.
 func (p *Partitions) IDOfLog(id cluster.LogID) cluster.PartitionID {
 	if partition := p.OfLog(id); partition != nil {
 		return partition.ID
@@ -63,13 +67,14 @@ func (p *Partitions) IDOfLog(id cluster.LogID) cluster.PartitionID {
 	return cluster.PartitionID(id)
 }
 
-// Get returns a partition, or nil when the table does not list it. It may be called on nil.
+// Get returns partition id, or nil if the table does not list it. The receiver may be nil.
 func (p *Partitions) Get(id cluster.PartitionID) *Partition {
-	return lookup(cmp.Or(p, noPartitions).partitions, func(p *Partition) int { return cmp.Compare(p.ID, id) })
+	return findSorted(cmp.Or(p, emptyPartitions).partitions, func(p *Partition) int { return cmp.Compare(p.ID, id) })
 }
 
-// index puts the partitions in order and makes OfLog work, once all are there.
-func (p *Partitions) index() {
+// buildIndex sorts the partitions and indexes them by log. It must be called after the last
+// partition is added.
+func (p *Partitions) buildIndex() {
 	slices.SortStableFunc(p.partitions, func(a, b *Partition) int { return cmp.Compare(a.ID, b.ID) })
 	p.byLog = make(map[cluster.LogID]*Partition, len(p.partitions))
 	for _, partition := range slices.Backward(p.partitions) {
@@ -77,7 +82,7 @@ func (p *Partitions) index() {
 	}
 }
 
-// ids are those that the cluster has by this table: the listed ones, or 0 to Count-1 for a table that lists none.
+// ids returns the ids of all partitions: the listed ones, or 0 to Count-1 if the table lists none.
 func (p *Partitions) ids() (ids []cluster.PartitionID) {
 	for _, partition := range p.partitions {
 		ids = append(ids, partition.ID)
@@ -88,10 +93,11 @@ func (p *Partitions) ids() (ids []cluster.PartitionID) {
 	return ids
 }
 
-// decodePartitions makes the partition table of a document, whose entries are [id, {"key_range": …, "log_id": …}]. Restate 1.0 listed none.
+// decodePartitions decodes a partition_table document. Its entries are [id, {"key_range": …,
+// "log_id": …}]; Restate 1.0 wrote no entries.
 func decodePartitions(d *documents.RawDocument) *Partitions {
 	p := &Partitions{Document: d.Document, ReplicationAt: d.Fields.At()}
-	var ends []text.Value // a start may be a power of two, which says nothing about rounding
+	var ends []text.Value // only ends reveal rounding: a start may be a power of two
 	d.Each("partitions", func(entry text.Value) bool {
 		key, config, ok := entry.Pair()
 		if !ok {
@@ -112,7 +118,7 @@ func decodePartitions(d *documents.RawDocument) *Partitions {
 		}
 		return fields.Found
 	})
-	p.index()
+	p.buildIndex()
 	text.ReportRounded(ends...)
 	count := d.Needed("num_partitions", "number of partitions")
 	p.Count = text.Uint[uint64](count)
@@ -121,35 +127,45 @@ func decodePartitions(d *documents.RawDocument) *Partitions {
 	}
 	if v := d.Fields.Optional("replication", "partition replication", &p.ReplicationAt); v.IsObject() {
 		limit := v.Object().Get("limit", v.Name())
-		p.Replication, p.ReplicationAt = replication(limit), limit.At()
+		p.Replication, p.ReplicationAt = decodeReplication(limit), limit.At()
 	} else if v.Str != "everywhere" {
 		v.Invalid(`"everywhere" or {"limit": …}`)
 	}
 	return p
 }
 
-// partitionColumns are those of the table partitions, which has a part of the epoch metadata as well.
+// partitionColumns maps the fields of partitions and of epoch metadata to the columns of the table
+// partitions, which combines both.
 var partitionColumns = text.Columns{
-	{"key_range", "start"}: "start_key", {"key_range", "end"}: "end_key", {"", "epoch"}: "leader_epoch", {"leader_metadata", "node_id"}: "leader_gen_node_id",
-	{"", "current"}: "current_replica_set", {"current", "replica_set"}: "current_replica_set", {"current", "version"}: "v_current",
-	{"", "next"}: "next_replica_set", {"next", "replica_set"}: "next_replica_set", {"next", "version"}: "v_next",
+	{"key_range", "start"}: "start_key", {"key_range", "end"}: "end_key", {"", "epoch"}: "leader_epoch",
+	{"leader_metadata", "node_id"}: "leader_gen_node_id",
+	{"", "current"}:                "current_replica_set", {"current", "replica_set"}: "current_replica_set",
+	{"current", "version"}: "v_current",
+	{"", "next"}:           "next_replica_set", {"next", "replica_set"}: "next_replica_set", {"next", "version"}: "v_next",
 }
 
-// decodePartition reads a partition: its entry of the partition table, or its row of the table partitions. It also returns its last key.
+// decodePartition decodes an entry of the partition table or a row of the SQL table partitions. end
+// is the JSON value of the last key, for detecting rounded numbers.
 func decodePartition(id cluster.PartitionID, fields *text.Object) (p *Partition, end text.Value) {
 	fields.Of = " of " + fields.Name()
 	keys := fields.Get("key_range", "key range").Object()
 	end = keys.Get("end", "last key")
-	p = &Partition{ID: id, Start: text.Uint[uint64](keys.Get("start", "first key")), End: text.Uint[uint64](end), Log: cluster.LogID(id), At: fields.At()}
+	p = &Partition{
+		ID:    id,
+		Start: text.Uint[uint64](keys.Get("start", "first key")),
+		End:   text.Uint[uint64](end),
+		Log:   cluster.LogID(id),
+		At:    fields.At(),
+	}
 	if log, ok := fields.Optional("log_id", "log", nil).UpTo(math.MaxUint32); ok {
 		p.Log = cluster.LogID(log)
 	}
 	return p, end
 }
 
-// replication reads a replication property in any of its spellings: 3, "{node: 3}" or {"node": 3}. What is none of them is the zero
-// value, with an oddity.
-func replication(v text.Value) cluster.Replication {
+// decodeReplication decodes a replication property in any of its formats: 3, "{node: 3}" or
+// {"node": 3}. For anything else it records an anomaly and returns the zero value.
+func decodeReplication(v text.Value) cluster.Replication {
 	var property cluster.Replication
 	err := errors.New("none of the spellings")
 	switch {
@@ -158,7 +174,7 @@ func replication(v text.Value) cluster.Replication {
 	case v.Type == gjson.String:
 		property, err = cluster.ParseReplication(v.Str)
 	case v.IsObject():
-		if property, err = replicationObject(v.Result); err == nil {
+		if property, err = decodeReplicationObject(v.Result); err == nil {
 			err = property.Validate()
 		}
 	}
@@ -169,9 +185,10 @@ func replication(v text.Value) cluster.Replication {
 	return property
 }
 
-// replicationObject reads the form {"node": 3, "zone": 2} and the prototype form of Restate 1.1, {"replication_factor": 2, …}. An
-// error says what in it is no scope or no factor, and the property is then empty; factors that do not fit each other are not looked at.
-func replicationObject(result gjson.Result) (property cluster.Replication, problem error) {
+// decodeReplicationObject decodes the format {"node": 3, "zone": 2}, and the prototype format of
+// Restate 1.1, {"replication_factor": 2, …}. It fails on an unknown scope or an invalid factor, but
+// does not check that the factors are consistent.
+func decodeReplicationObject(result gjson.Result) (property cluster.Replication, problem error) {
 	for key, factor := range result.ForEach {
 		name, scope := strings.ToLower(key.Str), property.Given(key.Str)
 		if name == "replication_factor" {

@@ -24,33 +24,40 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Reader puts the documents of files together to one snapshot. What cannot be read is a gap of it.
+// A Reader builds a Snapshot from the files and stores of one capture. Its methods return no
+// errors: whatever cannot be read is recorded in Snapshot.Gaps.
 type Reader struct {
 	snapshot *Snapshot
-	live     *Live // is that of the snapshot once it has a row
-	window   text.Scanner
+	live     *Live // becomes snapshot.Live once a table has been read
+	scanner  text.Scanner
 }
 
-// NewReader begins a snapshot.
+// NewReader returns a Reader for an empty snapshot with the given name.
 func NewReader(name string) *Reader {
 	r := new(Reader)
-	r.begin(name)
+	r.reset(name)
 	return r
 }
 
-// begin forgets what was read before.
-func (r *Reader) begin(name string) {
-	r.snapshot, r.live = &Snapshot{Name: text.Untrusted(name), epochs: make(map[cluster.PartitionID]*Epoch), kept: make(map[string]*documents.Document)}, newLive()
+// reset discards everything read so far and starts an empty snapshot.
+func (r *Reader) reset(name string) {
+	r.snapshot, r.live = &Snapshot{
+		Name:           text.Untrusted(name),
+		epochs:         make(map[cluster.PartitionID]*Epoch),
+		documentsByKey: make(map[string]*documents.Document),
+	}, newLiveState()
 }
 
-// Snapshot returns what was read, complete and in order. Nothing may be read after it.
+// Snapshot sorts and cross-references everything that was read, and returns the result. Call it
+// once, after the last read.
 func (r *Reader) Snapshot() *Snapshot {
-	r.snapshot.settle()
-	r.snapshot.Logs.count(r.snapshot.Nodes)
+	r.snapshot.finalize()
+	r.snapshot.Logs.countMembers(r.snapshot.Nodes)
 	return r.snapshot
 }
 
-// Mounted are the paths of configuration files that compose files name, and that were not read yet.
+// UnreadMounts returns the paths of the configuration files that compose files refer to and that
+// have not been read yet.
 func (r *Reader) Mounted() (names []string) {
 	for _, config := range r.snapshot.Configs {
 		for _, name := range config.Mounts() {
@@ -63,206 +70,214 @@ func (r *Reader) Mounted() (names []string) {
 	return names
 }
 
-// Gap adds something that cannot be read. It is damaged, unless the file says why restatectl did not get it.
+// AddGap records a gap. It marks the gap as Damaged unless it is for a nonexistent key, a schema
+// registry in the compact encoding, or the rule book.
 func (r *Reader) Gap(gap documents.Gap) {
 	gap.Damaged = !gap.Null && !gap.Compact && gap.Kind != documents.RuleBook
 	r.snapshot.Gaps = append(r.snapshot.Gaps, gap)
 }
 
-// File reads every document of a file. The key is the one that a store of metadata keeps it under, if it comes from one; alone says
-// that somebody asked for this very file.
-func (r *Reader) File(source *text.Source, key string, alone bool) {
-	f := newFile(source, key, alone)
+// ReadFile detects the type of source and adds its contents to the snapshot. key is the metadata
+// key if source is a value from a metadata store, and otherwise "". explicit is set if the user
+// named this file, which makes unrecognized content a gap.
+func (r *Reader) File(source *text.Source, key string, explicit bool) {
+	f := newInputFile(source, key, explicit)
 	defer func() {
 		if crash := recover(); crash != nil {
-			r.fileGap(f, fmt.Sprintf("reading crashed: %v", crash))
+			r.addFileGap(f, fmt.Sprintf("reading crashed: %v", crash))
 		}
 	}()
 	content, err := source.OpenRegular()
 	if err != nil {
-		r.fileGap(f, text.Underlying(err).Error())
+		r.addFileGap(f, text.Underlying(err).Error())
 		return
 	}
 	defer content.Close()
-	w := &r.window
-	w.Reset(content)
-	if isManifest(w.Ahead(manifestHead)) && source.Size <= maxCompanion {
-		if m, sights := parseManifest(source, w.Ahead(int(source.Size))); m != nil {
+	scanner := &r.scanner
+	scanner.Reset(content)
+	if isManifest(scanner.Ahead(manifestSniffSize)) && source.Size <= maxAuxiliaryFileSize {
+		if m, observations := parseManifest(source, scanner.Ahead(int(source.Size))); m != nil {
 			r.snapshot.Manifest = m
-			r.snapshot.Observations = append(r.snapshot.Observations, sights...)
+			r.snapshot.Observations = append(r.snapshot.Observations, observations...)
 			r.snapshot.Gaps = append(r.snapshot.Gaps, m.gaps(source.Name)...)
 			return
-		} else if path.Base(string(source.Name)) == "capture.json" && !gjson.ValidBytes(w.Ahead(int(source.Size))) {
-			r.fileGap(f, notJSON)
+		} else if path.Base(string(source.Name)) == "capture.json" && !gjson.ValidBytes(scanner.Ahead(int(source.Size))) {
+			r.addFileGap(f, reasonNotJSON)
 			return
 		}
 	}
-	if key == "" && (serverlog.IsLog(w.Ahead(manifestHead)) || path.Ext(string(source.Name)) == ".log" && serverlog.HasLog(source)) {
+	if key == "" && (serverlog.IsLog(scanner.Ahead(manifestSniffSize)) ||
+		path.Ext(string(source.Name)) == ".log" && serverlog.HasLog(source)) {
 		logs, err := serverlog.Read(source)
 		r.snapshot.ServerLogs = append(r.snapshot.ServerLogs, logs...)
 		if err != nil {
-			r.fileGap(f, text.Underlying(err).Error())
+			r.addFileGap(f, text.Underlying(err).Error())
 		}
 		return
 	}
-	if key == "" && (path.Ext(string(source.Name)) != ".json" && r.other(f) || r.containers(f, alone)) {
-		if f.cutOff() {
-			r.fileGap(f, "cut off in its last line")
+	if key == "" && (path.Ext(string(source.Name)) != ".json" && r.readAuxiliaryFile(f) || r.readDeploymentFile(f, explicit)) {
+		if f.isTruncatedText() {
+			r.addFileGap(f, "cut off in its last line")
 		}
 		return
 	}
-	r.documents(f)
-	switch found := f.documents + f.nulls; {
-	case w.Err() != nil:
-		r.fileGap(f, text.Underlying(w.Err()).Error())
-	case found > 0 || f.told || !f.expected:
+	r.readJSONValues(f)
+	switch found := f.documentCount + f.nullCount; {
+	case scanner.Err() != nil:
+		r.addFileGap(f, text.Underlying(scanner.Err()).Error())
+	case found > 0 || f.hasGap || !f.expected:
 	case source.Size == 0 && path.Ext(string(source.Name)) == ".toml":
 	case source.Size == 0:
-		gap := f.gap("empty")
+		gap := f.newGap("empty")
 		gap.Empty = true
 		r.Gap(gap)
-	case f.others == 0:
-		r.fileGap(f, notADocument(f))
-	case alone || documents.NamesDocument(string(source.Name)) || key != "":
-		r.fileGap(f, "not a document of Restate's metadata")
-	case f.lacksRows():
-		r.fileGap(f, "not what restatectl prints")
+	case f.unrecognizedCount == 0:
+		r.addFileGap(f, explainUnrecognizedFile(f))
+	case explicit || documents.NamesDocument(string(source.Name)) || key != "":
+		r.addFileGap(f, "not a document of Restate's metadata")
+	case f.shouldHaveRows():
+		r.addFileGap(f, "not what restatectl prints")
 	}
 }
 
-func (r *Reader) fileGap(f *file, reason string) { r.Gap(f.gap(reason)) }
+func (r *Reader) addFileGap(f *inputFile, reason string) { r.Gap(f.newGap(reason)) }
 
-// documents reads one document after another.
-func (r *Reader) documents(f *file) {
-	w, s := &r.window, r.snapshot
-	results := &resultReader{w: w, source: f.Source, live: r.live}
-	defer func() { r.results(f, results) }()
-	foreign := int64(-1) // where something that is no JSON stands before the next document
+// readJSONValues reads all documents, table rows and status dumps in the file.
+func (r *Reader) readJSONValues(f *inputFile) {
+	scanner, s := &r.scanner, r.snapshot
+	results := &resultReader{scanner: scanner, source: f.Source, live: r.live}
+	defer func() { r.addResults(f, results) }()
+	nonJSONOffset := int64(-1) // offset of non-JSON text before the next document, or -1
 	for {
-		c, ok := w.Peek()
+		c, ok := scanner.Peek()
 		if !ok {
 			return
 		}
-		if f.documents+f.others == text.MaxElements {
-			r.fileGap(f, fmt.Sprintf("more than %d documents in one file", text.MaxElements))
+		if f.documentCount+f.unrecognizedCount == text.MaxElements {
+			r.addFileGap(f, fmt.Sprintf("more than %d documents in one file", text.MaxElements))
 			return
 		}
-		if startsRow(w) {
-			if kept, ok := results.line(); ok {
+		if nextIsRow(scanner) {
+			if kept, ok := results.readLine(); ok {
 				if !kept {
-					f.others++
+					f.unrecognizedCount++
 				}
 				continue
 			}
 		}
 		switch {
-		case startsDump(w):
-			if r.dump(f, results) != nil {
+		case nextIsDump(scanner):
+			if r.addDump(f, results) != nil {
 				return
 			}
 		case c == '{':
-			d := readDraft(w, f.Source)
+			d := readPendingDocument(scanner, f.Source)
 			d.StoreKey = f.key
-			if !r.add(f, d) && d.Broken != nil && f.expected {
+			if !r.addIfDocument(f, d) && d.Broken != nil && f.expected {
 				reason := d.Broken.Error()
 				if _, isSyntax := d.Broken.(*text.SyntaxError); isSyntax && len(d.Seen) == 0 { //nolint:errorlint // it is never wrapped
-					reason = notADocument(f) // it only begins with a brace
+					reason = explainUnrecognizedFile(f) // not JSON, despite the opening brace
 				}
-				r.fileGap(f, reason)
+				r.addFileGap(f, reason)
 			}
 			if d.Broken != nil {
-				f.others++
+				f.unrecognizedCount++
 				return
 			}
-			if foreign >= 0 && f.documents > 0 {
-				s.Oddities = append(s.Oddities, Anomaly{text.Anomaly{Kind: text.ForeignText, At: d.At(foreign, ""), What: "the text before " + d.Key()}, d.Document})
-				foreign = -1
+			if nonJSONOffset >= 0 && f.documentCount > 0 {
+				s.Oddities = append(s.Oddities, Anomaly{text.Anomaly{
+					Kind: text.ForeignText,
+					At:   d.At(nonJSONOffset, ""),
+					What: "the text before " + d.Key(),
+				}, d.Document})
+				nonJSONOffset = -1
 			}
 		case c == '[':
-			ok, err := results.array()
+			ok, err := results.readArray()
 			if !ok {
-				f.others++
+				f.unrecognizedCount++
 			}
 			if err != nil {
 				if f.expected && !ok {
-					r.fileGap(f, err.Error())
+					r.addFileGap(f, err.Error())
 				}
 				return
 			}
-		case isNull(w.Ahead(5)):
-			w.Advance(4)
-			f.nulls++
-			if f.nulls == 1 {
-				gap := f.gap(nullReason)
+		case isNull(scanner.Ahead(5)):
+			scanner.Advance(4)
+			f.nullCount++
+			if f.nullCount == 1 {
+				gap := f.newGap(reasonKeyNotFound)
 				gap.Null = true
 				r.Gap(gap)
 			}
-		case bytes.HasPrefix(w.Ahead(3), byteOrderMark):
-			w.Advance(len(byteOrderMark))
+		case bytes.HasPrefix(scanner.Ahead(3), byteOrderMark):
+			scanner.Advance(len(byteOrderMark))
 		case !f.expected:
 			return
 		default:
-			if foreign < 0 {
-				foreign = w.Offset()
+			if nonJSONOffset < 0 {
+				nonJSONOffset = scanner.Offset()
 			}
-			skipForeign(w)
+			skipNonJSONLines(scanner)
 		}
 	}
 }
 
-// dump reads the dump that comes next. Nothing behind it can be read after an error.
-func (r *Reader) dump(f *file, results *resultReader) error {
+// addDump reads the next status dump into the snapshot. A second dump is skipped, with a gap. After
+// an error, the rest of the file cannot be read.
+func (r *Reader) addDump(f *inputFile, results *resultReader) error {
 	s := r.snapshot
-	if s.dumped {
-		r.fileGap(f, "a second dump, of another moment: check it by itself")
-		f.others++
-		return r.window.Skip()
+	if s.hasDump {
+		r.addFileGap(f, "a second dump, of another moment: check it by itself")
+		f.unrecognizedCount++
+		return r.scanner.Skip()
 	}
-	s.dumped = true
+	s.hasDump = true
 	d, err := readDump(results)
 	for _, document := range d.documents {
-		r.add(f, document)
+		r.addIfDocument(f, document)
 	}
 	if len(d.documents) == 0 {
-		f.others++
+		f.unrecognizedCount++
 	}
 	s.Manifest = cmp.Or(s.Manifest, &d.manifest)
-	s.Observations = append(s.Observations, d.sights...)
+	s.Observations = append(s.Observations, d.observations...)
 	s.Gaps = append(s.Gaps, d.gaps...)
 	if err != nil {
-		r.Gap(documents.Gap{Key: string(nodeTables), Kind: nodeTables, Source: f.Name, Reason: err.Error()})
+		r.Gap(documents.Gap{Key: string(kindStatus), Kind: kindStatus, Source: f.Name, Reason: err.Error()})
 	}
 	return err
 }
 
-// add takes over a draft if it is a document.
-func (r *Reader) add(f *file, d *draft) bool {
-	d.Kind = d.kind()
+// addIfDocument adds d to the snapshot if it is a Restate document, and reports whether it is.
+func (r *Reader) addIfDocument(f *inputFile, d *pendingDocument) bool {
+	d.Kind = d.detectKind()
 	if d.Kind == "" {
-		f.others++
+		f.unrecognizedCount++
 		return false
 	}
-	f.documents++
-	r.snapshot.add(d)
+	f.documentCount++
+	r.snapshot.addDocument(d)
 	return true
 }
 
-// results takes over the rows of tables.
-func (r *Reader) results(f *file, results *resultReader) {
-	for _, of := range results.results {
+// addResults adds the query results that were read from f, and their gaps, to the snapshot.
+func (r *Reader) addResults(f *inputFile, results *resultReader) {
+	for _, res := range results.results {
 		r.snapshot.Live = results.live
-		f.documents++
-		r.snapshot.Documents = append(r.snapshot.Documents, of.Document)
-		of.Source.Secret = of.Source.Secret || of.Kind == documents.LiveConfig
-		if more := of.damaged - damagedShown; more > 0 {
-			of.gaps = append(of.gaps, fmt.Sprintf("%d more places of its rows cannot be used", more))
+		f.documentCount++
+		r.snapshot.Documents = append(r.snapshot.Documents, res.Document)
+		res.Source.Secret = res.Source.Secret || res.Kind == documents.LiveConfig
+		if more := res.errorCount - maxRowErrors; more > 0 {
+			res.gaps = append(res.gaps, fmt.Sprintf("%d more places of its rows cannot be used", more))
 		}
-		for _, reason := range of.gaps {
-			r.Gap(documents.Gap{Key: of.Key(), Kind: of.Kind, Source: f.Name, Reason: reason})
+		for _, reason := range res.gaps {
+			r.Gap(documents.Gap{Key: res.Key(), Kind: res.Kind, Source: f.Name, Reason: reason})
 		}
 	}
 	if f.expected {
-		for _, reason := range results.unknown {
+		for _, reason := range results.unattributedErrors {
 			r.Gap(documents.Gap{Source: f.Name, Reason: reason})
 		}
 	}
@@ -275,67 +290,81 @@ func isNull(next []byte) bool {
 	return ok && (len(rest) == 0 || bytes.IndexByte([]byte(" \t\r\n,"), rest[0]) >= 0)
 }
 
-// skipForeign moves behind the line that comes next and all that follow it until one starts with a brace.
-func skipForeign(w *text.Scanner) {
+// skipNonJSONLines advances the scanner past the current line, to the next line that starts with
+// "{".
+func skipNonJSONLines(scanner *text.Scanner) {
 	for {
-		if w.Line(); len(w.Ahead(1)) == 0 || w.Ahead(1)[0] == '{' {
+		if scanner.Line(); len(scanner.Ahead(1)) == 0 || scanner.Ahead(1)[0] == '{' {
 			return
 		}
 	}
 }
 
-// sniffSize is how much of a file is looked at to tell whether it holds a document.
-const sniffSize = 64 << 10
+// documentSniffSize is the number of bytes that ContainsDocument inspects.
+const documentSniffSize = 64 << 10
 
-// HoldsDocument reports whether the head of a file has a document that makes a snapshot, or a table that repeats one. A cluster marker, or
-// a file of the repository of partition snapshots, makes none. What was read before is forgotten.
+// ContainsDocument reports whether the start of source has content that identifies a capture: a
+// manifest with command results, a metadata document, or a table derived from one. Cluster markers
+// and snapshot repository files do not count. It discards everything that r has read.
 func (r *Reader) HoldsDocument(source *text.Source) bool {
-	r.begin("")
-	r.window.Reset(bytes.NewReader(source.Head(sniffSize)))
-	if head := r.window.Ahead(manifestHead); isManifest(head) && bytes.Contains(head, []byte(`"asked"`)) {
+	r.reset("")
+	r.scanner.Reset(bytes.NewReader(source.Head(documentSniffSize)))
+	if head := r.scanner.Ahead(manifestSniffSize); isManifest(head) && bytes.Contains(head, []byte(`"asked"`)) {
 		return true
 	}
-	r.documents(newFile(source, "", false))
+	r.readJSONValues(newInputFile(source, "", false))
 	return slices.ContainsFunc(r.snapshot.Documents, func(d *documents.Document) bool {
 		return d.Kind.Stored() || d.Kind == documents.LiveNodes || d.Kind == documents.LiveLogs || d.Kind == documents.LivePartitions
 	})
 }
 
-// HoldsDump reports whether a file is what `restatectl status --dump` saves: a capture of its own. What was read before is forgotten.
+// IsDump reports whether source was written by `restatectl status --dump`, and so is a capture by
+// itself.
 func (r *Reader) HoldsDump(source *text.Source) bool {
-	r.window.Reset(bytes.NewReader(source.Head(rowHead)))
-	return startsDump(&r.window)
+	r.scanner.Reset(bytes.NewReader(source.Head(rowSniffSize)))
+	return nextIsDump(&r.scanner)
 }
 
-// NamesConfiguration reports whether a file may be the configuration of a server by its name.
+// HasConfigExtension reports whether name has the extension of a TOML or YAML file, and so may be a
+// server configuration.
 func NamesConfiguration(name string) bool {
 	return slices.Contains([]string{".toml", ".yml", ".yaml"}, path.Ext(name))
 }
 
-// HoldsConfiguration reports whether a file has settings of a server. What was read before is forgotten.
+// ContainsServerConfig reports whether source contains Restate server settings. It discards
+// everything that r has read.
 func (r *Reader) HoldsConfiguration(source *text.Source) bool {
-	r.begin("")
+	r.reset("")
 	r.File(source, "", false)
 	return len(r.snapshot.Configs) > 0
 }
 
-// other reads a file that is no document of the metadata and says something about the servers, and reports whether it is one: their
-// configuration, what is in their data directories, or what is in the repository of snapshots. All are told from their content.
-func (r *Reader) other(f *file) bool {
-	w, s := &r.window, r.snapshot
-	c, _ := w.Peek()
+// readAuxiliaryFile reads a non-JSON file and reports whether it recognized the content: a server
+// configuration, names of environment variables, restatectl output, or a listing of data
+// directories or of the snapshot repository.
+func (r *Reader) readAuxiliaryFile(f *inputFile) bool {
+	scanner, s := &r.scanner, r.snapshot
+	c, _ := scanner.Peek()
 	if c == '{' || f.Size == 0 {
 		return false
 	}
-	whole := w.Ahead(int(min(f.Size, maxCompanion)))
-	if f.Size <= manifestHead && bytes.Contains(whole, []byte(compactProblem)) { // what restatectl complained of was captured, too
-		r.Gap(documents.Gap{Key: string(documents.SchemaRegistry), Kind: documents.SchemaRegistry, Source: f.Name, Reason: compactReason, Compact: true})
+	whole := scanner.Ahead(int(min(f.Size, maxAuxiliaryFileSize)))
+	// the file holds restatectl's error message
+	if f.Size <= manifestSniffSize && bytes.Contains(whole, []byte(compactEncodingError)) {
+		r.Gap(documents.Gap{
+			Key:     string(documents.SchemaRegistry),
+			Kind:    documents.SchemaRegistry,
+			Source:  f.Name,
+			Reason:  reasonCompactEncoding,
+			Compact: true,
+		})
 		return true
 	}
 	found := false
-	if f.Size <= maxCompanion {
+	if f.Size <= maxAuxiliaryFileSize {
 		if config := serverconfig.ReadFile(f.Source, whole); config != nil {
-			f.Secret = documents.SeemsSecret(string(whole)) || bytes.Contains(whole, []byte("@")) // a URL may have a password
+			// a URL may contain a password
+			f.Secret = documents.SeemsSecret(string(whole)) || bytes.Contains(whole, []byte("@"))
 			s.Configs = append(s.Configs, config)
 			return true
 		}
@@ -343,17 +372,18 @@ func (r *Reader) other(f *file) bool {
 			s.Overridden = append(s.Overridden, names...)
 			return true
 		}
-		if sights := decodeStatus(f.Source, whole); len(sights) > 0 || sights != nil && printedKind(string(f.Name)) == nodeTables {
-			s.Observations = append(s.Observations, sights...)
+		if observations := parseStatusOutput(f.Source, whole); len(observations) > 0 ||
+			observations != nil && textFileKind(string(f.Name)) == kindStatus {
+			s.Observations = append(s.Observations, observations...)
 			return true
 		}
 		if listing := disks.ReadListing(f.Source, whole); listing != nil {
 			s.Listings = append(s.Listings, listing)
-			found = true // a listing may tell of data directories and of a repository
+			found = true // the same listing may also cover a snapshot repository
 		}
 	}
 	if c != '[' {
-		if d, ok := repository.ReadListing(w, f.Source, s.repository); ok {
+		if d, ok := repository.ReadListing(scanner, f.Source, s.ensureRepository); ok {
 			s.Documents = append(s.Documents, d)
 			found = true
 			if !d.Complete {
@@ -364,25 +394,26 @@ func (r *Reader) other(f *file) bool {
 	return found
 }
 
-// containers reads a compose file or manifests, and reports whether a file is one. Of a file that somebody asked for, or that a compose file names, any
-// variables of a server count.
-func (r *Reader) containers(f *file, alone bool) bool {
-	w, s := &r.window, r.snapshot
-	c, _ := w.Peek()
+// readDeploymentFile reads a compose file or Kubernetes manifests, and reports whether it
+// recognized the file. If the user or a compose file named the file, a plain list of the server's
+// environment variables is accepted too.
+func (r *Reader) readDeploymentFile(f *inputFile, explicit bool) bool {
+	scanner, s := &r.scanner, r.snapshot
+	c, _ := scanner.Peek()
 	mounted := slices.Contains(r.Mounted(), string(f.Name))
-	if f.Size > maxCompanion || !alone && !mounted && !NamesConfiguration(string(f.Name)) {
+	if f.Size > maxAuxiliaryFileSize || !explicit && !mounted && !NamesConfiguration(string(f.Name)) {
 		return false
 	}
-	whole := w.Ahead(int(f.Size))
+	whole := scanner.Ahead(int(f.Size))
 	configs, err := serverconfig.ReadManifest(f.Source, whole)
 	isManifest := err == nil && (len(configs) > 0 || c != '{')
 	switch {
 	case isManifest:
 		s.DeploymentFiles = append(s.DeploymentFiles, f.Source)
-	case alone && c != '{' && err != serverconfig.ErrOther: //nolint:errorlint // it is never wrapped
-		r.fileGap(f, err.Error())
+	case explicit && c != '{' && err != serverconfig.ErrOther: //nolint:errorlint // it is never wrapped
+		r.addFileGap(f, err.Error())
 		return true
-	case (alone || mounted) && c != '{':
+	case (explicit || mounted) && c != '{':
 		configs = serverconfig.ReadVariables(f.Source, whole, mounted)
 		f.Secret = f.Secret || len(configs) > 0
 	}
@@ -390,58 +421,60 @@ func (r *Reader) containers(f *file, alone bool) bool {
 	return isManifest || len(configs) > 0
 }
 
-// Stores reads the values of stores as documents, as if somebody had exported them while the cluster still ran. What is wrong with a store becomes gaps.
-// Of the described ones, only documents are left, which are files.
+// ReadStores adds the values of the stores in found as documents, as if they had been exported from
+// the running cluster. The stores in described are only recorded, because their documents exist as
+// separate files. The problems of all stores become gaps.
 func (r *Reader) Stores(found, described []*stores.Store) {
 	s := r.snapshot
-	s.Stores, s.values = slices.Concat(found, described), make(map[*text.Source]*stores.Store)
+	s.Stores, s.storeBySource = slices.Concat(found, described), make(map[*text.Source]*stores.Store)
 	for i, store := range s.Stores {
-		if s.wholeStore == "" && store.Whole() {
-			s.wholeStore = s.StoreName(store)
+		if s.completeStore == "" && store.Whole() {
+			s.completeStore = s.StoreName(store)
 		}
 		if i < len(found) {
-			r.values(store)
+			r.readStoreValues(store)
 		}
 		for _, problem := range store.Problems {
 			if problem.Offset > 0 {
 				problem.Reason = fmt.Sprintf("byte %d: %s", problem.Offset, problem.Reason)
 			}
-			r.keyGap(problem.Key, s.SourceOf(store, problem), problem.Reason)
+			r.addKeyGap(problem.Key, s.SourceOf(store, problem), problem.Reason)
 		}
 	}
-	if s.Document(documents.LiveLoglets) == nil { // running log servers know better
-		r.loglets()
+	if s.Document(documents.LiveLoglets) == nil { // prefer the reports of running log servers
+		r.readLogStores()
 	}
 }
 
-func (r *Reader) keyGap(key string, source text.Untrusted, reason string) {
+func (r *Reader) addKeyGap(key string, source text.Untrusted, reason string) {
 	r.Gap(documents.Gap{Key: key, Kind: documents.KindOf(key), Source: source, Reason: reason})
 }
 
-// values reads those of a store.
-func (r *Reader) values(store *stores.Store) {
+// readStoreValues converts each value of store to JSON and reads it as a document.
+func (r *Reader) readStoreValues(store *stores.Store) {
 	for _, value := range store.Values {
-		name := cmp.Or(value.File, r.snapshot.nameIn(store, value.Key))
+		name := cmp.Or(value.File, r.snapshot.storeValueName(store, value.Key))
 		printed, err := valuejson.New(value.Key, value.Payload)
 		if err == nil {
 			source := text.FromBytes(name, printed.Text)
-			r.snapshot.values[source] = store
+			r.snapshot.storeBySource[source] = store
 			r.Value(source, value.Key, cluster.Version(value.Version))
 			err = printed.Err
 		}
 		if err != nil {
-			r.keyGap(value.Key, text.Untrusted(name), err.Error())
+			r.addKeyGap(value.Key, text.Untrusted(name), err.Error())
 		}
 	}
 }
 
-// loglets reads what log servers have on their disks, as if the servers had said it themselves.
-func (r *Reader) loglets() {
+// readLogStores reads the loglets in copied log stores as if they were rows of the table
+// loglet_workers, and gives the resulting documents the kind LogStore.
+func (r *Reader) readLogStores() {
 	s := r.snapshot
 	for _, store := range s.Stores {
 		if l := store.LogServer; l != nil && l.NodeID != 0 && len(l.Loglets) > 0 {
-			source := text.FromBytes(s.nameIn(store, "loglet_workers"), logletWorkers(l))
-			s.values[source] = store
+			source := text.FromBytes(s.storeValueName(store, "loglet_workers"), formatLogletWorkers(l))
+			s.storeBySource[source] = store
 			r.File(source, "", true)
 		}
 	}
@@ -452,32 +485,35 @@ func (r *Reader) loglets() {
 	}
 }
 
-// logletWorkers prints what a log server has on its disk as rows of the table loglet_workers.
-func logletWorkers(l *stores.LogServerState) []byte {
+// formatLogletWorkers formats the loglets of a log store as JSON rows of the table loglet_workers.
+func formatLogletWorkers(l *stores.LogServerState) []byte {
 	rows := make([]string, len(l.Loglets))
 	for i, loglet := range l.Loglets {
 		sequencer := cluster.GenerationalNodeID{ID: cluster.NodeID(loglet.Sequencer.Node), Generation: loglet.Sequencer.Generation}
 		rows[i] = fmt.Sprintf(`{"plain_node_id":"%v","loglet_id":"%v","local_tail":%d,"known_global_tail":%d,"is_sealed":%t,"trim_point":%d,"sequencer":"%v"}`,
-			cluster.NodeID(l.NodeID), cluster.LogletID(loglet.ID), min(loglet.LocalTail, math.MaxUint32), loglet.KnownGlobalTail, loglet.Sealed, loglet.TrimPoint, sequencer)
+			cluster.NodeID(l.NodeID), cluster.LogletID(loglet.ID), min(loglet.LocalTail, math.MaxUint32),
+			loglet.KnownGlobalTail, loglet.Sealed, loglet.TrimPoint, sequencer)
 	}
 	return []byte("[" + strings.Join(rows, ",\n") + "]\n")
 }
 
-// Value reads a value of a store as the document that restatectl prints. The store may keep a version beside it: 0 stands for none.
-func (r *Reader) Value(source *text.Source, key string, kept cluster.Version) {
+// ReadStoreValue reads source, the JSON form of the metadata store's value for key. storedVersion
+// is the version that the store keeps next to the value, or 0 if it keeps none. A different version
+// inside the value is recorded as an anomaly.
+func (r *Reader) Value(source *text.Source, key string, storedVersion cluster.Version) {
 	s := r.snapshot
 	r.File(source, key, false)
-	d := s.first(func(d *documents.Document) bool { return d.Source == source })
+	d := s.findDocument(func(d *documents.Document) bool { return d.Source == source })
 	if d == nil {
-		return // it is a gap, or another document is newer
+		return // unreadable, or superseded by a newer document
 	}
 	if key != "" && d.Key() != key {
-		r.keyGap(key, source.Name, "the value is a "+d.Key())
+		r.addKeyGap(key, source.Name, "the value is a "+d.Key())
 	}
-	if stated := d.Version; kept != 0 && kept != stated && len(s.Oddities) < text.MaxOddities {
+	if stated := d.Version; storedVersion != 0 && storedVersion != stated && len(s.Oddities) < text.MaxOddities {
 		s.Oddities = append(s.Oddities, Anomaly{text.Anomaly{
 			Kind: text.InvalidValue, At: d.At(d.Offset, "").Inside("version", ""), What: "version that the store keeps beside the value",
-			Value: strconv.FormatUint(uint64(kept), 10), Want: fmt.Sprintf("%d, which is the version in the value", stated),
+			Value: strconv.FormatUint(uint64(storedVersion), 10), Want: fmt.Sprintf("%d, which is the version in the value", stated),
 		}, d})
 	}
 }

@@ -9,8 +9,9 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// read reads files as one snapshot, in the order of their names.
-func read(files map[string]string) (*Snapshot, error) {
+// readFiles builds a snapshot from a map of file names to contents, reading the files in order of
+// name.
+func readFiles(files map[string]string) (*Snapshot, error) {
 	r := NewReader("test")
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		r.File(text.FromBytes(name, []byte(files[name])), "", len(files) == 1)
@@ -22,9 +23,9 @@ func read(files map[string]string) (*Snapshot, error) {
 	return s, nil
 }
 
-func TestLogsOfServersMayBeginWithOtherLines(t *testing.T) {
+func TestReader_DetectsServerLogsAfterLeadingNoise(t *testing.T) {
 	const message = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:1 node_name=n1\n"
-	s, _ := read(map[string]string{
+	s, _ := readFiles(map[string]string{
 		"logs/n1.log": strings.Repeat("starting workers\n", 10_000) + message, "logs/n2.log": strings.Repeat("\x00", 100_000) + message,
 		"logs/sidecar.log": "starting workers\n",
 	})

@@ -2,67 +2,82 @@ package snapshots
 
 import "strings"
 
-// NodeState is what a node thinks of another, or of itself.
+// NodeState is the liveness of a node according to an observer.
 type NodeState string
 
-// The values of liveness. A spelling that is not among them is kept; it is empty where nothing was said.
+// The known node states. Unrecognized spellings are preserved, and "" means that no state was
+// reported.
 const (
 	Alive NodeState = "alive"
-	// Dead is also what a server says of all others until it has heard of them, shortly after its start.
+	// Dead is the verdict of a failure detector. A node that has just started considers all peers
+	// dead until it receives their gossip.
 	Dead NodeState = "dead"
-	// FailingOver means that the node is shutting down; it still answers.
+	// FailingOver means that the node is shutting down but still responds.
 	FailingOver NodeState = "failing-over"
-	// Offline means that the node was asked and nobody answered. It may live all the same: its address may be wrong, or the network cut.
+	// Offline means that a direct request to the node got no response. The node may still be
+	// running, behind a wrong address or a network partition.
 	Offline NodeState = "offline"
-	// NoMetadata is what restatectl says of a node whose metadata server did not answer. The node itself may have answered.
+	// MetadataServerUnresponsive means that the node's metadata server did not respond to
+	// restatectl. The node itself may have responded.
 	NoMetadata NodeState = "no-metadata"
 )
 
-// Lives reports whether the node was found running.
+// IsRunning reports whether the state shows a running process: Alive or FailingOver.
 func (l NodeState) Lives() bool { return l == Alive || l == FailingOver }
 
-// A FailureReason is why a node did not answer, as whoever asked it was told.
+// A FailureReason classifies the error of a failed request to a node.
 type FailureReason string
 
-// The reasons that restatectl 1.7 and 1.8 print. Only the first two mean that the process ended.
+// The failure reasons, derived from the errors of restatectl 1.7 and 1.8. Only ShutDown and
+// ConnectionRefused show that the process has exited.
 const (
-	// ShutDown means that the process ended in order: stopped by hand, or because it gave up.
+	// ShutDown means that the process exited gracefully, at an operator's request or on its own.
 	ShutDown FailureReason = "shut down"
-	// Refused means that the machine answered, and nobody listens at the address.
+	// ConnectionRefused means that the host is up but no process listens on the port.
 	Refused FailureReason = "connection refused"
-	// Unreachable means that nothing came back, or that no way leads there: the machine is down, or the network is cut.
+	// Unreachable means that connecting timed out or found no route: the host is down or the
+	// network is partitioned.
 	Unreachable FailureReason = "not reachable"
-	// Unconnected means that no connection came about. Nodes do not tell of each other whether it was refused.
+	// ConnectFailed means that connecting failed for an unspecified reason. Errors between nodes do
+	// not show whether the connection was refused.
 	Unconnected FailureReason = "no connection"
-	// TimedOut means that the node took the connection and did not answer in time: it hangs, or the network loses some packets.
+	// TimedOut means that the node accepted the connection but did not respond in time: it is hung,
+	// or the network drops packets.
 	TimedOut FailureReason = "timeout"
-	// GivenUp means that the capture did not wait any longer. Nothing tells whether a connection came about.
+	// CaptureTimedOut means that the capture script stopped waiting. Whether a connection was
+	// established is unknown.
 	GivenUp FailureReason = "waited in vain"
-	// Closed means that the connection ended before the answer.
+	// ConnectionClosed means that the connection was closed before a response arrived.
 	Closed FailureReason = "connection closed"
-	// NotReady is an answer: the process runs, and does not serve yet.
+	// NotReady means that the process is running but does not serve requests yet.
 	NotReady FailureReason = "not ready"
-	// NoLeader is what metadata servers answer that have no majority, or do not reach it.
+	// NoLeader is the response of a metadata server that has no quorum or cannot reach it.
 	NoLeader FailureReason = "no leader"
-	// Throttled means that an attempt failed some seconds ago, and the next one is not due.
+	// Throttled means that a connection attempt failed a few seconds ago and the retry is not due
+	// yet.
 	Throttled FailureReason = "throttled"
-	// UnknownHost means that the name in the address is not known where the capture was made.
+	// UnknownHost means that the host name did not resolve on the machine that took the capture.
 	UnknownHost FailureReason = "no such host"
-	// TLS means that the server speaks it, and this restatectl does not.
+	// TLSMismatch means that the server requires TLS and restatectl did not use it.
 	TLS FailureReason = "TLS"
-	// OtherPort means that something else answers at the address, such as the ingress of a node.
+	// WrongPort means that a different service listens at the address, such as a node's ingress.
 	OtherPort FailureReason = "no node"
-	// Unprovisioned is a server that has never been in a cluster. Joining is one that has, or that keeps no metadata, and finds too few of the others.
+	// Unprovisioned means that the server has never been part of a cluster.
 	Unprovisioned FailureReason = "not provisioned"
-	Joining       FailureReason = "joining"
-	// NoControlPlane means that some nodes answer, and none that can tell of the cluster: no metadata server, and no node with the role admin.
+	// Joining means that the server cannot reach enough peers to join the cluster. It has been a
+	// member before, or it stores no metadata.
+	Joining FailureReason = "joining"
+	// NoControlPlane means that some nodes respond, but neither a metadata server nor an admin node
+	// does.
 	NoControlPlane FailureReason = "headless"
-	// OtherReason is that of a text that is not known. It tells neither that the node runs, nor that it does not.
+	// UnknownReason classifies an unrecognized error, which proves nothing about the node's
+	// liveness.
 	OtherReason FailureReason = "unknown reason"
 )
 
-// answers are parts of what restatectl prints if a node does not give what it was asked for, in lower case. The first one that fits counts.
-var answers = []struct {
+// errorFragments maps lower-case substrings of restatectl's errors to the node state and failure
+// reason that they imply. The first match wins.
+var errorFragments = []struct {
 	part   string
 	state  NodeState
 	reason FailureReason
@@ -73,20 +88,23 @@ var answers = []struct {
 	{"connection refused", Offline, Refused}, {"code: 111,", Offline, Refused}, {"kind: connectionrefused", Offline, Refused},
 	{"kind: timedout", Offline, Unreachable}, {"unreachable", Offline, Unreachable},
 	{"tcp connect error", Offline, Unconnected}, {"dns error", Offline, UnknownHost},
-	{"http2 error", Offline, TimedOut}, {"timed out", Offline, TimedOut}, {"timeout expired", Offline, TimedOut}, {"handshake timeout", Offline, TimedOut},
+	{"http2 error", Offline, TimedOut}, {"timed out", Offline, TimedOut}, {"timeout expired", Offline, TimedOut},
+	{"handshake timeout", Offline, TimedOut},
 	{"exceeded deadline", Offline, TimedOut}, {"no answer within", Offline, GivenUp},
 	{"connection closed", Offline, Closed}, {"connection lost", Offline, Closed}, {"connection reset", Offline, Closed},
 	{"svc is not ready yet", Alive, NotReady}, {"has not started serving requests", Alive, NotReady},
 	{"cluster been provisioned yet", Alive, NotReady}, {"appears to not be provisioned", Alive, NotReady},
 	{"not leader", Alive, NoLeader},
-	// The node says these itself. Without the role admin it knows no queries.
+	// These errors come from the node itself, so it is alive. A node without the admin role serves
+	// no queries.
 	{"no such scanner", Alive, ""}, {"the peer dropped the reply port", Alive, ""}, {"404 not found", Alive, ""},
 	{"not implemented or not supported", "", OtherPort},
 }
 
-// Said is a part of what restatectl says for a reason; empty if the reason is not known.
+// ErrorFragment returns a substring of a restatectl error that is classified as r, or "" if there
+// is none.
 func (r FailureReason) Said() string {
-	for _, known := range answers {
+	for _, known := range errorFragments {
 		if known.reason == r && r != "" {
 			return known.part
 		}
@@ -94,11 +112,12 @@ func (r FailureReason) Said() string {
 	return ""
 }
 
-// complained is what a complaint tells of the node that was asked.
-func complained(problem string) (NodeState, FailureReason) {
-	problem = strings.ToLower(problem)
-	for _, known := range answers {
-		if strings.Contains(problem, known.part) {
+// classifyError returns the state of the target node and the failure reason that a restatectl error
+// implies.
+func classifyError(errorText string) (NodeState, FailureReason) {
+	errorText = strings.ToLower(errorText)
+	for _, known := range errorFragments {
+		if strings.Contains(errorText, known.part) {
 			return known.state, known.reason
 		}
 	}

@@ -14,33 +14,36 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// sights reads files and tells who saw whom, in a line for each sight.
-func sights(t testing.TB, files map[string]string) (s *snapshots.Snapshot, lines []string) {
+// readObservations builds a snapshot from files and formats each observation as "observer: target
+// state reason".
+func readObservations(t testing.TB, files map[string]string) (s *snapshots.Snapshot, lines []string) {
 	t.Helper()
-	held, names := fstest.MapFS{}, []string{}
+	fsys, names := fstest.MapFS{}, []string{}
 	for name, text := range files {
-		held[name] = &fstest.MapFile{Data: []byte(text)}
+		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	s, err := load.Read("c", held, names...)
+	s, err := load.Read("c", fsys, names...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, sight := range s.Observations {
-		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%v: %v %s %s", sight.Observer, sight.Target, sight.State, sight.Reason)))
+	for _, observation := range s.Observations {
+		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%v: %v %s %s", observation.Observer, observation.Target,
+			observation.State, observation.Reason)))
 	}
 	return s, lines
 }
 
-const linkCut = `[{"plain_node_id":"N1","gen_node_id":"N1:2","state":"alive"},{"plain_node_id":"N2","gen_node_id":"N2:1","state":"dead"},{"plain_node_id":"N3","gen_node_id":"N3:1","state":"alive"}]`
+const nodesWithN2Dead = `[{"plain_node_id":"N1","gen_node_id":"N1:2","state":"alive"},{"plain_node_id":"N2","gen_node_id":"N2:1","state":"dead"},{"plain_node_id":"N3","gen_node_id":"N3:1","state":"alive"}]`
 
-// N1 hears of N3 and cannot reach it. As N1 is the only one left that can have said so, it is named.
-func TestWarningsAndTablesTellWhoLooked(t *testing.T) {
-	const complaint = "WARNING (partial results): N3: External error: handshake failed: tcp connect error WARNING (partial results): N2: External error: node N2:1 was shut down or removed"
-	_, got := sights(t, map[string]string{
-		"capture.json": string(asked(answer("sql --json SELECT * FROM loglet_workers", 0, complaint)).Data),
-		"nodes.json":   linkCut,
+// N1 sees N3 alive by gossip but cannot connect to it. That leaves N1 as the only possible
+// observer.
+func TestObservations_InferObserverFromWarningsAndTables(t *testing.T) {
+	const stderr = "WARNING (partial results): N3: External error: handshake failed: tcp connect error WARNING (partial results): N2: External error: node N2:1 was shut down or removed"
+	_, got := readObservations(t, map[string]string{
+		"capture.json": string(manifestFile(commandResult("sql --json SELECT * FROM loglet_workers", 0, stderr)).Data),
+		"nodes.json":   nodesWithN2Dead,
 	})
 	want := []string{"N1: N1:2 alive", "N1: N2:0 offline shut down", "N1: N2:1 dead", "N1: N3:0 offline no connection", "N1: N3:1 alive"}
 	slices.Sort(got)
@@ -49,9 +52,9 @@ func TestWarningsAndTablesTellWhoLooked(t *testing.T) {
 	}
 }
 
-// Names of nodes can look like anything, and move no column.
-func TestStatusTellsUptimes(t *testing.T) {
-	s, got := sights(t, map[string]string{"nodes.json": linkCut, "status.txt": `Node Configuration (v12)
+// Node names that resemble other cells, or contain wide characters, must not shift the columns.
+func TestStatusOutput_ParsesUptimes(t *testing.T) {
+	s, got := readObservations(t, map[string]string{"nodes.json": nodesWithN2Dead, "status.txt": `Node Configuration (v12)
  NODE-ID  NAME          UPTIME    METADATA  LEADER  ROLES
  N1:2     5m offline    1h 2m 3s  Member    1       admin
  N2       节点  1s      offline                     admin
@@ -64,8 +67,8 @@ func TestStatusTellsUptimes(t *testing.T) {
 			t.Errorf("%q is missing from\n%s", want, strings.Join(got, "\n"))
 		}
 	}
-	if len(got) != 7 { // nothing is known of N4
-		t.Errorf("there are %d sights:\n%s", len(got), strings.Join(got, "\n"))
+	if len(got) != 7 { // the uptime of N4 cannot be parsed
+		t.Errorf("there are %d observations:\n%s", len(got), strings.Join(got, "\n"))
 	}
 	for id, want := range map[cluster.NodeID]time.Duration{1: time.Hour + 2*time.Minute + 3*time.Second, 2: 0, 3: 0, 4: 0} {
 		if uptime := s.Observations.Uptime(id); uptime != want {
@@ -74,8 +77,9 @@ func TestStatusTellsUptimes(t *testing.T) {
 	}
 }
 
-// People paste what a terminal, a mail or a chat made of it. What cannot be read never looks as if all nodes answered.
-func TestPastedTablesNameNodesThatAreDown(t *testing.T) {
+// Status output is often mangled by a terminal, a mail client or a chat. An unparsable table must
+// never be reported as if all nodes had responded.
+func TestStatusOutput_FindsOfflineNodesInPastedText(t *testing.T) {
 	const status = `Node Configuration (v30)
  NODE-ID  NAME  UPTIME   METADATA  ROLES
  N1:2     n1    7m 59s   Member    admin
@@ -107,13 +111,15 @@ func TestPastedTablesNameNodesThatAreDown(t *testing.T) {
 	}
 }
 
-// The script asks every node first, and one of them again at its end. A node whose address leads to another one is no witness.
-func TestNodesThatWereAskedAreWitnesses(t *testing.T) {
-	s, got := sights(t, map[string]string{
-		"capture.json": string(asked(
-			answer("sql --json SELECT 'N1' AS seen_by, plain_node_id FROM nodes", 1, "Error: transport error: tcp connect error"),
-			answer("sql --json SELECT 'N4' AS seen_by, plain_node_id FROM nodes", 124, "no answer within 5 seconds"),
-			answer("sql --json SELECT 'N5' AS seen_by, plain_node_id FROM nodes", 1, "protocol error: 404 Not Found"), // it has no role admin
+// The capture script queries every node first, and one node again at the end. A node whose address
+// leads to a different node must not be named as the observer.
+func TestObservations_AttributedToQueriedNodes(t *testing.T) {
+	s, got := readObservations(t, map[string]string{
+		"capture.json": string(manifestFile(
+			commandResult("sql --json SELECT 'N1' AS seen_by, plain_node_id FROM nodes", 1, "Error: transport error: tcp connect error"),
+			commandResult("sql --json SELECT 'N4' AS seen_by, plain_node_id FROM nodes", 124, "no answer within 5 seconds"),
+			// N5 lacks the admin role
+			commandResult("sql --json SELECT 'N5' AS seen_by, plain_node_id FROM nodes", 1, "protocol error: 404 Not Found"),
 		).Data),
 		"witnesses.json": `[
 			{"seen_by":"N3","plain_node_id":"N1","gen_node_id":"N1:2","state":"dead"},{"seen_by":"N3","plain_node_id":"N2","gen_node_id":"N2:1","state":"alive"},
@@ -123,7 +129,8 @@ func TestNodesThatWereAskedAreWitnesses(t *testing.T) {
 		"nodes.json": `[{"plain_node_id":"N1","gen_node_id":"N1:2","state":"alive"},{"plain_node_id":"N2","gen_node_id":"N2:2","state":"alive"}]`,
 	})
 	want := []string{
-		"N0: N1:0 offline no connection", "N0: N1:2 alive", "N0: N1:2 alive", "N0: N2:1 dead", "N0: N2:2 alive", "N0: N3:1 alive", "N0: N4:0 offline waited in vain", "N0: N5:0 alive",
+		"N0: N1:0 offline no connection", "N0: N1:2 alive", "N0: N1:2 alive", "N0: N2:1 dead", "N0: N2:2 alive",
+		"N0: N3:1 alive", "N0: N4:0 offline waited in vain", "N0: N5:0 alive",
 		"N3: N1:2 dead", "N3: N2:1 alive", "N3: N3:1 alive",
 	}
 	if slices.Sort(got); !slices.Equal(got, want) {
@@ -134,20 +141,22 @@ func TestNodesThatWereAskedAreWitnesses(t *testing.T) {
 	}
 }
 
-// Each node is asked for what all run. It misses the answers of those that it cannot connect to, wherever the capture is made.
-func TestNodesTellWhomTheyReach(t *testing.T) {
+// The reached_by query makes each node contact all peers. Its warnings name the peers that this
+// node cannot connect to, regardless of where the capture runs.
+func TestObservations_RecordPeerReachability(t *testing.T) {
 	reaches := func(id string, exit int, problem string) string {
-		return answer("--request-timeout 3000 sql --json SELECT '"+id+"' AS reached_by, count(*) FROM config WHERE key = 'cluster-name'", exit, problem)
+		return commandResult("--request-timeout 3000 sql --json SELECT '"+id+
+			"' AS reached_by, count(*) FROM config WHERE key = 'cluster-name'", exit, problem)
 	}
-	_, got := sights(t, map[string]string{
-		"capture.json": string(asked(
+	_, got := readObservations(t, map[string]string{
+		"capture.json": string(manifestFile(
 			reaches("N1", 0, ""),
 			reaches("N2", 0, "WARNING (partial results): N3: External error: handshake failed: tcp connect error"),
 			reaches("N3", 124, "no answer within 5 seconds"),
 			reaches("N1", 0, "WARNING (partial results): N3: Internal error: No such scanner. It could have expired due to a long period of inactivity."),
 			reaches("N1", 0, "WARNING (partial results): N3: External error: target service has not started serving requests yet"),
 		).Data),
-		"nodes.json": linkCut,
+		"nodes.json": nodesWithN2Dead,
 	})
 	want := []string{"N0: N1:2 alive", "N0: N2:1 dead", "N0: N3:1 alive", "N1: N1:0 alive", "N1: N1:0 alive", "N1: N1:0 alive",
 		"N1: N3:0 alive", "N1: N3:0 alive not ready", "N2: N2:0 alive", "N2: N3:0 offline no connection"}
@@ -156,8 +165,8 @@ func TestNodesTellWhomTheyReach(t *testing.T) {
 	}
 }
 
-// The texts are those of restatectl 1.7.12 and 1.8.1.
-func TestNodesThatDoNotAnswerHaveAReason(t *testing.T) {
+// The error texts come from restatectl 1.7.12 and 1.8.1.
+func TestObservations_ClassifyFailureReasons(t *testing.T) {
 	const refused = `code: 'The service is currently unavailable', message: "tcp connect error", source: tonic::transport::Error(Transport, ConnectError(ConnectError("tcp connect error", 10.0.0.1:5122, `
 	for problem, want := range map[string]string{
 		refused + `Os { code: 111, kind: ConnectionRefused, message: "Connection refused" })))`: "offline connection refused",
@@ -170,16 +179,20 @@ func TestNodesThatDoNotAnswerHaveAReason(t *testing.T) {
 		"while receiving response with status: 404 Not Found":                                        "alive",
 		"something new": "unknown reason",
 	} {
-		_, got := sights(t, map[string]string{"capture.json": string(asked(answer("sql --json SELECT 'N1' AS seen_by, state FROM nodes", 1, problem)).Data), "nodes.json": linkCut})
+		_, got := readObservations(t, map[string]string{
+			"capture.json": string(manifestFile(commandResult("sql --json SELECT 'N1' AS seen_by, state FROM nodes", 1, problem)).Data),
+			"nodes.json":   nodesWithN2Dead,
+		})
 		if !slices.Contains(got, strings.TrimSpace("N0: N1:0 "+want)) && !slices.Contains(got, "N0: N1:0  "+want) {
 			t.Errorf("%s: %q, not %s", problem, got, want)
 		}
 	}
 }
 
-// What `restatectl metadata-server list-servers` of 1.7.12 prints while one server is down, and a node that was removed is still a member.
-func TestMetadataServersTellTheMembers(t *testing.T) {
-	s, got := sights(t, map[string]string{"nodes.json": linkCut, "metadata-servers.txt": `Metadata service
+// The input is the output of `restatectl metadata-server list-servers` 1.7.12 with one server down
+// and a removed node that is still a member.
+func TestStatusOutput_ParsesMetadataMembers(t *testing.T) {
+	s, got := readObservations(t, map[string]string{"nodes.json": nodesWithN2Dead, "metadata-servers.txt": `Metadata service
  NODE  STATUS   VERSION  LEADER  MEMBERS     APPLIED  COMMITTED  TERM  LOG-LENGTH  SNAP-INDEX  SNAP-SIZE 
  N1    Member   v9       N1      [N1,N2]     474      474        8     89          385         5.1 KiB   
  N3    Member   v10      N1      [N1,N2,N7]  474      474        8     89          385         5.1 KiB   
@@ -199,18 +212,19 @@ func TestMetadataServersTellTheMembers(t *testing.T) {
 	}
 }
 
-// Older captures kept 250 bytes of a complaint. Who is named behind that is not known to be reached.
-func TestComplaintsThatWereCutProveNothing(t *testing.T) {
+// Older captures truncated error output to 250 bytes, so a node that the error does not name may
+// still have been unreachable.
+func TestObservations_TruncatedErrorDoesNotProveReachability(t *testing.T) {
 	const reaches = "sql --json SELECT 'N1' AS reached_by, count(*) FROM config"
-	complaint := strings.Repeat("WARNING (partial results): N2: External error: handshake failed: tcp connect error ", 4)
+	stderr := strings.Repeat("WARNING (partial results): N2: External error: handshake failed: tcp connect error ", 4)
 	for asked, want := range map[*fstest.MapFile]bool{
-		asked(answer(reaches, 0, complaint[:250])):                                             false,
-		asked(strings.Replace(answer(reaches, 0, complaint[:250]), "{", `{"seconds": 1, `, 1)): true,
+		manifestFile(commandResult(reaches, 0, stderr[:250])):                                             false,
+		manifestFile(strings.Replace(commandResult(reaches, 0, stderr[:250]), "{", `{"seconds": 1, `, 1)): true,
 	} {
-		s, _ := sights(t, map[string]string{"capture.json": string(asked.Data), "nodes.json": linkCut})
-		for _, sight := range s.Observations.Of(1) {
-			if sight.Observer == 1 && sight.Target.Generation == 0 && sight.Direct != want {
-				t.Errorf("N1 was asked for all nodes: %v, not %v", sight.Direct, want)
+		s, _ := readObservations(t, map[string]string{"capture.json": string(asked.Data), "nodes.json": nodesWithN2Dead})
+		for _, observation := range s.Observations.Of(1) {
+			if observation.Observer == 1 && observation.Target.Generation == 0 && observation.Direct != want {
+				t.Errorf("N1 was asked for all nodes: %v, not %v", observation.Direct, want)
 			}
 		}
 	}
@@ -224,9 +238,9 @@ func FuzzStatus(f *testing.F) {
 		if s == nil {
 			return
 		}
-		for _, sight := range s.Observations {
-			if sight.Uptime < 0 || sight.Target.ID == 0 {
-				t.Errorf("%+v", sight)
+		for _, observation := range s.Observations {
+			if observation.Uptime < 0 || observation.Target.ID == 0 {
+				t.Errorf("%+v", observation)
 			}
 		}
 	})

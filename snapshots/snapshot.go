@@ -23,86 +23,93 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// A Snapshot is the captured state of one cluster at one moment: some documents, possibly incomplete. Whatever was
-// not captured is nil: its absence from the capture says nothing about the cluster.
+// A Snapshot is the parsed capture of one cluster at one point in time. It may be incomplete: a
+// field is nil if its data was not captured, which implies nothing about the cluster.
 type Snapshot struct {
 	Name text.Untrusted
-	// Documents are sorted by key.
+	// Documents lists the documents in use, sorted by kind, then by partition.
 	Documents []*documents.Document
-	// Size is how many bytes the sources of the documents have.
+	// Size is the total size in bytes of the sources of Documents.
 	Size int64
-	// Gaps are what is missing or could not be read.
+	// Gaps lists the data that is missing or unreadable.
 	Gaps []documents.Gap
-	// Oddities are the values that are not as Restate writes them; those of logs are in Log.Oddities.
+	// Anomalies lists the values that Restate would not have written, except those in
+	// Log.Anomalies.
 	Oddities []Anomaly
-	// Rivals are documents that were captured twice; only the newer one is used.
+	// Duplicates lists the documents that were captured more than once.
 	Rivals []DuplicateDocument
 
 	Nodes      *NodesConfiguration
 	Logs       *Logs
 	Partitions *Partitions
-	// Epochs are in ascending order of partitions.
+	// Epochs is the epoch metadata of the partitions, sorted by partition id.
 	Epochs []*Epoch
 	Schema *documents.Document
-	// CompactSchema is true when the schema registry is kept in the compact encoding that Restate 1.8 introduced. Older releases cannot read it.
+	// CompactSchema is set if the schema registry is stored in the compact encoding of Restate 1.8,
+	// which older releases cannot read.
 	CompactSchema bool
-	// Markers are the cluster markers, by the names of their sources.
+	// Markers lists the cluster markers of data directories, sorted by source name.
 	Markers []*disks.Marker
-	// Configs are the servers' configuration files, and Listings those of data directories; neither are documents of the
-	// metadata. Both are in the order in which the sources were read.
+	// Configs lists the server configurations, and Listings the listings of data directories, both
+	// in the order in which they were read. Neither appears in Documents.
 	Configs  []*serverconfig.Server
 	Listings []*disks.Listing
-	// Overridden are settings that variables set besides the files, as far as the capture tells.
+	// EnvOverrides lists the settings that are known to be overridden by environment variables.
 	Overridden []string
-	// DeploymentFiles are the compose files and Kubernetes manifests that were read. One may start no Restate server.
+	// DeploymentFiles lists the compose files and Kubernetes manifests that were read, including
+	// those that start no Restate server.
 	DeploymentFiles []*text.Source
-	// Stores are the stores of metadata that documents were read from, or should have been.
+	// Stores lists the copied stores in the capture, including those that could not be read.
 	Stores []*stores.Store
-	// Registry is what the schema registry says of deployments and services.
+	// Registry is the decoded schema registry, whose document is Schema.
 	Registry *schema.Registry
-	// Repository is what was captured of the repository of partition snapshots.
+	// Repository is the captured part of the partition snapshot repository.
 	Repository *repository.Repository
-	// Live is what running servers said; nil when no result of `restatectl sql` was captured.
+	// Live holds the results of `restatectl sql` queries, or is nil if none was captured.
 	Live *Live
-	// Observations say who sees whom, from all evidence.
+	// Observations combines the liveness observations from all files of the capture.
 	Observations Observations
-	// Manifest says how the capture was taken; nil where nothing does.
+	// Manifest records how the capture was taken, or is nil if the capture has no manifest.
 	Manifest *Manifest
-	// ServerLogs are what servers wrote into their logs, as far as it tells something.
+	// ServerLogs holds the recognized messages from the servers' log files.
 	ServerLogs []*serverlog.Log
-	// UnresolvedErrors say why something does not work when these logs end.
+	// UnresolvedErrors lists the logged errors that are still in effect at the end of ServerLogs.
 	UnresolvedErrors []serverlog.Message
 
-	epochs map[cluster.PartitionID]*Epoch
-	kept   map[string]*documents.Document // by their metadata keys
-	values map[*text.Source]*stores.Store // the stores of sources that are no files
-	// remembered are the documents that were not captured, as a node remembered them.
-	remembered map[documents.Kind]*documents.Document
-	// wholeStore is the name of a store that was read as a whole: what it does not have does not exist.
-	wholeStore text.Untrusted
-	release    cluster.Release
-	dumped     bool // a dump was read
+	epochs         map[cluster.PartitionID]*Epoch
+	documentsByKey map[string]*documents.Document // by metadata key
+	storeBySource  map[*text.Source]*stores.Store // the store behind each in-memory source
+	// cachedDocuments holds the documents that were not captured and were reconstructed from a
+	// node's cached metadata.
+	cachedDocuments map[documents.Kind]*documents.Document
+	// completeStore is the name of a store that was read completely, or "". A key that such a store
+	// lacks does not exist.
+	completeStore text.Untrusted
+	release       cluster.Release
+	hasDump       bool // a status dump was read
 }
 
-// A DuplicateDocument is a second document of the same key.
+// A DuplicateDocument is a pair of documents with the same key, of which only Kept is used.
 type DuplicateDocument struct {
 	Kept, Other *documents.Document
-	// ClusterNames are those of the two documents, where they state one.
+	// ClusterNames holds the cluster names in Kept and Discarded, for nodes configurations only.
 	ClusterNames [2]text.Untrusted
 }
 
-func (s *Snapshot) repository() *repository.Repository {
+func (s *Snapshot) ensureRepository() *repository.Repository {
 	if s.Repository == nil {
 		s.Repository = repository.New()
 	}
 	return s.Repository
 }
 
-// settle orders what was read and finds what is missing.
-func (s *Snapshot) settle() {
+// finalize sorts and cross-references everything that was read, and adds gaps for missing
+// documents.
+func (s *Snapshot) finalize() {
 	slices.SortFunc(s.Documents, func(a, b *documents.Document) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Partition, b.Partition),
-			cmp.Compare(a.Source.Name, b.Source.Name), cmp.Compare(a.Offset, b.Offset)) // the same table may be there twice
+			// a table may be captured twice
+			cmp.Compare(a.Source.Name, b.Source.Name), cmp.Compare(a.Offset, b.Offset))
 	})
 	sources := make(map[*text.Source]bool)
 	for _, d := range s.Documents {
@@ -117,72 +124,75 @@ func (s *Snapshot) settle() {
 	s.Configs = serverconfig.Mount(s.Configs)
 	s.ServerLogs = serverlog.Merge(s.ServerLogs)
 	s.UnresolvedErrors = serverlog.Troubles(s.ServerLogs)
-	var answering cluster.NodeID
+	var queriedNode cluster.NodeID
 	if s.Manifest != nil {
-		answering = s.Manifest.Node
+		queriedNode = s.Manifest.Node
 	}
 	if s.Live != nil {
-		s.Observations = append(s.Observations, s.Live.see()...)
-		s.Live.settle()
+		s.Observations = append(s.Observations, s.Live.collectObservations()...)
+		s.Live.finalize()
 	}
-	s.Observations.settle(answering)
+	s.Observations.finalize(queriedNode)
 	if s.Manifest != nil && s.Manifest.NoSnapshots {
-		s.repository() // an empty one
+		s.ensureRepository() // creates an empty repository
 	}
 	if s.Repository != nil {
 		s.Repository.Settle(s.ClusterName())
 	}
-	s.explainGaps()
+	s.pruneGaps()
 	if s.OnlySettings() || s.Unanswered() != "" {
 		return
 	}
-	s.findMissing()
+	s.addMissingDocumentGaps()
 	if s.Live != nil {
-		s.remember()
+		s.fillFromCachedMetadata()
 	}
 	if s.Nodes != nil {
 		s.release = s.Nodes.Release()
 	}
 }
 
-// explainGaps leaves out the gaps that follow from another one.
-func (s *Snapshot) explainGaps() {
+// pruneGaps removes the gaps that are consequences of another gap, and sets CompactSchema.
+func (s *Snapshot) pruneGaps() {
 	s.CompactSchema = slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Compact })
-	if s.CompactSchema { // say it once, and only if no store has the document
+	if s.CompactSchema { // report the encoding once, and only if no store provided the document
 		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool {
 			return gap.Kind == documents.SchemaRegistry && (gap.Empty || s.Schema != nil)
 		})
 	}
 	for _, store := range s.Stores {
 		s.CompactSchema = s.CompactSchema || slices.ContainsFunc(store.Values, func(v stores.Value) bool {
-			return bytes.HasPrefix(v.Payload, []byte{valuejson.CodecSchema}) // nothing else is kept in it
+			// only the schema registry uses this codec
+			return bytes.HasPrefix(v.Payload, []byte{valuejson.CodecSchema})
 		})
 	}
-	s.forgiveSilence()
-	if s.Unanswered() != "" { // that says it all
+	s.excuseEmptyFiles()
+	if s.Unanswered() != "" { // one cause explains all missing documents
 		s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind != "" })
 	}
 }
 
-// findMissing adds a gap for each document that a complete capture has, and of which nothing was said.
-func (s *Snapshot) findMissing() {
-	noted := make(map[string]bool) // by a source that failed to give it
+// addMissingDocumentGaps adds a gap for each expected document that is absent and has no gap yet.
+func (s *Snapshot) addMissingDocumentGaps() {
+	noted := make(map[string]bool) // keys that already have a gap
 	for _, gap := range s.Gaps {
 		noted[gap.Key] = true
 	}
 	missing := func(key string, kind documents.Kind) {
 		switch {
 		case noted[key]:
-		case s.wholeStore != "":
-			s.Gaps = append(s.Gaps, documents.Gap{Key: key, Kind: kind, Source: s.wholeStore, Reason: nullReason, Null: true})
+		case s.completeStore != "":
+			s.Gaps = append(s.Gaps, documents.Gap{Key: key, Kind: kind, Source: s.completeStore, Reason: reasonKeyNotFound, Null: true})
 		default:
 			s.Gaps = append(s.Gaps, documents.Gap{Key: key, Kind: kind, Reason: "not captured"})
 		}
 	}
 	for _, kind := range documents.Expected {
 		if kind == documents.EpochMetadata && s.Partitions != nil && len(s.Epochs) > 0 {
-			absent := slices.DeleteFunc(s.withoutEpoch(), func(id cluster.PartitionID) bool { return noted[fmt.Sprintf("pp_epoch_%d", id)] })
-			if len(absent) > 0 { // one gap for all: a short table can promise 65,536 partitions
+			absent := slices.DeleteFunc(s.partitionsWithoutEpoch(), func(id cluster.PartitionID) bool {
+				return noted[fmt.Sprintf("pp_epoch_%d", id)]
+			})
+			if len(absent) > 0 { // a single gap: a tiny table can declare 65,536 partitions
 				missing("pp_epoch_"+wording.Numbers(absent), kind)
 			}
 		} else if s.Document(kind) == nil {
@@ -191,56 +201,60 @@ func (s *Snapshot) findMissing() {
 	}
 }
 
-// forgiveSilence tells questions without an answer from files that were emptied. Asked by hand, a metadata store that does not answer leaves empty
-// files, and so does a bucket that has none.
-func (s *Snapshot) forgiveSilence() {
+// excuseEmptyFiles keeps files that are empty because a command had no output from counting as
+// damaged. In a manual capture, an unresponsive metadata store leaves empty files, and so does
+// listing an empty bucket.
+func (s *Snapshot) excuseEmptyFiles() {
 	empty := func(kind documents.Kind) bool {
 		return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Kind == kind && gap.Empty })
 	}
-	silent := empty(documents.NodesConfig) && empty(documents.BifrostConfig) && empty(documents.PartitionTable)
-	byHand := s.Manifest == nil || len(s.Manifest.Requests) == 0
+	unresponsive := empty(documents.NodesConfig) && empty(documents.BifrostConfig) && empty(documents.PartitionTable)
+	manual := s.Manifest == nil || len(s.Manifest.Requests) == 0
 	s.Gaps = slices.DeleteFunc(s.Gaps, func(gap documents.Gap) bool {
-		printed := printedKind(string(gap.Source))
-		return gap.Empty && printed != "" && (byHand && printed == documents.SnapshotRepository || !byHand && s.Manifest.empty)
+		textKind := textFileKind(string(gap.Source))
+		return gap.Empty && textKind != "" && (manual && textKind == documents.SnapshotRepository || !manual && s.Manifest.hasEmptyOutput)
 	})
 	for i := range s.Gaps {
 		gap := &s.Gaps[i]
-		gap.Damaged = gap.Damaged && !(silent && gap.Kind.Stored() && gap.Empty)
+		gap.Damaged = gap.Damaged && !(unresponsive && gap.Kind.Stored() && gap.Empty)
 	}
 }
 
-// remember fills in for documents that were not captured what the answering node remembered of them.
-func (s *Snapshot) remember() {
-	known := &s.Live.Memory
-	s.remembered = make(map[documents.Kind]*documents.Document)
-	if s.Logs == nil && known.Logs != nil {
-		s.Logs, s.remembered[documents.BifrostConfig] = known.Logs, known.Logs.Document
+// fillFromCachedMetadata substitutes the queried node's cached metadata for documents that were not
+// captured. It also adds nodes that joined after the nodes configuration was captured.
+func (s *Snapshot) fillFromCachedMetadata() {
+	cached := &s.Live.Memory
+	s.cachedDocuments = make(map[documents.Kind]*documents.Document)
+	if s.Logs == nil && cached.Logs != nil {
+		s.Logs, s.cachedDocuments[documents.BifrostConfig] = cached.Logs, cached.Logs.Document
 	}
-	if s.Partitions == nil && known.Partitions != nil {
-		s.Partitions, s.remembered[documents.PartitionTable] = known.Partitions, known.Partitions.Document
+	if s.Partitions == nil && cached.Partitions != nil {
+		s.Partitions, s.cachedDocuments[documents.PartitionTable] = cached.Partitions, cached.Partitions.Document
 	}
-	if len(s.Epochs) == 0 && len(known.Epochs) > 0 {
-		s.Epochs, s.remembered[documents.EpochMetadata] = known.Epochs, known.Epochs[0].Document
+	if len(s.Epochs) == 0 && len(cached.Epochs) > 0 {
+		s.Epochs, s.cachedDocuments[documents.EpochMetadata] = cached.Epochs, cached.Epochs[0].Document
 	}
-	if known.Nodes == nil {
+	if cached.Nodes == nil {
 		return
 	}
-	known.Nodes.addRemoved(known.Logs, s.Logs)
+	cached.Nodes.addTombstones(cached.Logs, s.Logs)
 	if s.Nodes == nil {
-		s.Nodes, s.remembered[documents.NodesConfig] = known.Nodes, known.Nodes.Document
-	} else if known.Nodes.Document.Version > s.Nodes.Document.Version {
-		s.Nodes.join(known.Nodes)
+		s.Nodes, s.cachedDocuments[documents.NodesConfig] = cached.Nodes, cached.Nodes.Document
+	} else if cached.Nodes.Document.Version > s.Nodes.Document.Version {
+		s.Nodes.addJoinedNodes(cached.Nodes)
 	}
 }
 
-// EffectiveMetadata returns the metadata that the nodes worked with. That is what they remembered, where it is of another version than the
-// documents of the store: these were captured at another time, or no node can read them.
+// EffectiveMetadata returns the metadata that the nodes were using. For each document this is the
+// cached copy if its version differs from the stored one, and otherwise the stored document.
+// Versions differ if the store was read at another time, or if no node can decode the stored
+// document.
 func (s *Snapshot) EffectiveMetadata() (used CachedMetadata) {
 	if s.Live != nil {
 		used = s.Live.Memory
 	}
-	outdated := func(stored, remembered *documents.Document) bool {
-		return remembered.Complete && remembered.Version > 0 && remembered.Version != stored.Version
+	outdated := func(stored, cached *documents.Document) bool {
+		return cached.Complete && cached.Version > 0 && cached.Version != stored.Version
 	}
 	if used.Nodes == nil || !outdated(s.Nodes.Document, used.Nodes.Document) {
 		used.Nodes = s.Nodes
@@ -254,16 +268,19 @@ func (s *Snapshot) EffectiveMetadata() (used CachedMetadata) {
 	return used
 }
 
-// Unreadable reports whether the metadata store holds a document that no server can decode. All of them work with an older one from memory.
+// IsUndecodable reports whether the stored document of the given kind is one that Restate cannot
+// decode, so that the nodes keep using an older cached copy.
 func (s *Snapshot) Unreadable(kind documents.Kind) bool {
 	d, view := s.Document(kind), s.Live.View(kind)
 	if d == nil || view != nil && view.Version >= d.Version {
 		return false
 	}
-	odd := func(o Anomaly) bool { // a newer release may write what only looks odd: that is a fault where the nodes did not take it over
+	// a newer release may write unfamiliar values, so they count only if the nodes did not adopt
+	// the document
+	isRejected := func(o Anomaly) bool {
 		return view != nil && o.Document == d && (o.Kind == text.InvalidValue || o.Kind == text.UnknownValue)
 	}
-	found := slices.ContainsFunc(s.Oddities, odd)
+	found := slices.ContainsFunc(s.Oddities, isRejected)
 	switch kind {
 	case documents.PartitionTable:
 		partitions := slices.SortedFunc(s.Partitions.All(), func(a, b *Partition) int { return cmp.Compare(a.Start, b.Start) })
@@ -272,42 +289,46 @@ func (s *Snapshot) Unreadable(kind documents.Kind) bool {
 		}
 	case documents.BifrostConfig:
 		for log := range s.Logs.All() {
-			found = found || len(log.Defects) > 0 || slices.ContainsFunc(log.Oddities, odd)
+			found = found || len(log.Defects) > 0 || slices.ContainsFunc(log.Oddities, isRejected)
 		}
 	}
-	// Rounded numbers are the fault of the capture, and make neighbours overlap.
+	// Rounded numbers are an artifact of the capture, and make adjacent key ranges overlap.
 	return found && !slices.ContainsFunc(s.Oddities, func(o Anomaly) bool { return o.Document == d && o.Kind == text.RoundedNumber })
 }
 
-// Damaged reports whether something was captured and cannot be read as a whole.
+// HasDamagedFiles reports whether any captured file is partly or wholly unreadable.
 func (s *Snapshot) Damaged() bool {
 	return slices.ContainsFunc(s.Gaps, func(gap documents.Gap) bool { return gap.Damaged })
 }
 
-// Inexact reports whether numbers of a document were rounded or cannot be read: they are no evidence.
+// HasInexactNumbers reports whether document has rounded or invalid values, so that its numbers
+// cannot serve as evidence.
 func (s *Snapshot) Inexact(document *documents.Document) bool {
 	return slices.ContainsFunc(s.Oddities, func(o Anomaly) bool {
 		return o.Document == document && (o.Kind == text.RoundedNumber || o.Kind == text.InvalidValue)
 	})
 }
 
-// whys are the reasons why nothing answered, from the one that says most.
-var whys = []FailureReason{Unprovisioned, Joining, NotReady, TLS, OtherPort, TimedOut, Closed, Refused, ShutDown, Unreachable, Unconnected, UnknownHost, OtherReason}
+// reasonsBySpecificity orders the reasons for which no node responded, most informative first.
+var reasonsBySpecificity = []FailureReason{Unprovisioned, Joining, NotReady, TLS, OtherPort, TimedOut, Closed, Refused,
+	ShutDown, Unreachable, Unconnected, UnknownHost, OtherReason}
 
-// Unanswered is why no node told anything of its cluster; empty if one did, or if none was asked.
+// NoResponseReason returns why the capture got no metadata and no table from any node. It returns
+// "" if the capture got some, or if no node was queried.
 func (s *Snapshot) Unanswered() FailureReason {
 	if s.Nodes != nil || slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind.Stored() || d.Kind.Live() }) {
 		return ""
 	}
-	said := make(map[FailureReason]bool)
+	seen := make(map[FailureReason]bool)
 	for i := range s.Observations {
-		said[s.Observations[i].Reason] = s.Observations[i].Target.ID == 0 // it has no id yet
+		// only a node that has no id yet counts
+		seen[s.Observations[i].Reason] = s.Observations[i].Target.ID == 0
 	}
-	if s.Manifest != nil && !s.Manifest.answered {
-		maps.Copy(said, s.Manifest.failures)
+	if s.Manifest != nil && !s.Manifest.anySucceeded {
+		maps.Copy(seen, s.Manifest.failureReasons)
 	}
-	for _, reason := range whys {
-		if said[reason] {
+	for _, reason := range reasonsBySpecificity {
+		if seen[reason] {
 			return reason
 		}
 	}
@@ -317,62 +338,73 @@ func (s *Snapshot) Unanswered() FailureReason {
 	return ""
 }
 
-// OnlySettings reports whether there is nothing but configurations of servers: these can be checked before there is a cluster.
+// HasOnlySettings reports whether the capture consists solely of server configurations and
+// deployment files, which can be checked before a cluster exists.
 func (s *Snapshot) OnlySettings() bool {
 	return len(s.Documents)+len(s.ServerLogs)+len(s.Observations)+len(s.Gaps) == 0 && len(s.Configs)+len(s.DeploymentFiles) > 0
 }
 
-// OnlyRepository reports whether there is nothing but snapshots of partitions.
+// HasOnlyRepository reports whether all documents of the capture come from the partition snapshot
+// repository.
 func (s *Snapshot) OnlyRepository() bool {
-	return s.Repository != nil && !slices.ContainsFunc(s.Documents, func(d *documents.Document) bool { return d.Kind != documents.SnapshotRepository })
+	return s.Repository != nil && !slices.ContainsFunc(s.Documents, func(d *documents.Document) bool {
+		return d.Kind != documents.SnapshotRepository
+	})
 }
 
-// Remembered reports whether a document was not captured, and the model has what a node remembered of it.
-func (s *Snapshot) Remembered(kind documents.Kind) bool { return s.remembered[kind] != nil }
+// IsFromCache reports whether the document of the given kind was not captured, and was
+// reconstructed from a node's cached metadata instead.
+func (s *Snapshot) Remembered(kind documents.Kind) bool { return s.cachedDocuments[kind] != nil }
 
-// Epoch returns the epoch metadata of a partition, or nil when it was not captured.
+// Epoch returns the epoch metadata of partition id, or nil if it was not captured.
 func (s *Snapshot) Epoch(id cluster.PartitionID) *Epoch {
-	return lookup(s.Epochs, func(e *Epoch) int { return cmp.Compare(e.Partition, id) })
+	return findSorted(s.Epochs, func(e *Epoch) int { return cmp.Compare(e.Partition, id) })
 }
 
-// Document returns the document of a kind, or nil; for EpochMetadata, the first one.
+// Document returns the first document of the given kind, or nil.
 func (s *Snapshot) Document(kind documents.Kind) *documents.Document {
-	return s.first(func(d *documents.Document) bool { return d.Kind == kind })
+	return s.findDocument(func(d *documents.Document) bool { return d.Kind == kind })
 }
 
-// first returns the first wanted document, or nil.
-func (s *Snapshot) first(wanted func(*documents.Document) bool) *documents.Document {
-	if i := slices.IndexFunc(s.Documents, wanted); i >= 0 {
+// findDocument returns the first document that satisfies match, or nil.
+func (s *Snapshot) findDocument(match func(*documents.Document) bool) *documents.Document {
+	if i := slices.IndexFunc(s.Documents, match); i >= 0 {
 		return s.Documents[i]
 	}
 	return nil
 }
 
-// Captured reports whether a kind of document is there as a whole: only then does the absence of something from it
-// mean anything. For EpochMetadata every partition's document must be there. What a node remembered of a document counts as the document.
+// IsFullyCaptured reports whether the document of the given kind is present and complete. Only then
+// does the absence of an entry from it prove anything. EpochMetadata requires a document for every
+// partition. A document reconstructed from cached metadata counts as present.
 func (s *Snapshot) Captured(kind documents.Kind) bool {
-	if remembered := s.remembered[kind]; remembered != nil {
-		return remembered.Complete
+	if cached := s.cachedDocuments[kind]; cached != nil {
+		return cached.Complete
 	}
 	switch {
-	case s.first(func(d *documents.Document) bool { return d.Kind == kind && !d.Complete }) != nil, kind == documents.EpochMetadata && len(s.withoutEpoch()) > 0:
+	case s.findDocument(func(d *documents.Document) bool { return d.Kind == kind && !d.Complete }) != nil,
+		kind == documents.EpochMetadata && len(s.partitionsWithoutEpoch()) > 0:
 		return false
-	case kind == documents.SnapshotRepository && slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool { return g.Kind == documents.SnapshotRepository }):
+	case kind == documents.SnapshotRepository &&
+		slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool { return g.Kind == documents.SnapshotRepository }):
 		return false
 	}
-	return s.Document(kind) != nil || kind == documents.ServerConfigs && len(s.Configs) > 0 || kind == documents.SnapshotRepository && s.Manifest != nil && s.Manifest.NoSnapshots
+	return s.Document(kind) != nil || kind == documents.ServerConfigs && len(s.Configs) > 0 ||
+		kind == documents.SnapshotRepository && s.Manifest != nil && s.Manifest.NoSnapshots
 }
 
-// withoutEpoch are the partitions whose epoch metadata is not there.
-func (s *Snapshot) withoutEpoch() []cluster.PartitionID {
+// partitionsWithoutEpoch returns the partitions whose epoch metadata was not captured.
+func (s *Snapshot) partitionsWithoutEpoch() []cluster.PartitionID {
 	if s.Partitions == nil {
 		return nil
 	}
 	return slices.DeleteFunc(s.Partitions.ids(), func(id cluster.PartitionID) bool { return s.Epoch(id) != nil })
 }
 
-// ClusterName is the name that the nodes configuration states, or the settings of all servers or partition snapshots where there is nothing else; empty
-// without one.
+// ClusterName returns the name of the cluster, or "" if unknown. The name comes from the nodes
+// configuration or the nodes' settings. For a capture of only server configurations it is the name
+// that all of them agree on, and for a capture of only a snapshot repository the name in
+// latest.json.
 func (s *Snapshot) ClusterName() (name text.Untrusted) {
 	if s.OnlyRepository() && len(s.Repository.Latest) > 0 {
 		return s.Repository.Latest[0].ClusterName
@@ -386,13 +418,15 @@ func (s *Snapshot) ClusterName() (name text.Untrusted) {
 		}
 		return name
 	}
-	if said := s.Live.SettingsOf("cluster-name"); s.Nodes.ClusterName == "" && len(said) > 0 { // the tables of the metadata do not have it
-		return text.Untrusted(said[0].Value)
+	// cached metadata lacks the cluster name
+	if settings := s.Live.SettingsOf("cluster-name"); s.Nodes.ClusterName == "" && len(settings) > 0 {
+		return text.Untrusted(settings[0].Value)
 	}
 	return s.Nodes.ClusterName
 }
 
-// Fingerprint tells clusters of the same name apart; 0 where the nodes configuration has none, or was not captured.
+// Fingerprint returns the value that distinguishes clusters of the same name. It is 0 if the nodes
+// configuration has none or was not captured.
 func (s *Snapshot) Fingerprint() cluster.Fingerprint {
 	if s.Nodes == nil {
 		return 0
@@ -400,37 +434,43 @@ func (s *Snapshot) Fingerprint() cluster.Fingerprint {
 	return s.Nodes.Fingerprint
 }
 
-// Release is the oldest release that a registered node runs; the zero Release when it cannot be told.
+// Release returns the oldest Restate version that a registered node runs, or the zero Release if
+// unknown.
 func (s *Snapshot) Release() cluster.Release { return s.release }
 
-// HasNoSchema reports whether the metadata store was asked for the schema registry and has none, as before the first deployment.
+// HasNoSchema reports whether the metadata store is known to have no schema registry, as before the
+// first deployment is registered.
 func (s *Snapshot) HasNoSchema() bool {
-	return s.Schema == nil && slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool { return g.Kind == documents.SchemaRegistry && g.Null })
+	return s.Schema == nil && slices.ContainsFunc(s.Gaps, func(g documents.Gap) bool {
+		return g.Kind == documents.SchemaRegistry && g.Null
+	})
 }
 
-// ReadsSchema reports whether servers of a release can read the schema registry as it is stored, as far as the capture shows.
+// CanReadSchema reports whether servers of the given release can decode the stored schema registry.
+// It returns true unless the capture shows otherwise.
 func (s *Snapshot) ReadsSchema(release cluster.Release) bool {
 	return !s.CompactSchema || release.IsZero() || release.AtLeast(1, 8, 0)
 }
 
-// NoDocumentsError says why a snapshot has no document, with every reason once. It repeats neither the name of the snapshot nor that of its only file.
-// Glimpse is what somebody concluded from its sights, if anything.
-func (s *Snapshot) NoDocumentsError(oneFile bool, glimpse string) error {
+// NoDocumentsError returns an error that explains why the snapshot has no documents, listing each
+// reason once. The message omits the name of the snapshot and, if oneFile is set, that of its only
+// file. livenessSummary is the caller's summary of Observations, or "".
+func (s *Snapshot) NoDocumentsError(oneFile bool, livenessSummary string) error {
 	var reasons []string
-	said := make(map[string]bool)
+	seen := make(map[string]bool)
 	for _, gap := range s.Gaps {
 		key := string(gap.Source) + gap.Reason
 		switch {
-		case gap.Source == "" || said[key]:
+		case gap.Source == "" || seen[key]:
 		case string(gap.Source) == path.Base(string(s.Name)) && (oneFile || gap.Key == ""):
 			reasons = append(reasons, gap.Reason)
 		default:
 			reasons = append(reasons, gap.String())
 		}
-		said[key] = true
+		seen[key] = true
 	}
 	if len(s.Observations) > 0 {
-		reasons = append(reasons, cmp.Or(glimpse, partOfPrinted)+captureInstead)
+		reasons = append(reasons, cmp.Or(livenessSummary, reasonPartialOutput)+captureHint)
 	}
 	if len(reasons) == 0 && len(s.ServerLogs) > 0 {
 		return errors.New("holds server logs and no capture: try restate-lint timeline")
@@ -438,8 +478,8 @@ func (s *Snapshot) NoDocumentsError(oneFile bool, glimpse string) error {
 	return errors.New(cmp.Or(strings.Join(reasons, "; "), "no document of Restate's metadata found"))
 }
 
-// StoreName is how a store is called: like its file or directory, relative to the snapshot. The snapshot's own directory is called like the
-// snapshot.
+// StoreName returns the display name of store: its path relative to the capture, or the capture's
+// base name if the store is the capture's root directory.
 func (s *Snapshot) StoreName(store *stores.Store) text.Untrusted {
 	if store.Name == "." {
 		return text.Untrusted(path.Base(string(s.Name)))
@@ -447,30 +487,32 @@ func (s *Snapshot) StoreName(store *stores.Store) text.Untrusted {
 	return text.Untrusted(store.Name)
 }
 
-// nameIn is that of the source which is the value of a key.
-func (s *Snapshot) nameIn(store *stores.Store, key string) string {
+// storeValueName returns the source name for the value of key in store: "STORE#KEY".
+func (s *Snapshot) storeValueName(store *stores.Store, key string) string {
 	return string(s.StoreName(store)) + "#" + key
 }
 
-// StoreOf returns the store that a source is a value of; nil for a file.
+// StoreOf returns the store that source was read from, or nil if source is an ordinary file.
 func (s *Snapshot) StoreOf(source *text.Source) *stores.Store {
 	for _, store := range s.Stores {
-		if s.values[source] == store || store.Kind == stores.ObjectStore && path.Dir(string(source.Name)) == store.Name {
+		if s.storeBySource[source] == store || store.Kind == stores.ObjectStore && path.Dir(string(source.Name)) == store.Name {
 			return store
 		}
 	}
 	return nil
 }
 
-// ProblemAt is where a problem of a store is: at the document of its key, or at a file of the store, which has no text to be shown.
+// ProblemPos returns the position at which to report a problem of store: the document with the
+// problem's key if there is one, and otherwise the affected file, without an excerpt.
 func (s *Snapshot) ProblemAt(store *stores.Store, problem stores.Problem) text.Position {
-	if d := s.kept[problem.Key]; d != nil && d.Kind.Stored() {
+	if d := s.documentsByKey[problem.Key]; d != nil && d.Kind.Stored() {
 		return d.At(d.Offset, "")
 	}
 	return text.Position{File: s.SourceOf(store, problem), Line: 1, Column: 1}
 }
 
-// SourceOf is the name of the file in which a store has a problem, or of the store.
+// ProblemFile returns the name of the file that a problem of store concerns, or the store's name if
+// the problem names no file.
 func (s *Snapshot) SourceOf(store *stores.Store, problem stores.Problem) text.Untrusted {
 	if problem.Source == "" || problem.Source == store.Name {
 		return s.StoreName(store)

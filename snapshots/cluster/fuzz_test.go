@@ -26,11 +26,13 @@ func FuzzParseRelease(f *testing.F) {
 }
 
 func FuzzParseReplication(f *testing.F) {
-	fuzzRoundTrip(f, cluster.ParseReplication, "3", "{node: 3, zone: 2}", "{ REGION :1 }", "{zone: 1, zone: 2}", "{node: 1, zone: 2}", "{}", "256")
+	fuzzRoundTrip(f, cluster.ParseReplication, "3", "{node: 3, zone: 2}", "{ REGION :1 }", "{zone: 1, zone: 2}",
+		"{node: 1, zone: 2}", "{}", "256")
 }
 
 func FuzzParseLocation(f *testing.F) {
-	// Only the whole is trimmed: a label may end in white space other than a space that its own text would lose.
+	// Only the whole input is trimmed, so a label can end in white space that a round trip would
+	// drop.
 	parse := func(input string) (cluster.Location, error) {
 		location, err := cluster.ParseLocation(input)
 		if trimmed := strings.TrimSpace(location.String()); err == nil && trimmed != location.String() {
@@ -41,7 +43,8 @@ func FuzzParseLocation(f *testing.F) {
 	fuzzRoundTrip(f, parse, "eu.west-1", "eu.", ".", " eu ", ".west", "a.b.c", "a b", "a:b", "a\t.")
 }
 
-// fuzzRoundTrip checks that a parser never panics, and reads what it prints as the same value.
+// fuzzRoundTrip checks that a parser never panics, and that formatting and parsing a value again
+// yields the same value.
 func fuzzRoundTrip[Value interface {
 	comparable
 	fmt.Stringer

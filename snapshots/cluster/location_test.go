@@ -6,7 +6,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-func TestLocationsAreReadAsRestateDoes(t *testing.T) {
+func TestParseLocation(t *testing.T) {
 	testParser(t, cluster.ParseLocation, map[string]cluster.Location{
 		"us-east2.use2-az3": {Region: "us-east2", Zone: "use2-az3"},
 		"us-east2":          {Region: "us-east2"},
@@ -18,7 +18,7 @@ func TestLocationsAreReadAsRestateDoes(t *testing.T) {
 	}, ".az1", "a.b.c", "a..", "a..b", "..", ":", "my region", "a.my zone", "a.b:c", "a. b")
 }
 
-func TestZonesOfTheSameNameInTwoRegionsAreTwoDomains(t *testing.T) {
+func TestLocationDomain_SameZoneNameInTwoRegions(t *testing.T) {
 	east, west := cluster.Location{Region: "a", Zone: "1"}, cluster.Location{Region: "b", Zone: "1"}
 	eastern, _ := east.Domain(cluster.ZoneScope)
 	western, _ := west.Domain(cluster.ZoneScope)
@@ -27,7 +27,7 @@ func TestZonesOfTheSameNameInTwoRegionsAreTwoDomains(t *testing.T) {
 	}
 }
 
-func TestLocationsBelongToTheDomainsTheyHaveLabelsFor(t *testing.T) {
+func TestLocationDomain_RequiresLabel(t *testing.T) {
 	for _, example := range []struct {
 		location cluster.Location
 		scope    cluster.Scope

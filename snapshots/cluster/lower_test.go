@@ -6,12 +6,14 @@ import (
 	"pgregory.net/rapid"
 )
 
-// What is proposed can be met. Nothing that is stricter is among what might be proposed: factors that are no higher than
-// asked for, and where they had to be lowered, no higher than what so many domains are good for.
-func TestALoweredReplicationIsTheStrictestThatCanBeMet(t *testing.T) {
+// The lowered replication must be satisfiable, and no permissible proposal may be stricter. A
+// proposal is permissible if no factor exceeds the requested one, and no lowered factor exceeds the
+// recommendation for the available domains.
+func TestLowerReplication_IsStrictestSatisfiable(t *testing.T) {
 	proposals := 0
 	rapid.Check(t, func(r *rapid.T) {
-		labels := []Location{{Region: "r1", Zone: "a"}, {Region: "r1", Zone: "b"}, {Region: "r1", Zone: "c"}, {Region: "r2", Zone: "a"}, {Region: "r3", Zone: "a"}, {}}
+		labels := []Location{{Region: "r1", Zone: "a"}, {Region: "r1", Zone: "b"}, {Region: "r1", Zone: "c"},
+			{Region: "r2", Zone: "a"}, {Region: "r3", Zone: "a"}, {}}
 		if rapid.IntRange(0, 3).Draw(r, "unlocated") > 0 {
 			labels = labels[:5]
 		}
@@ -30,7 +32,7 @@ func TestALoweredReplicationIsTheStrictestThatCanBeMet(t *testing.T) {
 			most     func(int) int
 		}{
 			{LowerForLogs, func(p Replication) bool { return SelectNodeset(members, p, 0).Possible() }, MostCopies},
-			{LowerForPartitions, func(p Replication) bool { return SelectReplicas(members, p).Possible() }, mostForPartitions},
+			{LowerForPartitions, func(p Replication) bool { return SelectReplicas(members, p).Possible() }, maxPartitionCopies},
 		} {
 			if kind.possible(asked) {
 				continue
@@ -43,7 +45,7 @@ func TestALoweredReplicationIsTheStrictestThatCanBeMet(t *testing.T) {
 			if proposed.Validate() != nil || !kind.possible(proposed) {
 				r.Fatalf("%v is proposed for %v, and cannot be met", proposed, asked)
 			}
-			// The limits of what might be proposed, scope by scope.
+			// Upper bounds for a permissible proposal, by scope.
 			zones := len(DomainsAt(ZoneScope, members))
 			regions := len(DomainsAt(RegionScope, members))
 			limit := func(wanted, have int) int {
@@ -59,7 +61,8 @@ func TestALoweredReplicationIsTheStrictestThatCanBeMet(t *testing.T) {
 					for g := 1; g <= z && g <= region; g++ {
 						stricter := Replication{Node: uint8(n), Zone: uint8(z), Region: uint8(g)}
 						above := !stricter.Weaker(proposed) && proposed.Weaker(stricter)
-						within := g <= limit(region, regions) && (z <= limit(zone, zones) || z <= g) && (n <= limit(node, len(members)) || n <= z)
+						within := g <= limit(region, regions) && (z <= limit(zone, zones) || z <= g) &&
+							(n <= limit(node, len(members)) || n <= z)
 						if above && within && kind.possible(stricter) {
 							r.Fatalf("%v is proposed for %v, and %v could be met", proposed, asked, stricter)
 						}
@@ -73,7 +76,7 @@ func TestALoweredReplicationIsTheStrictestThatCanBeMet(t *testing.T) {
 	}
 }
 
-func TestLoweredReplicationKeepsTheScopes(t *testing.T) {
+func TestLowerReplication_KeepsScopes(t *testing.T) {
 	zones := func(names ...string) (members []Member) {
 		for i, name := range names {
 			location, err := ParseLocation(name)
@@ -102,7 +105,8 @@ func TestLoweredReplicationKeepsTheScopes(t *testing.T) {
 		{"3", zones("", ""), "{node: 2}", "{node: 2}"},
 		{"2", zones(""), "{node: 1}", "{node: 1}"},
 		{"2", nil, "", ""},
-		{"{zone: 4}", append(zones("eu"), six...), "", "{node: 4, zone: 2}"}, // a log server without a zone spoils every choice by zones
+		// a log server without a zone makes selection by zone fail
+		{"{zone: 4}", append(zones("eu"), six...), "", "{node: 4, zone: 2}"},
 	} {
 		asked, err := ParseReplication(example.asked)
 		if err != nil {

@@ -7,7 +7,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-func TestVerdicts(t *testing.T) {
+func TestChecker_WriteAndSealVerdicts(t *testing.T) {
 	member := func(id cluster.NodeID, state cluster.StorageState) cluster.Member {
 		return cluster.Member{Node: id, Class: cluster.Active, State: state}
 	}
@@ -25,34 +25,43 @@ func TestVerdicts(t *testing.T) {
 		want        string
 	}{
 		{
-			"healthy", []cluster.Member{member(1, readWrite), member(2, readWrite), member(3, readWrite)}, cluster.Replication{Node: 2}, cluster.Release{},
+			"healthy", []cluster.Member{member(1, readWrite), member(2, readWrite), member(3, readWrite)},
+			cluster.Replication{Node: 2}, cluster.Release{},
 			"[N1, N2, N3] 3 effective, writable true, seal success, short false",
 		}, {
 			"one removed", []cluster.Member{member(3, readWrite), {Node: 4, Class: cluster.Removed}, member(1, readWrite)}, cluster.Replication{Node: 2}, cluster.Release{},
 			"[N3, N4 (removed), N1] 2 effective, 1 removed, writable true, seal success, short false",
 		}, {
-			"two of three removed", []cluster.Member{member(1, readWrite), {Node: 2, Class: cluster.Removed}, {Node: 3, Class: cluster.Removed}}, cluster.Replication{Node: 2}, cluster.Release{},
+			"two of three removed", []cluster.Member{member(1, readWrite), {Node: 2, Class: cluster.Removed},
+				{Node: 3, Class: cluster.Removed}}, cluster.Replication{Node: 2}, cluster.Release{},
 			"[N1, N2 (removed), N3 (removed)] 1 effective, 2 removed, writable false, seal success, short true",
 		}, {
-			"one unknown raises the f-majority", []cluster.Member{member(1, readWrite), {Node: 9, Class: cluster.Unknown}}, cluster.Replication{Node: 1}, cluster.Release{},
+			"one unknown raises the f-majority",
+			[]cluster.Member{member(1, readWrite), {Node: 9, Class: cluster.Unknown}}, cluster.Replication{Node: 1}, cluster.Release{},
 			"[N1, N9 (unknown)] 2 effective, 1 unknown, writable true, seal none, short false",
 		}, {
-			"the same as a removed one would not", []cluster.Member{member(1, readWrite), {Node: 9, Class: cluster.Removed}}, cluster.Replication{Node: 1}, cluster.Release{},
+			"the same as a removed one would not",
+			[]cluster.Member{member(1, readWrite), {Node: 9, Class: cluster.Removed}}, cluster.Replication{Node: 1}, cluster.Release{},
 			"[N1, N9 (removed)] 1 effective, 1 removed, writable true, seal success, short false",
 		}, {
-			"nobody left", []cluster.Member{{Node: 1, Class: cluster.Removed}, member(2, cluster.StorageDisabled)}, cluster.Replication{Node: 1}, cluster.Release{},
+			"nobody left", []cluster.Member{{Node: 1, Class: cluster.Removed}, member(2, cluster.StorageDisabled)},
+			cluster.Replication{Node: 1}, cluster.Release{},
 			"[N1 (removed), N2 (disabled)] 0 effective, 1 removed, 1 disabled, writable false, seal best-effort, short true",
 		}, {
-			"two lost their data", []cluster.Member{member(1, readWrite), member(2, cluster.StorageDataLoss), member(3, cluster.StorageDataLoss)}, cluster.Replication{Node: 2}, cluster.Release{},
+			"two lost their data", []cluster.Member{member(1, readWrite), member(2, cluster.StorageDataLoss),
+				member(3, cluster.StorageDataLoss)}, cluster.Replication{Node: 2}, cluster.Release{},
 			"[N1, N2 (data-loss), N3 (data-loss)] 3 effective, writable false, seal best-effort, short false",
 		}, {
-			"one gone of two, one copy", []cluster.Member{member(1, readWrite), member(2, cluster.StorageGone)}, cluster.Replication{Node: 1}, cluster.Release{},
+			"one gone of two, one copy", []cluster.Member{member(1, readWrite), member(2, cluster.StorageGone)},
+			cluster.Replication{Node: 1}, cluster.Release{},
 			"[N1, N2 (gone)] 2 effective, writable true, seal none, short false",
 		}, {
-			"read-only since 1.4.3", []cluster.Member{member(1, readWrite), member(2, cluster.StorageReadOnly)}, cluster.Replication{Node: 2}, cluster.Release{Major: 1, Minor: 4, Patch: 3},
+			"read-only since 1.4.3", []cluster.Member{member(1, readWrite), member(2, cluster.StorageReadOnly)},
+			cluster.Replication{Node: 2}, cluster.Release{Major: 1, Minor: 4, Patch: 3},
 			"[N1, N2 (read-only)] 2 effective, writable true, seal success, short false",
 		}, {
-			"read-only before 1.4.3", []cluster.Member{member(1, readWrite), member(2, cluster.StorageReadOnly)}, cluster.Replication{Node: 2}, old,
+			"read-only before 1.4.3", []cluster.Member{member(1, readWrite), member(2, cluster.StorageReadOnly)},
+			cluster.Replication{Node: 2}, old,
 			"[N1, N2 (read-only)] 2 effective, writable false, seal success, short false",
 		}, {
 			"never started", []cluster.Member{member(1, cluster.StorageProvisioning)}, cluster.Replication{Node: 1}, cluster.Release{},
@@ -64,7 +73,8 @@ func TestVerdicts(t *testing.T) {
 			"not captured", []cluster.Member{{Node: 1}, member(2, readWrite)}, cluster.Replication{Node: 2}, cluster.Release{},
 			"[N1 (not captured), N2] 2 effective, 1 undetermined, writable false, seal success, short false",
 		}, {
-			"both copies in one zone", []cluster.Member{in(member(1, readWrite), "r", "a"), in(member(2, readWrite), "r", "a"), member(3, readWrite)},
+			"both copies in one zone", []cluster.Member{in(member(1, readWrite), "r", "a"),
+				in(member(2, readWrite), "r", "a"), member(3, readWrite)},
 			cluster.Replication{Node: 3, Zone: 2, Region: 2}, cluster.Release{},
 			"[N1, N2, N3] 3 effective, writable false, seal success, short true",
 		}, {
@@ -79,14 +89,14 @@ func TestVerdicts(t *testing.T) {
 		},
 	} {
 		t.Run(example.name, func(t *testing.T) {
-			if got := describe(example.members, example.replication, example.release); got != example.want {
+			if got := describeVerdicts(example.members, example.replication, example.release); got != example.want {
 				t.Errorf("got  %s\nwant %s", got, example.want)
 			}
 		})
 	}
 }
 
-func describe(members []cluster.Member, replication cluster.Replication, release cluster.Release) string {
+func describeVerdicts(members []cluster.Member, replication cluster.Replication, release cluster.Release) string {
 	count := cluster.Count{Distinct: len(cluster.Distinct(members))}
 	for _, member := range cluster.Distinct(members) {
 		count.Add(member)
@@ -104,10 +114,11 @@ func describe(members []cluster.Member, replication cluster.Replication, release
 	if count.Effective() != len(checker.Effective()) {
 		printed += " or not"
 	}
-	return printed + fmt.Sprintf(", writable %v, seal %s, short %v", writable(checker, release), checker.FMajority(cluster.Member.MayAnswer), len(checker.Missing()) > 0)
+	return printed + fmt.Sprintf(", writable %v, seal %s, short %v", isWritable(checker, release),
+		checker.FMajority(cluster.Member.MayAnswer), len(checker.Missing()) > 0)
 }
 
-func writable(checker *cluster.Checker, release cluster.Release) bool {
+func isWritable(checker *cluster.Checker, release cluster.Release) bool {
 	return checker.WriteQuorum(func(member cluster.Member) bool { return member.AcceptsWrites(release) })
 }
 
@@ -119,7 +130,8 @@ func ExampleChecker() {
 	}
 	checker := cluster.NewChecker(members, cluster.Replication{Node: 2})
 	fmt.Println(cluster.Describe(members))
-	fmt.Printf("%d effective, writable: %v, seal: %s\n", len(checker.Effective()), writable(checker, cluster.Release{}), checker.FMajority(cluster.Member.MayAnswer))
+	fmt.Printf("%d effective, writable: %v, seal: %s\n", len(checker.Effective()),
+		isWritable(checker, cluster.Release{}), checker.FMajority(cluster.Member.MayAnswer))
 	// Output:
 	// [N3, N4 (removed), N1 (data-loss)]
 	// 2 effective, writable: false, seal: success

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Member is one entry of a nodeset together with what the nodes configuration says of it. Only an Active member has a
-// State and a Location that mean something.
+// Member is one entry of a nodeset, with its properties from the nodes configuration. State and
+// Location are meaningful only if Class is Active.
 type Member struct {
 	Node     NodeID
 	Class    Class
@@ -15,18 +15,21 @@ type Member struct {
 	Location Location
 }
 
-// FMajority says whether a set of nodes that answered is enough to rule out a write quorum among the others: whether they
-// can seal a loglet, find its tail or read past a gap. The constants are in the order of their strength.
+// FMajority is the result of checking whether a set of responding nodes rules out a write quorum
+// among the remaining nodes. That is required to seal a loglet, find its tail or read past a gap.
+// The constants are ordered from weakest to strongest.
 type FMajority uint8
 
 const (
-	// None says that too few members are in the set.
+	// NoFMajority means that the set has too few members.
 	None FMajority = iota
-	// BestEffort says that every authoritative member is in the set, and yet it does not rule a write quorum out.
+	// BestEffort means that the set contains every authoritative member, but still does not rule
+	// out a write quorum.
 	BestEffort
-	// SuccessWithRisk says that the set is an f-majority, but only if members that lost data are counted.
+	// SuccessWithRisk means that the set is an f-majority only if members that lost data are
+	// counted.
 	SuccessWithRisk
-	// Success says that the set is an f-majority.
+	// Success means that the set is an f-majority.
 	Success
 )
 
@@ -38,24 +41,24 @@ func (majority FMajority) String() string {
 	return [...]string{"none", "best-effort", "success-with-risk", "success"}[majority]
 }
 
-// MarshalText prints the result in reports.
+// MarshalText implements encoding.TextMarshaler with the spelling of String.
 func (majority FMajority) MarshalText() ([]byte, error) { return []byte(majority.String()), nil }
 
-// Majority is how many of the voters of the metadata store must agree.
+// Majority returns the quorum size of a metadata cluster with the given number of voters.
 func Majority(voters int) int { return voters/2 + 1 }
 
-// Checker answers which sets of nodes are quorums of one nodeset under one replication property, as Restate's own checker
-// does since 1.2; that checker's answers for 3,000 clusters are among the tests. A Checker does not change once made, so
-// goroutines may share it.
+// Checker decides which sets of nodes are quorums of a nodeset under a replication property, like
+// Restate's nodeset checker since 1.2. The tests compare both on 3,000 clusters. A Checker is
+// immutable, and safe for concurrent use.
 type Checker struct {
 	replication Replication
 	effective   []Member
 	domains     map[Scope][][]Member
 }
 
-// NewChecker returns the checker for the effective nodeset: the members that are neither Removed nor in an empty state.
-// Unknown members count as provisioning nodes without a location, whatever their other fields say; Undetermined ones
-// by the fields they have. The first of several members with the same node counts.
+// NewChecker returns a checker for the effective nodeset: the members that are neither Removed nor
+// disabled. Unknown members count as provisioning nodes without a location, regardless of their
+// other fields; Undetermined members are taken as given. Of duplicate members, the first counts.
 func NewChecker(members []Member, replication Replication) *Checker {
 	checker := &Checker{replication: replication, effective: Distinct(members), domains: make(map[Scope][][]Member)}
 	checker.effective = slices.DeleteFunc(checker.effective, func(member Member) bool {
@@ -72,7 +75,8 @@ func NewChecker(members []Member, replication Replication) *Checker {
 	return checker
 }
 
-// Distinct returns the members, each node once, at its first place: Restate reads a nodeset as a set.
+// Distinct returns the first occurrence of each node in members, because Restate treats a nodeset
+// as a set.
 func Distinct(members []Member) []Member {
 	seen := make(map[NodeID]bool, len(members))
 	kept := make([]Member, 0, len(members))
@@ -85,7 +89,7 @@ func Distinct(members []Member) []Member {
 	return kept
 }
 
-// IDs are the nodes of some members.
+// IDs returns the node ids of members, in order.
 func IDs(members []Member) []NodeID {
 	ids := make([]NodeID, len(members))
 	for i, member := range members {
@@ -94,36 +98,39 @@ func IDs(members []Member) []NodeID {
 	return ids
 }
 
-// DomainsAt returns the members of each domain. Those without a label at the scope belong to none.
+// DomainsAt groups members by their failure domain at scope. Members without a location label at
+// that scope are left out.
 func DomainsAt(scope Scope, members []Member) (domains [][]Member) {
 	if scope == NodeScope {
 		return slices.AppendSeq(make([][]Member, 0, len(members)), slices.Chunk(members, 1))
 	}
-	places := make(map[Location]int)
+	indexes := make(map[Location]int)
 	for _, member := range members {
 		domain, labelled := member.Location.Domain(scope)
-		place, known := places[domain]
+		index, known := indexes[domain]
 		switch {
 		case known:
-			domains[place] = append(domains[place], member)
+			domains[index] = append(domains[index], member)
 		case labelled:
-			places[domain] = len(domains)
+			indexes[domain] = len(domains)
 			domains = append(domains, append(make([]Member, 0, 4), member))
 		}
 	}
 	return domains
 }
 
-// Effective returns the effective nodeset in the order of the nodeset. The caller must not change it.
+// Effective returns the effective nodeset in the order of the nodeset. The caller must not change
+// it.
 func (checker *Checker) Effective() []Member { return checker.effective }
 
-// Domains returns the number of distinct domains of the effective nodeset at a scope, constrained or not. Members without
-// a label at the scope belong to none.
+// Domains returns the number of distinct domains of the effective nodeset at a scope, constrained
+// or not. Members without a label at the scope belong to none.
 func (checker *Checker) Domains(scope Scope) int { return len(checker.domains[scope]) }
 
-// WriteQuorum reports whether the effective members for which in reports true can hold all copies of a record: whether
-// they touch as many domains as the replication property asks for, at every scope it constrains. States play no part:
-// the caller counts in only members that were or could be written. No set is a write quorum if no scope is given.
+// WriteQuorum reports whether the effective members selected by in span as many failure domains as
+// the replication property requires, at every scope that it constrains. It ignores storage states,
+// so in must select only members that were or could be written to. It returns false for an empty
+// replication property.
 func (checker *Checker) WriteQuorum(in func(Member) bool) bool {
 	for _, scope := range scopes {
 		factor, _ := checker.replication.Factor(scope)
@@ -139,12 +146,14 @@ func (checker *Checker) WriteQuorum(in func(Member) bool) bool {
 	return checker.replication != Replication{}
 }
 
-// FMajority reports whether the effective members for which in reports true are an f-majority: whether, at some constrained
-// scope, so many domains are completely among them that the others are fewer than the replication property asks for.
+// FMajority checks whether the effective members selected by in form an f-majority: at some
+// constrained scope, they cover so many failure domains completely that the remaining domains
+// cannot satisfy the replication property.
 //
-// As in Restate, two kinds of sets do not pass although no write quorum exists among the other members: where the
-// effective nodeset has no write quorum at all, at least one domain must still be complete; and a zone or region in
-// which some members lost data and others did not is never complete. No set passes if no scope is given.
+// As in Restate, two kinds of sets fail although the other members contain no write quorum. If the
+// effective nodeset has no write quorum at all, at least one domain must still be complete. And a
+// zone or region in which only some members lost data is never complete. No set passes for an empty
+// replication property.
 func (checker *Checker) FMajority(in func(Member) bool) FMajority {
 	if checker.replication == (Replication{}) {
 		return None
@@ -158,20 +167,21 @@ func (checker *Checker) FMajority(in func(Member) bool) FMajority {
 			continue
 		}
 		needed := max(checker.Domains(scope)-factor, 0) + 1
-		sound, others := 0, 0 // complete domains of which no member lost data, and of which all did
+		// complete domains in which no member, and every member, lost data
+		intactDomains, lossyDomains := 0, 0
 		for _, domain := range checker.domains[scope] {
 			switch {
 			case slices.ContainsFunc(domain, out):
 			case !slices.ContainsFunc(domain, lossy):
-				sound++
+				intactDomains++
 			case !slices.ContainsFunc(domain, authoritative):
-				others++
+				lossyDomains++
 			}
 		}
 		switch {
-		case sound >= needed:
+		case intactDomains >= needed:
 			return Success
-		case sound+others >= needed:
+		case intactDomains+lossyDomains >= needed:
 			return SuccessWithRisk
 		}
 	}
@@ -181,17 +191,18 @@ func (checker *Checker) FMajority(in func(Member) bool) FMajority {
 	return BestEffort
 }
 
-// Count counts the members of a nodeset by what the nodes configuration says of them. A node that is named twice counts once.
+// MemberCounts counts the distinct members of a nodeset by their class and storage state.
 type Count struct {
 	Distinct int
-	// Undetermined, Unknown and Removed count the members of these classes; Disabled counts the Active members in an
-	// empty state. If Undetermined is not 0, the evidence is incomplete: what the nodeset can do is undecided.
+	// Undetermined, Unknown and Removed count the members of those classes, and Disabled the Active
+	// members whose storage is disabled. If Undetermined is not 0, the evidence is too incomplete
+	// to decide quorums.
 	Undetermined, Unknown, Removed, Disabled int
 	// Lost counts the members that have no usable copy of the records.
 	Lost int
 }
 
-// Add counts one more of the distinct members.
+// Add counts member by its class and state. It does not increment Distinct.
 func (c *Count) Add(member Member) {
 	if member.Lost() {
 		c.Lost++
@@ -208,39 +219,42 @@ func (c *Count) Add(member Member) {
 	}
 }
 
-// Effective counts the members that Restate computes quorums over.
+// Effective returns the number of members over which Restate computes quorums.
 func (c *Count) Effective() int { return c.Distinct - c.Removed - c.Disabled }
 
-// Shortfall is a scope at which a nodeset has too few domains.
+// Shortfall describes a scope at which a set of nodes spans fewer failure domains than a
+// replication property requires.
 type Shortfall struct {
 	Scope Scope
-	// Have is the number of domains of the effective nodeset, Want the factor of the replication property.
+	// Have is the number of domains of the effective nodeset, Want the factor of the replication
+	// property.
 	Have, Want int
 }
 
-// Missing returns every constrained scope at which the effective nodeset has fewer domains than the replication property asks for, from
-// small to big.
+// Shortfalls returns the scopes at which the effective nodeset cannot satisfy the replication
+// property, smallest scope first.
 func (checker *Checker) Missing() []Shortfall {
 	return shortfalls(checker.effective, checker.replication)
 }
 
-// AcceptsWrites reports whether the member takes records when its process runs. The release decides what a read-only node does; the zero release
-// stands for one that is not known.
+// AcceptsWrites reports whether the member stores new records while it is running. For a read-only
+// member this depends on release, which is zero if unknown.
 func (member Member) AcceptsWrites(release Release) bool {
 	return member.Class == Active && member.State.AcceptsWrites(release)
 }
 
-// MayAnswer reports whether the member takes part in sealing and in finding a tail when its process runs.
+// CanRespond reports whether the member takes part in sealing and in finding the tail while it is
+// running.
 func (member Member) MayAnswer() bool { return member.Class == Active && member.State.MayAnswer() }
 
-// Lost is true for a member of a nodeset that has no usable copy of its records.
+// IsLost reports whether the member has no usable copy of the nodeset's records.
 func (member Member) Lost() bool {
 	lost := member.State == StorageDataLoss || member.State == StorageGone || member.State.Empty()
 	return member.Class == Removed || member.Class == Unknown || member.Class == Active && lost
 }
 
-// Label returns the one word that matters most about the member: its class, or, for an Active member in another state
-// than read-write, that state. A state that is not known is quoted, as it may hold any text.
+// Label returns the member's storage state if it is Active and not read-write, and otherwise its
+// class. An unknown state is quoted, because it may contain any text.
 func (member Member) Label() string {
 	switch {
 	case member.Class != Active || member.State == StorageReadWrite:
@@ -251,7 +265,8 @@ func (member Member) Label() string {
 	return strconv.Quote(string(member.State))
 }
 
-// Describe returns the members with their labels, "[N1, N3 (data-loss), N4 (removed)]". One that takes writes has none.
+// FormatMembers formats members with their labels: "[N1, N3 (data-loss), N4 (removed)]". Read-write
+// members have no label.
 func Describe(members []Member) string {
 	printed := make([]string, len(members))
 	for i, member := range members {
@@ -263,7 +278,8 @@ func Describe(members []Member) string {
 	return "[" + strings.Join(printed, ", ") + "]"
 }
 
-// shortfalls compares the domains of distinct members with what a property asks for, from small scopes to big ones.
+// shortfalls returns the scopes at which members, which must be distinct, cannot satisfy
+// replication, smallest scope first.
 func shortfalls(members []Member, replication Replication) (missing []Shortfall) {
 	for _, scope := range scopes {
 		want, constrained := replication.Factor(scope)

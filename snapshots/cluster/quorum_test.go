@@ -14,8 +14,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// Each line of the file is one random cluster with the answers that Restate's own checker gave for the tagged members.
-func TestQuorumsAgreeWithRestate(t *testing.T) {
+// Each line of the file is one random cluster with the answers that Restate's own checker gave for
+// the tagged members.
+func TestChecker_AgreesWithRestate(t *testing.T) {
 	file, err := os.Open("testdata/vectors.jsonl")
 	if err != nil {
 		t.Fatal(err)
@@ -76,7 +77,7 @@ func TestQuorumsAgreeWithRestate(t *testing.T) {
 	}
 }
 
-func TestWorkedExamples(t *testing.T) {
+func TestChecker_WorkedExamples(t *testing.T) {
 	flat := func(count int) (members []cluster.Member) {
 		for id := range count {
 			members = append(members, cluster.Member{Node: cluster.NodeID(id + 1), Class: cluster.Active, State: cluster.StorageReadWrite})
@@ -109,7 +110,8 @@ func TestWorkedExamples(t *testing.T) {
 		{"a zone and a half", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 2, 3}, true, cluster.None},
 		{"two zones of three", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 2, 3, 4}, true, cluster.Success},
 		{"half of each zone", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 3, 5}, true, cluster.None},
-		{"half of two zones and all of one", zones(6), cluster.Replication{Node: 3, Zone: 2}, []cluster.NodeID{1, 3, 5, 6}, true, cluster.Success},
+		{"half of two zones and all of one", zones(6), cluster.Replication{Node: 3, Zone: 2},
+			[]cluster.NodeID{1, 3, 5, 6}, true, cluster.Success},
 		{"the last effective member", with(flat(3), func(members []cluster.Member) {
 			members[1].Class, members[2].State = cluster.Removed, cluster.StorageDisabled
 		}), cluster.Replication{Node: 2}, []cluster.NodeID{1}, false, cluster.Success},
@@ -139,7 +141,7 @@ func TestWorkedExamples(t *testing.T) {
 	}
 }
 
-func TestUnknownMembersCountAsProvisioningWithoutLocation(t *testing.T) {
+func TestChecker_TreatsUnknownMembersAsProvisioning(t *testing.T) {
 	checker := cluster.NewChecker([]cluster.Member{
 		{Node: 1, Class: cluster.Unknown, State: cluster.StorageDisabled, Location: cluster.Location{Region: "r", Zone: "a"}},
 		{Node: 2, Class: cluster.Active, State: cluster.StorageReadWrite, Location: cluster.Location{Region: "r", Zone: "b"}},
@@ -153,14 +155,19 @@ func TestUnknownMembersCountAsProvisioningWithoutLocation(t *testing.T) {
 	if got := checker.Effective(); !slices.Equal(got, want) {
 		t.Errorf("got %+v", got)
 	}
-	for scope, want := range map[cluster.Scope]int{cluster.NodeScope: 2, cluster.ZoneScope: 1, cluster.RegionScope: 1, cluster.Scope(9): 0} {
+	for scope, want := range map[cluster.Scope]int{
+		cluster.NodeScope:   2,
+		cluster.ZoneScope:   1,
+		cluster.RegionScope: 1,
+		cluster.Scope(9):    0,
+	} {
 		if got := checker.Domains(scope); got != want {
 			t.Errorf("%s: %d domains, want %d", scope, got, want)
 		}
 	}
 }
 
-func TestMoreThanHalfOfManyNodes(t *testing.T) {
+func TestChecker_MajorityOfLargeNodeset(t *testing.T) {
 	var members []cluster.Member
 	for id := range 130 {
 		members = append(members, cluster.Member{Node: cluster.NodeID(id), Class: cluster.Active, State: cluster.StorageReadWrite})
@@ -175,27 +182,36 @@ func TestMoreThanHalfOfManyNodes(t *testing.T) {
 	}
 }
 
-func TestHugeNodesetsAreAnswered(t *testing.T) {
+func TestChecker_HandlesHugeNodesets(t *testing.T) {
 	var members []cluster.Member
 	for id := range 50_000 {
 		location := cluster.Location{Region: fmt.Sprint("region-", id%1000), Zone: fmt.Sprint(id)}
-		members = append(members, cluster.Member{Node: cluster.NodeID(id), Class: cluster.Active, State: cluster.StorageReadWrite, Location: location})
+		members = append(members, cluster.Member{
+			Node:     cluster.NodeID(id),
+			Class:    cluster.Active,
+			State:    cluster.StorageReadWrite,
+			Location: location,
+		})
 	}
 	checker := cluster.NewChecker(members, cluster.Replication{Node: 255, Zone: 255, Region: 255})
-	if seal := checker.FMajority(cluster.Member.MayAnswer); !writable(checker, cluster.Release{}) || seal != cluster.Success || len(checker.Effective()) != len(members) {
-		t.Errorf("got writable %v, seal %s, effective %d", writable(checker, cluster.Release{}), seal, len(checker.Effective()))
+	if seal := checker.FMajority(cluster.Member.MayAnswer); !isWritable(checker, cluster.Release{}) ||
+		seal != cluster.Success || len(checker.Effective()) != len(members) {
+		t.Errorf("got writable %v, seal %s, effective %d", isWritable(checker, cluster.Release{}), seal, len(checker.Effective()))
 	}
 }
 
-// anyNodeset draws up to six members of every class and state over up to four zones of two regions.
-func anyNodeset(t *rapid.T) []cluster.Member {
-	states := append(slices.Clone(cluster.StorageStates), cluster.StorageReadWrite, cluster.StorageReadWrite, cluster.StorageReadWrite, "melting")
+// drawNodeset draws up to six members of every class and state over up to four zones of two
+// regions.
+func drawNodeset(t *rapid.T) []cluster.Member {
+	states := append(slices.Clone(cluster.StorageStates), cluster.StorageReadWrite, cluster.StorageReadWrite,
+		cluster.StorageReadWrite, "melting")
 	locations := []cluster.Location{{}, {"a", ""}, {"a", "1"}, {"a", "2"}, {"b", "1"}, {"b", "2"}}
 	var members []cluster.Member
 	for id := range rapid.IntRange(0, 6).Draw(t, "size") {
 		members = append(members, cluster.Member{
-			Node:     cluster.NodeID(id + 1),
-			Class:    rapid.SampledFrom([]cluster.Class{cluster.Active, cluster.Active, cluster.Active, cluster.Active, cluster.Removed, cluster.Unknown}).Draw(t, "class"),
+			Node: cluster.NodeID(id + 1),
+			Class: rapid.SampledFrom([]cluster.Class{cluster.Active, cluster.Active, cluster.Active, cluster.Active,
+				cluster.Removed, cluster.Unknown}).Draw(t, "class"),
 			State:    rapid.SampledFrom(states).Draw(t, "state"),
 			Location: rapid.SampledFrom(locations).Draw(t, "location"),
 		})
@@ -203,14 +219,15 @@ func anyNodeset(t *rapid.T) []cluster.Member {
 	return members
 }
 
-func anyReplication(t *rapid.T) cluster.Replication {
+func drawReplication(t *rapid.T) cluster.Replication {
 	factor := rapid.Uint8Range(0, 3)
 	return rapid.Custom(func(t *rapid.T) cluster.Replication {
 		return cluster.Replication{Node: factor.Draw(t, "node"), Zone: factor.Draw(t, "zone"), Region: factor.Draw(t, "region")}
 	}).Filter(func(replication cluster.Replication) bool { return replication != cluster.Replication{} }).Draw(t, "replication")
 }
 
-// oracle answers from the definitions alone, by trying every subset. It shares nothing with the checker but Member.
+// oracle decides quorums from their definitions, by trying every subset. It shares only the type
+// Member with Checker.
 type oracle struct {
 	members []cluster.Member // the effective nodeset
 	factors map[string]int   // by scope, only those that are constrained
@@ -251,7 +268,7 @@ func (o oracle) domains(scope string) map[string][]int {
 	return result
 }
 
-// A set is a bit mask over positions here.
+// writeQuorum reports whether set, a bit mask of member indexes, is a write quorum.
 func (o oracle) writeQuorum(set int) bool {
 	for scope, factor := range o.factors {
 		touched := 0
@@ -276,11 +293,12 @@ func (o oracle) quorums() []bool {
 	return quorums
 }
 
-// conservative reports whether Restate's checker may say no to a set that leaves no write quorum outside. It may if each
-// scope at which the members outside touch too few domains for one is of one of two kinds: the effective nodeset has too
-// few domains itself and the set has none of them whole, or the domains outside would be enough together with those in the
-// set that mix lost with kept data.
-func (o oracle) conservative(set int) bool {
+// mayReject reports whether Restate's checker may reject set although no write quorum exists
+// outside it. It may if, at each scope where the outside members span too few domains, one of two
+// conditions holds. Either the effective nodeset itself has too few domains and set covers none
+// completely, or the outside domains would suffice together with the domains in set in which only
+// some members lost data.
+func (o oracle) mayReject(set int) bool {
 	for scope, factor := range o.factors {
 		all, whole, mixed := 0, 0, 0
 		for _, domain := range o.domains(scope) {
@@ -310,9 +328,9 @@ func (o oracle) conservative(set int) bool {
 	return true
 }
 
-func TestFMajoritiesLeaveNoWriteQuorumOutside(t *testing.T) {
+func TestFMajority_LeavesNoWriteQuorumOutside(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		members, replication := anyNodeset(t), anyReplication(t)
+		members, replication := drawNodeset(t), drawReplication(t)
 		oracle, checker := newOracle(members, replication), cluster.NewChecker(members, replication)
 		quorums := oracle.quorums()
 		for set := range quorums {
@@ -321,7 +339,7 @@ func TestFMajoritiesLeaveNoWriteQuorumOutside(t *testing.T) {
 			for subset := range quorums {
 				ruledOut = ruledOut && !(subset&^outside == 0 && quorums[subset])
 			}
-			in := positions(oracle, set)
+			in := memberFilter(oracle, set)
 			if got := checker.WriteQuorum(in); got != quorums[set] {
 				t.Fatalf("write quorum of %b is %v", set, got)
 			}
@@ -329,22 +347,22 @@ func TestFMajoritiesLeaveNoWriteQuorumOutside(t *testing.T) {
 			switch {
 			case passed && !ruledOut:
 				t.Fatalf("%b passed, but leaves a write quorum outside", set)
-			case !passed && ruledOut && !oracle.conservative(set):
+			case !passed && ruledOut && !oracle.mayReject(set):
 				t.Fatalf("%b did not pass, but leaves no write quorum outside", set)
-			case passed && oracle.conservative(set):
+			case passed && oracle.mayReject(set):
 				t.Fatalf("%b passed, although Restate is said to be conservative about it", set)
 			}
 		}
 	})
 }
 
-func TestMoreMembersNeverLowerAnAnswer(t *testing.T) {
+func TestChecker_IsMonotonicInMembers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		members, replication := anyNodeset(t), anyReplication(t)
+		members, replication := drawNodeset(t), drawReplication(t)
 		oracle, checker := newOracle(members, replication), cluster.NewChecker(members, replication)
 		for set := range 1 << len(oracle.members) {
 			for added := range oracle.members {
-				fewer, more := positions(oracle, set), positions(oracle, set|1<<added)
+				fewer, more := memberFilter(oracle, set), memberFilter(oracle, set|1<<added)
 				if checker.WriteQuorum(fewer) && !checker.WriteQuorum(more) {
 					t.Fatalf("%b is a write quorum, with %d more it is not", set, added)
 				}
@@ -357,14 +375,14 @@ func TestMoreMembersNeverLowerAnAnswer(t *testing.T) {
 	})
 }
 
-func positions(oracle oracle, set int) func(cluster.Member) bool {
+func memberFilter(oracle oracle, set int) func(cluster.Member) bool {
 	return func(member cluster.Member) bool {
 		return slices.ContainsFunc(oracle.members, func(other cluster.Member) bool { return other.Node == member.Node }) &&
 			set>>slices.IndexFunc(oracle.members, func(other cluster.Member) bool { return other.Node == member.Node })&1 == 1
 	}
 }
 
-func TestNodesetsOfAnyShapeDoNotPanic(t *testing.T) {
+func TestChecker_NeverPanics(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		members := rapid.SliceOf(rapid.Custom(func(t *rapid.T) cluster.Member {
 			return cluster.Member{
@@ -380,7 +398,7 @@ func TestNodesetsOfAnyShapeDoNotPanic(t *testing.T) {
 		if strings.Contains(cluster.Describe(members), "\x1b") {
 			t.Fatal("a state from the capture is printed as it is")
 		}
-		if writable(checker, cluster.Release{}) && len(checker.Missing()) > 0 {
+		if isWritable(checker, cluster.Release{}) && len(checker.Missing()) > 0 {
 			t.Fatal("writable although domains are missing")
 		}
 	})

@@ -9,14 +9,16 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// Release is a version of Restate, ordered as semantic versions are. The zero value stands for a release that is not known.
+// Release is a version of Restate, ordered as semantic versions are. The zero value stands for a
+// release that is not known.
 type Release struct {
 	Major, Minor, Patch int
-	// Pre is the pre-release, such as "rc.1" or "dev"; empty for a release proper.
+	// Pre is the pre-release identifier, such as "rc.1" or "dev", or "" for a final release.
 	Pre string
 }
 
-// ParseRelease reads "1.7.12", "1.7.0-rc.1" or "1.7.7-dev+abc"; build metadata after the plus sign is dropped.
+// ParseRelease reads "1.7.12", "1.7.0-rc.1" or "1.7.7-dev+abc"; build metadata after the plus sign
+// is dropped.
 func ParseRelease(input string) (release Release, err error) {
 	version, _, _ := strings.Cut("v"+input, "+")
 	numbers, pre, _ := strings.Cut(version, "-")
@@ -24,7 +26,7 @@ func ParseRelease(input string) (release Release, err error) {
 	minor, patch, _ := strings.Cut(rest, ".")
 	valid := semver.IsValid("v" + input)
 	number := func(digits string) int {
-		n, ok := decimal(digits, math.MaxInt32)
+		n, ok := parseDecimal(digits, math.MaxInt32)
 		valid = valid && ok
 		return int(n)
 	}
@@ -35,29 +37,31 @@ func ParseRelease(input string) (release Release, err error) {
 	return release, nil
 }
 
-// IsZero reports whether the release is not known: the zero value, or "0.0.0-unknown", which Restate 1.6 and later
-// show for a node that has not said what it runs.
+// IsZero reports whether the release is unknown: the zero value, or "0.0.0-unknown", which Restate
+// 1.6 and later show for a node that has not reported its version.
 func (release Release) IsZero() bool {
 	return release.Major == 0 && release.Minor == 0 && release.Patch == 0
 }
 
-// Compare returns a number below, at or above 0 as the release is older than, equal to or newer than the other. A
-// pre-release is older than its release; a release that is not known is older than all others.
+// Compare returns a number below, at or above 0 as the release is older than, equal to or newer
+// than the other. A pre-release is older than its release; a release that is not known is older
+// than all others.
 func (release Release) Compare(other Release) int {
-	numbers := cmp.Or(cmp.Compare(release.Major, other.Major), cmp.Compare(release.Minor, other.Minor), cmp.Compare(release.Patch, other.Patch))
+	numbers := cmp.Or(cmp.Compare(release.Major, other.Major), cmp.Compare(release.Minor, other.Minor),
+		cmp.Compare(release.Patch, other.Patch))
 	if numbers != 0 || release.Pre == other.Pre {
 		return numbers
 	}
 	return semver.Compare("v"+release.String(), "v"+other.String())
 }
 
-// AtLeast reports whether the release is the given one or newer. A pre-release of it is not. Neither is a release that is
-// not known: ask IsZero where that makes a difference.
+// AtLeast reports whether the release is major.minor.patch or newer. It returns false for a
+// pre-release of that version, and for an unknown release (see IsZero).
 func (release Release) AtLeast(major, minor, patch int) bool {
 	return release.Compare(Release{Major: major, Minor: minor, Patch: patch}) >= 0
 }
 
-// String returns the release as ParseRelease reads it.
+// String formats the release as ParseRelease accepts it.
 func (release Release) String() string {
 	printed := fmt.Sprintf("%d.%d.%d", release.Major, release.Minor, release.Patch)
 	if release.Pre != "" {
@@ -66,10 +70,10 @@ func (release Release) String() string {
 	return printed
 }
 
-// MarshalText prints the release in reports.
+// MarshalText implements encoding.TextMarshaler with the format of String.
 func (release Release) MarshalText() ([]byte, error) { return []byte(release.String()), nil }
 
-// UnmarshalText reads it from a saved report.
+// UnmarshalText implements encoding.TextUnmarshaler with ParseRelease.
 func (release *Release) UnmarshalText(text []byte) (err error) {
 	*release, err = ParseRelease(string(text))
 	return err

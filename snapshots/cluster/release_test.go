@@ -6,49 +6,50 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-func TestReleasesAreSemanticVersions(t *testing.T) {
+func TestParseRelease(t *testing.T) {
 	testParser(t, cluster.ParseRelease, map[string]cluster.Release{
 		"1.7.12":        {Major: 1, Minor: 7, Patch: 12},
 		"1.7.0-rc.1":    {Major: 1, Minor: 7, Pre: "rc.1"},
 		"1.7.7-dev+abc": {Major: 1, Minor: 7, Patch: 7, Pre: "dev"},
 		"1.0.0-a-b":     {Major: 1, Pre: "a-b"},
 		"0.0.0-unknown": {Pre: "unknown"},
-	}, "", "1", "1.7", "1.7.12.1", "v1.7.12", "1.7.x", "1.07.1", "1.7.-1", "1.7.1-", "1.7.1-a..b", "1.7.1-é", "1.7.1+", "1.7.2147483648", " 1.7.1", "1..1")
+	}, "", "1", "1.7", "1.7.12.1", "v1.7.12", "1.7.x", "1.07.1", "1.7.-1", "1.7.1-", "1.7.1-a..b", "1.7.1-é", "1.7.1+",
+		"1.7.2147483648", " 1.7.1", "1..1")
 }
 
-func TestReleasesAreOrdered(t *testing.T) {
+func TestReleaseCompare(t *testing.T) {
 	ascending := []string{
 		"0.0.0-unknown", "1.0.0-1", "1.0.0-2", "1.0.0-10", "1.0.0-rc", "1.0.0-rc.1", "1.0.0-rc.2", "1.0.0-rc.10", "1.0.0-rc.a", "1.0.0",
 		"1.2.9", "1.2.10", "1.10.0", "2.0.0",
 	}
 	for i, left := range ascending {
 		for j, right := range ascending {
-			if got, want := release(t, left).Compare(release(t, right)), sign(i-j); sign(got) != want {
+			if got, want := mustParseRelease(t, left).Compare(mustParseRelease(t, right)), sign(i-j); sign(got) != want {
 				t.Errorf("%s and %s: got %d, want %d", left, right, got, want)
 			}
 		}
 	}
 }
 
-func TestAPreReleaseIsNotYetTheRelease(t *testing.T) {
+func TestReleaseAtLeast_ExcludesPreRelease(t *testing.T) {
 	for input, want := range map[string]bool{
 		"1.4.2": false, "1.4.3-rc.1": false, "1.4.3": true, "1.4.4-rc.1": true, "1.5.0": true, "2.0.0": true, "0.0.0-unknown": false,
 	} {
-		if got := release(t, input).AtLeast(1, 4, 3); got != want {
+		if got := mustParseRelease(t, input).AtLeast(1, 4, 3); got != want {
 			t.Errorf("%s at least 1.4.3: got %v", input, got)
 		}
 	}
 }
 
-func TestARestateThatHasNotSaidItsReleaseIsUnknown(t *testing.T) {
+func TestReleaseIsZero_UnreportedVersion(t *testing.T) {
 	for input, want := range map[string]bool{"0.0.0-unknown": true, "0.0.0": true, "0.0.1": false, "1.0.0": false} {
-		if got := release(t, input).IsZero(); got != want {
+		if got := mustParseRelease(t, input).IsZero(); got != want {
 			t.Errorf("%s: got %v", input, got)
 		}
 	}
 }
 
-func release(t *testing.T, input string) cluster.Release {
+func mustParseRelease(t *testing.T, input string) cluster.Release {
 	t.Helper()
 	release, err := cluster.ParseRelease(input)
 	if err != nil {

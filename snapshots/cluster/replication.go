@@ -8,15 +8,16 @@ import (
 	"strings"
 )
 
-// Scope is the size of a failure domain. The constants are in the order from small to big.
+// Scope is a level of failure domains: node, zone or region. The constants are ordered from
+// smallest to largest.
 type Scope uint8
 
 const (
-	// NodeScope makes each node a domain.
+	// NodeScope treats each node as a failure domain.
 	NodeScope Scope = iota
-	// ZoneScope makes the nodes of one zone of one region a domain.
+	// ZoneScope treats each zone of a region as a failure domain.
 	ZoneScope
-	// RegionScope makes the nodes of one region a domain.
+	// RegionScope treats each region as a failure domain.
 	RegionScope
 )
 
@@ -28,15 +29,19 @@ func (scope Scope) String() string {
 	return [...]string{"node", "zone", "region"}[scope]
 }
 
-// Replication is a replication property: over how many domains of each scope the copies of a record are spread.
-// A factor of 0 means that the scope is not given. The zero value gives no scope at all and is not valid.
+// Replication is a replication property: the number of failure domains at each scope over which the
+// copies of a record are spread. A factor of 0 leaves its scope unspecified. The zero value is
+// invalid.
 type Replication struct {
 	Node, Zone, Region uint8
 }
 
-// ParseReplication reads the text form that Restate accepts: a factor alone, "3", for nodes, or factors by scope,
-// "{node: 3, zone: 2}", in any order and case, with white space between the tokens inside the braces. Factors are 1 to
-// 255. A scope given twice keeps its last factor. Each factor must fit those read before it: one for a bigger scope
+// ParseReplication reads the text form that Restate accepts: a factor alone, "3", for nodes, or
+// factors by scope, "{node: 3, zone: 2}", in any order and case, with white space between the
+// tokens inside the braces. Factors are 1 to
+//  255. A scope given twice keeps its last factor. Each factor must fit those read before it: one
+//     for a bigger scope
+//
 // may not exceed one for a smaller scope.
 func ParseReplication(input string) (Replication, error) {
 	if factor, ok := parseFactor(input); ok {
@@ -68,11 +73,12 @@ func ParseReplication(input string) (Replication, error) {
 }
 
 func parseFactor(digits string) (uint8, bool) {
-	factor, ok := decimal(digits, math.MaxUint8)
+	factor, ok := parseDecimal(digits, math.MaxUint8)
 	return uint8(factor), ok && factor > 0
 }
 
-// Given returns the factor of the scope of this name, in any case, or nil if there is no such scope.
+// FactorByName returns a pointer to the factor of the named scope, ignoring case, or nil for an
+// unknown name.
 func (replication *Replication) Given(name string) *uint8 {
 	switch strings.ToLower(name) {
 	case "node":
@@ -85,8 +91,9 @@ func (replication *Replication) Given(name string) *uint8 {
 	return nil
 }
 
-// Factor returns the number of domains of a scope that must hold a copy, and whether the scope is constrained. The node
-// scope always is, if any scope is: where it is not given, the factor of the smallest given scope counts.
+// Factor returns the number of domains of a scope that must hold a copy, and whether the scope is
+// constrained. The node scope always is, if any scope is: where it is not given, the factor of the
+// smallest given scope counts.
 func (replication Replication) Factor(scope Scope) (int, bool) {
 	node := cmp.Or(replication.Node, replication.Zone, replication.Region)
 	factor := [...]uint8{node, replication.Zone, replication.Region}[scope]
@@ -99,12 +106,13 @@ func (replication Replication) Copies() int {
 	return copies
 }
 
-// ErrNoScope says that a replication property asks for nothing.
+// ErrNoScope is returned by Validate for an empty replication property.
 var ErrNoScope = errors.New("no scope is given")
 
-// Validate says why Restate would refuse the property as text: no scope is given, or the factor of a bigger scope exceeds
-// that of a smaller one. The object form in the parameters of a loglet is not checked when Restate reads it, so a
-// capture may hold either. Restate panics on the first when it uses it (1.2 to 1.7).
+// Validate returns an error if Restate would reject the property in text form: it is empty, or the
+// factor of a larger scope exceeds that of a smaller one. Restate does not validate the object form
+// in a loglet's parameters, so a capture can contain either defect. Restate 1.2 to 1.7 panics when
+// it uses an empty property.
 func (replication Replication) Validate() error {
 	copies, given := replication.Factor(NodeScope)
 	if !given {
@@ -124,7 +132,8 @@ func (replication Replication) Validate() error {
 	return nil
 }
 
-// String returns the property as Restate prints it, with only the scopes that are given: "{node: 3, zone: 2}".
+// String returns the property as Restate prints it, with only the scopes that are given: "{node: 3,
+// zone: 2}".
 func (replication Replication) String() string {
 	var given []string
 	for scope, factor := range [...]uint8{replication.Node, replication.Zone, replication.Region} {
@@ -135,14 +144,15 @@ func (replication Replication) String() string {
 	return "{" + strings.Join(given, ", ") + "}"
 }
 
-// Location says where a node runs, "region.zone". Either label may be missing, but there is no zone without a region.
-// Two zones of the same name in different regions are different zones. The zero value is a node without a location.
+// Location says where a node runs, "region.zone". Either label may be missing, but there is no zone
+// without a region. Two zones of the same name in different regions are different zones. The zero
+// value is a node without a location.
 type Location struct {
 	Region, Zone string
 }
 
-// ParseLocation reads "region.zone", "region", "region." or nothing, as Restate does since 1.2: white space around the
-// whole is dropped, and a label holds neither a space nor a colon.
+// ParseLocation reads "region.zone", "region", "region." or nothing, as Restate does since 1.2:
+// white space around the whole is dropped, and a label holds neither a space nor a colon.
 func ParseLocation(input string) (Location, error) {
 	region, zone, _ := strings.Cut(strings.TrimSpace(input), ".")
 	switch {
@@ -156,7 +166,8 @@ func ParseLocation(input string) (Location, error) {
 	return Location{Region: region, Zone: zone}, nil
 }
 
-// String returns the shortest text that ParseLocation reads as this location; a node without one gives "".
+// String returns the shortest text that ParseLocation reads as this location; a node without one
+// gives "".
 func (location Location) String() string {
 	if location.Zone == "" {
 		return location.Region
@@ -164,18 +175,18 @@ func (location Location) String() string {
 	return location.Region + "." + location.Zone
 }
 
-// MarshalText prints the location in reports.
+// MarshalText implements encoding.TextMarshaler with the format of String.
 func (location Location) MarshalText() ([]byte, error) { return []byte(location.String()), nil }
 
-// UnmarshalText reads it from a saved report.
+// UnmarshalText implements encoding.TextUnmarshaler with ParseLocation.
 func (location *Location) UnmarshalText(text []byte) (err error) {
 	*location, err = ParseLocation(string(text))
 	return err
 }
 
-// Domain returns the failure domain that a node at this location belongs to at a scope: its region without the zone, or
-// its zone with the region. It reports false if the location has no label there, and at NodeScope, where each node is
-// a domain of its own.
+// Domain returns the failure domain that a node at this location belongs to at a scope: its region
+// without the zone, or its zone with the region. It reports false if the location has no label
+// there, and at NodeScope, where each node is a domain of its own.
 func (location Location) Domain(scope Scope) (Location, bool) {
 	switch {
 	case scope == RegionScope && location.Region != "":
@@ -186,7 +197,7 @@ func (location Location) Domain(scope Scope) (Location, bool) {
 	return Location{}, false
 }
 
-// Compare orders by the names of regions, and within a region by those of zones.
+// Compare orders locations by region name, then by zone name.
 func (location Location) Compare(other Location) int {
 	return cmp.Or(cmp.Compare(location.Region, other.Region), cmp.Compare(location.Zone, other.Zone))
 }

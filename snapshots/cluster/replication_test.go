@@ -6,7 +6,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-func TestReplicationIsReadAsRestateDoes(t *testing.T) {
+func TestParseReplication(t *testing.T) {
 	testParser(t, cluster.ParseReplication, map[string]cluster.Replication{
 		"3":                             {Node: 3},
 		"255":                           {Node: 255},
@@ -24,7 +24,7 @@ func TestReplicationIsReadAsRestateDoes(t *testing.T) {
 	)
 }
 
-func TestTheNodeFactorDefaultsToTheSmallestGivenScope(t *testing.T) {
+func TestReplicationFactor_NodeDefaultsToSmallestScope(t *testing.T) {
 	for _, example := range []struct {
 		replication        cluster.Replication
 		node, zone, region int // 0: not constrained
@@ -36,7 +36,11 @@ func TestTheNodeFactorDefaultsToTheSmallestGivenScope(t *testing.T) {
 		{cluster.Replication{Region: 2}, 2, 0, 2},
 		{cluster.Replication{}, 0, 0, 0},
 	} {
-		for scope, want := range map[cluster.Scope]int{cluster.NodeScope: example.node, cluster.ZoneScope: example.zone, cluster.RegionScope: example.region} {
+		for scope, want := range map[cluster.Scope]int{
+			cluster.NodeScope:   example.node,
+			cluster.ZoneScope:   example.zone,
+			cluster.RegionScope: example.region,
+		} {
 			if got, ok := example.replication.Factor(scope); got != want || ok != (want > 0) {
 				t.Errorf("%s at %s: got %d, %v, want %d", example.replication, scope, got, ok, want)
 			}
@@ -47,7 +51,7 @@ func TestTheNodeFactorDefaultsToTheSmallestGivenScope(t *testing.T) {
 	}
 }
 
-func TestEmptyAndInvertedReplicationIsNotValid(t *testing.T) {
+func TestReplicationValidate_RejectsEmptyAndInverted(t *testing.T) {
 	for replication, want := range map[cluster.Replication]string{
 		{}:                            "no scope is given",
 		{Node: 1, Zone: 2}:            "the zone factor 2 exceeds the node factor 1",
@@ -66,7 +70,7 @@ func TestEmptyAndInvertedReplicationIsNotValid(t *testing.T) {
 	}
 }
 
-func TestReplicationPrintsTheScopesThatAreGiven(t *testing.T) {
+func TestReplicationString_OmitsUnsetScopes(t *testing.T) {
 	for replication, want := range map[cluster.Replication]string{
 		{}:                   "{}",
 		{Node: 2}:            "{node: 2}",

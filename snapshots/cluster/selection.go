@@ -5,51 +5,54 @@ import (
 	"slices"
 )
 
-// MaxNodesetSize is the most members that Restate gives to a nodeset, and the highest target size it reads.
+// MaxNodesetSize is the largest nodeset that Restate creates, and the largest target size that it
+// accepts.
 const MaxNodesetSize = 128
 
-// Selection says what Restate can choose out of a set of candidates by their number and their locations.
+// Selection predicts the outcome when Restate selects a nodeset or replica set from some candidate
+// nodes.
 type Selection struct {
-	// Size is the number of nodes that are chosen; 0 when the choice fails.
+	// Size is the number of selected nodes, or 0 if the selection fails.
 	Size int
-	// Missing has every constrained scope at which the candidates have fewer domains than the replication property asks
-	// for, from small to big. If it is not empty, the choice fails.
+	// Shortfalls lists the scopes at which the candidates cannot satisfy the replication property,
+	// smallest scope first. Any shortfall makes the selection fail.
 	Missing []Shortfall
-	// Unlocated are the candidates without a label that the choice looks at, in the order of the candidates. A single
-	// one makes the choice of a nodeset fail; the choice of a replica set passes them over.
+	// Unlocated lists the candidates that lack a required location label. A single one makes
+	// nodeset selection fail, whereas replica set selection skips them.
 	Unlocated []NodeID
 
-	candidates []Member
-	across     Scope // the biggest one that the property constrains
+	candidates   []Member
+	largestScope Scope // the largest scope that the replication property constrains
 }
 
-// Possible reports whether the choice succeeds.
+// Possible reports whether the selection succeeds.
 func (selection Selection) Possible() bool { return selection.Size > 0 }
 
-// SelectNodeset says which choice Restate has for the nodeset of a new segment. The candidates are the log servers that
-// take new segments, which are those in StorageReadWrite (Restate 1.2 to 1.7; roles are not looked at); their classes
-// and states play no part here. The target is the configured size, 0 for automatic.
+// SelectNodeset predicts Restate's selection of the nodeset for a new segment. candidates are the
+// log servers in StorageReadWrite (Restate 1.2 to 1.7 ignores roles); their classes and states are
+// not checked here. target is the configured nodeset size, or 0 for automatic.
 //
-// As in Restate, every candidate must have a label at the biggest scope of the property, and the nodeset takes as many
-// nodes of each domain of that scope as one of them may have to hold. If both zones and regions are constrained, the
-// nodes that Restate happens to take may touch fewer zones than there are; then it refuses what is called possible here.
+// As in Restate, every candidate needs a location label at the largest constrained scope, and the
+// nodeset takes from each domain at that scope as many nodes as the domain may have to hold copies.
+// If both zones and regions are constrained, Restate may happen to pick nodes from too few zones,
+// and reject a selection that is predicted to succeed.
 func SelectNodeset(candidates []Member, replication Replication, target int) Selection {
 	candidates = Distinct(candidates)
 	copies := replication.Copies()
 	if copies == 0 {
 		return Selection{}
 	}
-	across, factor := NodeScope, copies
+	largestScope, factor := NodeScope, copies
 	for _, scope := range scopes[1:] {
 		if given, constrained := replication.Factor(scope); constrained {
-			across, factor = scope, given
+			largestScope, factor = scope, given
 		}
 	}
-	selection := Selection{Missing: shortfalls(candidates, replication), candidates: candidates, across: across}
+	selection := Selection{Missing: shortfalls(candidates, replication), candidates: candidates, largestScope: largestScope}
 	perDomain := make(map[Location]int)
 	for _, candidate := range candidates {
-		domain, located := candidate.Location.Domain(across)
-		if across != NodeScope && !located {
+		domain, located := candidate.Location.Domain(largestScope)
+		if largestScope != NodeScope && !located {
 			selection.Unlocated = append(selection.Unlocated, candidate.Node)
 			continue
 		}
@@ -58,7 +61,7 @@ func SelectNodeset(candidates []Member, replication Replication, target int) Sel
 	if len(selection.Missing) > 0 || len(selection.Unlocated) > 0 {
 		return selection
 	}
-	if across != NodeScope {
+	if largestScope != NodeScope {
 		for _, nodes := range perDomain {
 			selection.Size += min(nodes, max(copies-factor+1, 1))
 		}
@@ -67,12 +70,13 @@ func SelectNodeset(candidates []Member, replication Replication, target int) Sel
 	return selection
 }
 
-// Nodeset is one that Restate might choose, in ascending order. It takes members in turn from the domain that has given fewest, as Restate
-// does, but in the order of the candidates.
+// Nodeset returns one nodeset that Restate might select, sorted by node id. Like Restate, it
+// repeatedly picks from the domain that has contributed the fewest nodes, but it breaks ties by the
+// order of the candidates.
 func (selection Selection) Nodeset() (chosen []Member) {
 	picks := make(map[Location]int)
-	domainOf := func(member Member) Location { // one for all at the scope of nodes
-		domain, _ := member.Location.Domain(selection.across)
+	domainOf := func(member Member) Location { // at NodeScope, all members share the zero Location
+		domain, _ := member.Location.Domain(selection.largestScope)
 		return domain
 	}
 	rest := slices.Clone(selection.candidates)
@@ -86,21 +90,22 @@ func (selection Selection) Nodeset() (chosen []Member) {
 	return chosen
 }
 
-// NodesetSize is the number of nodes that Restate wants in a nodeset when there are enough: the target, if it is no less
-// than what the number of copies needs to make up for the loss of some of them.
+// NodesetSize returns the nodeset size that Restate aims for if there are enough candidates:
+// target, raised to the minimum at which the replication factor tolerates node failures, and capped
+// at MaxNodesetSize.
 func NodesetSize(replication Replication, target int) int {
 	copies := replication.Copies()
 	return min(max(target, 2*copies-1, copies+1), MaxNodesetSize)
 }
 
-// SelectReplicas says which choice Restate has for the replica set of a partition: as many nodes as there are copies,
-// spread as the property asks for. The candidates are the nodes with RoleWorker in WorkerActive (Restate 1.4 to 1.7).
-// Those without a label at a constrained scope are passed over.
+// SelectReplicas predicts Restate's selection of a partition's replica set: one node per copy,
+// spread as replication requires. candidates are the nodes with RoleWorker in WorkerActive (Restate
+// 1.4 to 1.7). Those without a location label at a constrained scope are skipped.
 func SelectReplicas(candidates []Member, replication Replication) Selection {
 	var selection Selection
 	var located []Member
 	for _, candidate := range Distinct(candidates) {
-		if replication.locates(candidate.Location) {
+		if replication.hasRequiredLabels(candidate.Location) {
 			located = append(located, candidate)
 		} else {
 			selection.Unlocated = append(selection.Unlocated, candidate.Node)
@@ -113,66 +118,71 @@ func SelectReplicas(candidates []Member, replication Replication) Selection {
 	return selection
 }
 
-// locates reports whether a location has a label at every scope that the property constrains.
-func (replication Replication) locates(location Location) bool {
+// hasRequiredLabels reports whether location has a label at every scope that the property
+// constrains.
+func (replication Replication) hasRequiredLabels(location Location) bool {
 	_, inZone := location.Domain(ZoneScope)
 	_, inRegion := location.Domain(RegionScope)
 	return (inZone || replication.Zone == 0) && (inRegion || replication.Region == 0)
 }
 
-// Weaker reports whether the property promises less than the other at some scope: fewer copies, or copies in fewer
-// zones or regions. Each of two properties may be weaker than the other.
+// IsWeakerThan reports whether the property guarantees less than other at some scope: fewer copies,
+// zones or regions. Two properties can each be weaker than the other.
 func (replication Replication) Weaker(other Replication) bool {
-	mine, others := replication.implied(), other.implied()
+	mine, others := replication.impliedFactors(), other.impliedFactors()
 	return mine.Node < others.Node || mine.Zone < others.Zone || mine.Region < others.Region
 }
 
-// implied returns for each scope the number of domains that are certain to hold a copy: copies in two regions are copies
-// in two zones, whether the property mentions zones or not.
-func (replication Replication) implied() Replication {
+// impliedFactors returns the number of domains at each scope that are guaranteed to hold a copy.
+// For example, copies in two regions are also in two zones.
+func (replication Replication) impliedFactors() Replication {
 	region := max(replication.Region, uint8(min(replication.Copies(), 1)))
 	zone := max(replication.Zone, region)
 	return Replication{Node: max(replication.Node, zone), Zone: zone, Region: region}
 }
 
-// LowerForLogs is the nearest log replication that the log servers can meet; false where there is none. Factors that can be met
-// stay. The others are lowered until one domain may be lost: two of three zones, three of five nodes, at least two. Where all
-// log servers have a zone, the result names zones even if only nodes were asked for: fewer copies should not lie together.
+// LowerForLogs returns the closest log replication that servers can satisfy, and false if there is
+// none. Satisfiable factors are kept. The others are lowered to tolerate the loss of one domain:
+// two of three zones, three of five nodes, and at least two. If every server has a zone, the result
+// constrains zones even if replication did not, so that the fewer copies do not share a zone.
 func LowerForLogs(replication Replication, servers []Member) (Replication, bool) {
-	lowered := lower(replication, servers, MostCopies)
+	lowered := lowerReplication(replication, servers, MostCopies)
 	return lowered, SelectNodeset(servers, lowered, 0).Possible()
 }
 
-// LowerForPartitions is the same for workers. It lowers to two, as Restate recommends no more.
+// LowerForPartitions is like LowerForLogs for the partition replication and workers. It lowers
+// factors to two, the most that Restate recommends.
 func LowerForPartitions(replication Replication, workers []Member) (Replication, bool) {
-	lowered := lower(replication, workers, mostForPartitions)
+	lowered := lowerReplication(replication, workers, maxPartitionCopies)
 	return lowered, SelectReplicas(workers, lowered).Possible()
 }
 
-// MostCopies is how many copies of a record so many log servers or domains should hold at most: from three on, one of them may then be lost.
-func MostCopies(have int) int { return max(min(have, 2), (have+1)/2) }
+// MaxRecommendedCopies returns the highest log replication factor to recommend for the given number
+// of log servers or domains. With three or more, that factor tolerates the loss of one.
+func MostCopies(available int) int { return max(min(available, 2), (available+1)/2) }
 
-func mostForPartitions(have int) int { return min(have, 2) }
+func maxPartitionCopies(have int) int { return min(have, 2) }
 
-// lower replaces the factors for which there are too few domains.
-func lower(replication Replication, members []Member, most func(have int) int) (lowered Replication) {
+// lowerReplication replaces each factor that exceeds the number of available domains by maxFactor
+// of that number.
+func lowerReplication(replication Replication, members []Member, maxFactor func(have int) int) (lowered Replication) {
 	nodes := len(members)
 	zones, regions := len(DomainsAt(ZoneScope, members)), len(DomainsAt(RegionScope, members))
 	everyZone := !slices.ContainsFunc(members, func(m Member) bool { return m.Location.Zone == "" })
-	least := func(wanted, have int) int {
+	clamp := func(wanted, have int) int {
 		if wanted > have {
-			return most(have)
+			return maxFactor(have)
 		}
 		return wanted
 	}
-	// A factor of a bigger scope is one of each smaller scope as well: two regions are two zones.
-	region := least(int(replication.Region), regions)
-	zone := max(least(max(int(replication.Zone), int(replication.Region)), zones), region)
+	// A factor at a larger scope also applies to smaller scopes: two regions imply two zones.
+	region := clamp(int(replication.Region), regions)
+	zone := max(clamp(max(int(replication.Zone), int(replication.Region)), zones), region)
 	copies := replication.Copies()
 	if replication.Zone == 0 && replication.Region == 0 && everyZone && copies > nodes {
-		zone = min(most(zones), most(nodes))
+		zone = min(maxFactor(zones), maxFactor(nodes))
 	}
-	node := max(least(copies, nodes), zone, 1)
+	node := max(clamp(copies, nodes), zone, 1)
 	if region > 1 {
 		lowered.Region = uint8(region)
 	}

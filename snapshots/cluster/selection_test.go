@@ -8,8 +8,9 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// located returns active read-write members N1, N2, … at the given locations; "" is a node without one.
-func located(t *testing.T, locations ...string) []cluster.Member {
+// membersAt returns active read-write members N1, N2, … at the given locations. "" means no
+// location.
+func membersAt(t *testing.T, locations ...string) []cluster.Member {
 	t.Helper()
 	var members []cluster.Member
 	for i, text := range locations {
@@ -17,12 +18,17 @@ func located(t *testing.T, locations ...string) []cluster.Member {
 		if err != nil {
 			t.Fatal(err)
 		}
-		members = append(members, cluster.Member{Node: cluster.NodeID(i + 1), Class: cluster.Active, State: cluster.StorageReadWrite, Location: location})
+		members = append(members, cluster.Member{
+			Node:     cluster.NodeID(i + 1),
+			Class:    cluster.Active,
+			State:    cluster.StorageReadWrite,
+			Location: location,
+		})
 	}
 	return members
 }
 
-func anywhere(n int) []string { return make([]string, n) }
+func emptyLocations(n int) []string { return make([]string, n) }
 
 func TestSelectNodeset(t *testing.T) {
 	sixInThreeZones := []string{"eu.a", "eu.a", "eu.b", "eu.b", "eu.c", "eu.c"}
@@ -33,16 +39,16 @@ func TestSelectNodeset(t *testing.T) {
 		target      int
 		want        string
 	}{
-		{"one copy takes two nodes", anywhere(5), "1", 0, "2"},
-		{"one copy on a single node", anywhere(1), "1", 0, "1"},
-		{"two copies", anywhere(5), "2", 0, "3"},
-		{"three copies", anywhere(9), "3", 0, "5"},
-		{"four copies", anywhere(9), "4", 0, "7"},
-		{"no more than there are", anywhere(2), "2", 0, "2"},
-		{"a target above what is needed", anywhere(9), "2", 6, "6"},
-		{"a target below what is needed", anywhere(9), "3", 2, "5"},
-		{"never more than 128", anywhere(200), "100", 0, "128"},
-		{"too few nodes", anywhere(3), "5", 0, "0, missing [{node 3 5}]"},
+		{"one copy takes two nodes", emptyLocations(5), "1", 0, "2"},
+		{"one copy on a single node", emptyLocations(1), "1", 0, "1"},
+		{"two copies", emptyLocations(5), "2", 0, "3"},
+		{"three copies", emptyLocations(9), "3", 0, "5"},
+		{"four copies", emptyLocations(9), "4", 0, "7"},
+		{"no more than there are", emptyLocations(2), "2", 0, "2"},
+		{"a target above what is needed", emptyLocations(9), "2", 6, "6"},
+		{"a target below what is needed", emptyLocations(9), "3", 2, "5"},
+		{"never more than 128", emptyLocations(200), "100", 0, "128"},
+		{"too few nodes", emptyLocations(3), "5", 0, "0, missing [{node 3 5}]"},
 		{"nobody", nil, "1", 0, "0, missing [{node 0 1}]"},
 
 		// The sizes that Restate 1.7.12 chose in a real cluster.
@@ -66,21 +72,21 @@ func TestSelectNodeset(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := show(cluster.SelectNodeset(located(t, example.locations...), replication, example.target)); got != example.want {
+			if got := formatSelection(cluster.SelectNodeset(membersAt(t, example.locations...), replication, example.target)); got != example.want {
 				t.Errorf("got %s, want %s", got, example.want)
 			}
 		})
 	}
-	if got := show(cluster.SelectNodeset(located(t, anywhere(3)...), cluster.Replication{}, 0)); got != "0" {
+	if got := formatSelection(cluster.SelectNodeset(membersAt(t, emptyLocations(3)...), cluster.Replication{}, 0)); got != "0" {
 		t.Errorf("without a scope: got %s, want 0", got)
 	}
-	twice := append(located(t, "", ""), located(t, "")...)
+	twice := append(membersAt(t, "", ""), membersAt(t, "")...)
 	if got := cluster.SelectNodeset(twice, cluster.Replication{Node: 3}, 0).Possible(); got {
 		t.Error("a candidate that is given twice was counted twice")
 	}
 }
 
-func show(selection cluster.Selection) string {
+func formatSelection(selection cluster.Selection) string {
 	text := fmt.Sprint(selection.Size)
 	if selection.Missing != nil {
 		text += fmt.Sprintf(", missing %v", selection.Missing)
@@ -105,8 +111,8 @@ func TestSelectReplicas(t *testing.T) {
 		replication string
 		want        string
 	}{
-		{"as many as there are copies", anywhere(5), "2", "2"},
-		{"too few workers", anywhere(1), "2", "0, missing [{node 1 2}]"},
+		{"as many as there are copies", emptyLocations(5), "2", "2"},
+		{"too few workers", emptyLocations(1), "2", "0, missing [{node 1 2}]"},
 		{"a worker without a zone is passed over", []string{"eu.a", "", "eu.b"}, "{zone: 2}", "2, unlocated [2]"},
 		{"and is then missing", []string{"eu.a", "eu", "eu.b"}, "{zone: 2, node: 3}", "0, missing [{node 2 3}], unlocated [2]"},
 		{"one region", []string{"eu.a", "eu.b"}, "{region: 2}", "0, missing [{region 1 2}]"},
@@ -117,7 +123,7 @@ func TestSelectReplicas(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := show(cluster.SelectReplicas(located(t, example.locations...), replication)); got != example.want {
+			if got := formatSelection(cluster.SelectReplicas(membersAt(t, example.locations...), replication)); got != example.want {
 				t.Errorf("got %s, want %s", got, example.want)
 			}
 		})
@@ -125,13 +131,19 @@ func TestSelectReplicas(t *testing.T) {
 }
 
 func randomCluster(random *rand.Rand, most int) ([]cluster.Member, cluster.Replication) {
-	labels := []cluster.Location{{}, {Region: "r1"}, {Region: "r1", Zone: "a"}, {Region: "r1", Zone: "b"}, {Region: "r2", Zone: "a"}, {Region: "r2", Zone: "c"}}
+	labels := []cluster.Location{{}, {Region: "r1"}, {Region: "r1", Zone: "a"}, {Region: "r1", Zone: "b"},
+		{Region: "r2", Zone: "a"}, {Region: "r2", Zone: "c"}}
 	if random.IntN(2) == 0 {
-		labels = labels[2:] // everybody located, or nearly no choice ever succeeds
+		labels = labels[2:] // give every node a location, or almost no selection succeeds
 	}
 	members := make([]cluster.Member, 1+random.IntN(most))
 	for i := range members {
-		members[i] = cluster.Member{Node: cluster.NodeID(i + 1), Class: cluster.Active, State: cluster.StorageReadWrite, Location: labels[random.IntN(len(labels))]}
+		members[i] = cluster.Member{
+			Node:     cluster.NodeID(i + 1),
+			Class:    cluster.Active,
+			State:    cluster.StorageReadWrite,
+			Location: labels[random.IntN(len(labels))],
+		}
 	}
 	replication := cluster.Replication{Node: uint8(1 + random.IntN(4))}
 	if random.IntN(2) == 0 {
@@ -143,9 +155,9 @@ func randomCluster(random *rand.Rand, most int) ([]cluster.Member, cluster.Repli
 	return members, replication
 }
 
-// Restate takes nodes one by one from the domain that it has taken the fewest from, until no domain with nodes left has
-// given less than its share and there are enough.
-func TestSelectedNodesetsHaveTheSizeThatTakingThemOneByOneGives(t *testing.T) {
+// The reference follows Restate: it picks nodes one at a time from the least-used domain, until the
+// nodeset is large enough and every domain with nodes left has contributed its share.
+func TestSelectNodeset_SizeMatchesGreedyReference(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	possible := 0
 	for range 20_000 {
@@ -192,8 +204,9 @@ func TestSelectedNodesetsHaveTheSizeThatTakingThemOneByOneGives(t *testing.T) {
 	}
 }
 
-// A replica set is possible exactly if some set of as many located workers as there are copies meets the property.
-func TestSelectedReplicaSetsExist(t *testing.T) {
+// A replica set is possible exactly if some set of as many located workers as there are copies
+// meets the property.
+func TestSelectReplicas_MatchesExhaustiveSearch(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	for range 5_000 {
 		members, replication := randomCluster(random, 7)
@@ -218,7 +231,7 @@ func TestSelectedReplicaSetsExist(t *testing.T) {
 	}
 }
 
-func TestWeaker(t *testing.T) {
+func TestReplicationIsWeakerThan(t *testing.T) {
 	for _, example := range []struct {
 		mine, other string
 		want        bool

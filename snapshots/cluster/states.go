@@ -2,20 +2,22 @@ package cluster
 
 import "slices"
 
-// Class says what the nodes configuration knows of a node id that another document refers to.
+// Class is the status of a node id in the nodes configuration, for ids that other documents refer
+// to.
 type Class uint8
 
 const (
-	// Undetermined is the class of a node whose entry in the nodes configuration was not captured or cannot be read.
+	// Undetermined is the class of a node whose entry in the nodes configuration was not captured
+	// or cannot be read.
 	Undetermined Class = iota
-	// Active is the class of a registered node. It says nothing about whether its process runs.
+	// Active is the class of a registered node, whether or not its process is running.
 	Active
-	// Removed is the class of a node that left the cluster and is kept as a tombstone. Restate treats it as a disabled
-	// node: it silently drops out of every nodeset.
+	// Removed is the class of a node that left the cluster and is kept as a tombstone. Restate
+	// treats it as a disabled node: it silently drops out of every nodeset.
 	Removed
-	// Unknown is the class of a node that the nodes configuration never heard of: newer than the captured
-	// configuration, or impossible. Restate treats it as a provisioning node without a location: it stays in the
-	// nodeset, as a member that takes no write and never answers.
+	// Unknown is the class of an id that has no entry in the nodes configuration, because the node
+	// joined after the capture or never existed. Restate treats it as a provisioning node without a
+	// location: it stays in the nodeset, but accepts no writes and never responds.
 	Unknown
 )
 
@@ -24,19 +26,19 @@ var classNames = []string{"not captured", "registered", "removed", "unknown"}
 // String returns the class as reports print it.
 func (class Class) String() string { return classNames[class] }
 
-// MarshalText prints the class in reports.
+// MarshalText implements encoding.TextMarshaler with the spelling of String.
 func (class Class) MarshalText() ([]byte, error) { return []byte(class.String()), nil }
 
-// UnmarshalText reads it from a saved report. A word that is not known is Undetermined.
+// UnmarshalText implements encoding.TextUnmarshaler. Unrecognized text yields Undetermined.
 func (class *Class) UnmarshalText(text []byte) error {
 	*class = Class(max(slices.Index(classNames, string(text)), 0))
 	return nil
 }
 
-// StorageState is the state of a node's log server. A spelling that this package does not know is kept. It comes from a
-// newer Restate, and says nothing about what the node can do; the node is then given every ability, so that no
-// alarm rests on a guess. Reporting the spelling itself is up to the caller. The empty state is such a spelling:
-// whoever reads a configuration without the field fills in StorageProvisioning, as Restate does.
+// StorageState is the state of a node's log server. An unrecognized value, presumably from a newer
+// Restate, is preserved and treated as fully capable, so that no finding rests on a guess. The
+// caller may report the value. "" is also unrecognized: for a missing field, the parser must
+// substitute StorageProvisioning, as Restate does.
 type StorageState string
 
 // The storage states of Restate 1.1 and later.
@@ -57,15 +59,17 @@ var StorageStates = []StorageState{
 // Known reports whether the state is one of StorageStates.
 func (state StorageState) Known() bool { return slices.Contains(StorageStates, state) }
 
-// Empty reports whether a node in this state holds no records and so is no member of any nodeset that names it.
+// HoldsNoData reports whether a node in this state stores no records, and so is excluded from the
+// effective nodeset.
 func (state StorageState) Empty() bool { return state == StorageDisabled }
 
-// Authoritative reports whether what a node in this state does not have was never written to it. Only data-loss says the
-// opposite; gone and disabled are authoritative in Restate's own checker.
+// Authoritative reports whether the absence of a record from a node in this state proves that it
+// was never written there. That holds for all states but data-loss; Restate's own checker also
+// treats gone and disabled as authoritative.
 func (state StorageState) Authoritative() bool { return state != StorageDataLoss }
 
-// AcceptsWrites reports whether a node in this state takes records of a nodeset that already names it. Read-only does
-// since Restate 1.4.3, and counts as doing so where the release is not known.
+// AcceptsWrites reports whether a node in this state takes records of a nodeset that already names
+// it. Read-only does since Restate 1.4.3, and counts as doing so where the release is not known.
 func (state StorageState) AcceptsWrites(release Release) bool {
 	switch state {
 	case StorageReadOnly:
@@ -76,8 +80,9 @@ func (state StorageState) AcceptsWrites(release Release) bool {
 	return true
 }
 
-// MayAnswer reports whether a node in this state takes part in sealing and in finding a tail when its process runs.
-// A log server refuses to start in disabled and data-loss (Restate 1.7), and gone says that the node will not be back.
+// CanRespond reports whether a running node in this state takes part in sealing and in finding the
+// tail. A log server refuses to start in the states disabled and data-loss (Restate 1.7), and gone
+// means that the node will not return.
 func (state StorageState) MayAnswer() bool {
 	switch state {
 	case StorageGone, StorageDataLoss, StorageDisabled:
@@ -86,10 +91,11 @@ func (state StorageState) MayAnswer() bool {
 	return true
 }
 
-// WorkerState is the state of a node's worker. A spelling that this package does not know is kept.
+// WorkerState is the state of a node's worker role. Unrecognized values are preserved.
 type WorkerState string
 
-// The worker states of Restate 1.4 and later. Where the field is missing, Restate reads WorkerProvisioning.
+// The worker states of Restate 1.4 and later. Where the field is missing, Restate reads
+// WorkerProvisioning.
 const (
 	WorkerProvisioning WorkerState = "provisioning"
 	WorkerActive       WorkerState = "active"
@@ -103,11 +109,11 @@ var WorkerStates = []WorkerState{WorkerProvisioning, WorkerActive, WorkerDrainin
 // Known reports whether the state is one of WorkerStates.
 func (state WorkerState) Known() bool { return slices.Contains(WorkerStates, state) }
 
-// MetadataServerState is the state of a node's metadata server. A spelling that this package does not know is kept.
+// MetadataServerState is the state of a node's metadata server. Unrecognized values are preserved.
 type MetadataServerState string
 
-// The metadata server states of Restate 1.2 and later. Where the field is missing, Restate 1.2 to 1.4 reads
-// MetadataMember, 1.5 and later MetadataProvisioning.
+// The metadata server states of Restate 1.2 and later. Where the field is missing, Restate 1.2 to
+// 1.4 reads MetadataMember, 1.5 and later MetadataProvisioning.
 const (
 	MetadataProvisioning MetadataServerState = "provisioning" // since Restate 1.4
 	MetadataStandby      MetadataServerState = "standby"
@@ -117,25 +123,27 @@ const (
 // MetadataServerStates are the known metadata server states, in the order of a node's life.
 var MetadataServerStates = []MetadataServerState{MetadataProvisioning, MetadataStandby, MetadataMember}
 
-// Mode is what a copy of a partition does, in lower case. Releases from 1.7.3 know more modes than these; such a spelling is kept.
+// ProcessorMode is the role of a partition processor, in lower case. Restate 1.7.3 and later have
+// modes besides Leader and Follower, which are preserved.
 type Mode string
 
-// The modes of all releases.
+// The processor modes that all releases have.
 const (
 	Leader   Mode = "leader"
 	Follower Mode = "follower"
 )
 
-// ReplayStatus says how far a copy of a partition has got with its log. It is empty for one that does not run. Other spellings are kept.
+// ReplayStatus is a partition processor's progress in replaying its log, or "" if the processor is
+// not running. Unrecognized values are preserved.
 type ReplayStatus string
 
-// A copy goes through "catching_up" between these two.
+// The first and last replay status. Between them, a processor is "catching_up".
 const (
 	ReplayStarting ReplayStatus = "starting"
 	ReplayActive   ReplayStatus = "active"
 )
 
-// Role is a service that a node runs. A spelling that this package does not know is kept.
+// Role is a service that a node runs. Unrecognized values are preserved.
 type Role string
 
 // The roles of Restate 1.0 and later.
@@ -147,13 +155,15 @@ const (
 	RoleMetadataServer Role = "metadata-server"
 )
 
-// roleMetadataStore is what Restate 1.0 to 1.2 write for RoleMetadataServer. Later releases still read it.
+// roleMetadataStore is what Restate 1.0 to 1.2 write for RoleMetadataServer. Later releases still
+// read it.
 const roleMetadataStore Role = "metadata-store"
 
 // Roles are the known roles.
 var Roles = []Role{RoleHTTPIngress, RoleAdmin, RoleWorker, RoleLogServer, RoleMetadataServer}
 
-// Canonical returns the role as Restate 1.3 and later spell it: "metadata-store", from before, becomes RoleMetadataServer.
+// Canonical returns the role as Restate 1.3 and later spell it: "metadata-store", from before,
+// becomes RoleMetadataServer.
 func (role Role) Canonical() Role {
 	if role == roleMetadataStore {
 		return RoleMetadataServer

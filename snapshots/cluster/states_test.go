@@ -6,18 +6,25 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-func TestStorageStatesAllowWhatRestateAllows(t *testing.T) {
+func TestStorageState_CapabilitiesMatchRestate(t *testing.T) {
 	old, recent := cluster.Release{Major: 1, Minor: 4, Patch: 2}, cluster.Release{Major: 1, Minor: 4, Patch: 3}
 	type abilities struct{ known, empty, authoritative, writesOld, writesRecent, writesUnknownRelease, answers bool }
 	for state, want := range map[cluster.StorageState]abilities{
 		cluster.StorageProvisioning: {known: true, authoritative: true, answers: true},
-		cluster.StorageReadWrite:    {known: true, authoritative: true, writesOld: true, writesRecent: true, writesUnknownRelease: true, answers: true},
-		cluster.StorageReadOnly:     {known: true, authoritative: true, writesRecent: true, writesUnknownRelease: true, answers: true},
-		cluster.StorageGone:         {known: true, authoritative: true},
-		cluster.StorageDataLoss:     {known: true},
-		cluster.StorageDisabled:     {known: true, empty: true, authoritative: true},
-		"melting":                   {authoritative: true, writesOld: true, writesRecent: true, writesUnknownRelease: true, answers: true},
-		"":                          {authoritative: true, writesOld: true, writesRecent: true, writesUnknownRelease: true, answers: true},
+		cluster.StorageReadWrite: {
+			known:                true,
+			authoritative:        true,
+			writesOld:            true,
+			writesRecent:         true,
+			writesUnknownRelease: true,
+			answers:              true,
+		},
+		cluster.StorageReadOnly: {known: true, authoritative: true, writesRecent: true, writesUnknownRelease: true, answers: true},
+		cluster.StorageGone:     {known: true, authoritative: true},
+		cluster.StorageDataLoss: {known: true},
+		cluster.StorageDisabled: {known: true, empty: true, authoritative: true},
+		"melting":               {authoritative: true, writesOld: true, writesRecent: true, writesUnknownRelease: true, answers: true},
+		"":                      {authoritative: true, writesOld: true, writesRecent: true, writesUnknownRelease: true, answers: true},
 	} {
 		got := abilities{
 			state.Known(), state.Empty(), state.Authoritative(),
@@ -29,16 +36,16 @@ func TestStorageStatesAllowWhatRestateAllows(t *testing.T) {
 	}
 }
 
-func TestEveryListedSpellingIsKnown(t *testing.T) {
-	allKnown(t, cluster.StorageStates, 6)
-	allKnown(t, cluster.WorkerStates, 4)
-	allKnown(t, cluster.Roles, 5)
+func TestKnown_AcceptsAllListedValues(t *testing.T) {
+	checkAllKnown(t, cluster.StorageStates, 6)
+	checkAllKnown(t, cluster.WorkerStates, 4)
+	checkAllKnown(t, cluster.Roles, 5)
 	if cluster.WorkerState("").Known() || cluster.Role("metadata").Known() {
 		t.Error("a foreign spelling is known")
 	}
 }
 
-func allKnown[Value interface{ Known() bool }](t *testing.T, values []Value, count int) {
+func checkAllKnown[Value interface{ Known() bool }](t *testing.T, values []Value, count int) {
 	t.Helper()
 	if len(values) != count {
 		t.Errorf("%d values, want %d", len(values), count)
@@ -50,19 +57,23 @@ func allKnown[Value interface{ Known() bool }](t *testing.T, values []Value, cou
 	}
 }
 
-func TestTheOldSpellingOfTheMetadataServerRoleIsKnown(t *testing.T) {
+func TestRole_AcceptsLegacyMetadataStoreName(t *testing.T) {
 	old := cluster.Role("metadata-store")
 	if !old.Known() || old.Canonical() != cluster.RoleMetadataServer || cluster.RoleAdmin.Canonical() != cluster.RoleAdmin {
 		t.Error("metadata-store is not read as metadata-server")
 	}
 }
 
-func TestAClassLeftOutIsNotActive(t *testing.T) {
+func TestClass_ZeroValueIsNotActive(t *testing.T) {
 	var class cluster.Class
 	if class == cluster.Active || class.String() != "not captured" {
 		t.Errorf("got %s", class)
 	}
-	for class, want := range map[cluster.Class]string{cluster.Active: "registered", cluster.Removed: "removed", cluster.Unknown: "unknown"} {
+	for class, want := range map[cluster.Class]string{
+		cluster.Active:  "registered",
+		cluster.Removed: "removed",
+		cluster.Unknown: "unknown",
+	} {
 		if class.String() != want {
 			t.Errorf("got %s, want %s", class, want)
 		}

@@ -8,7 +8,7 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-func TestClockTimestampsCarryMilliseconds(t *testing.T) {
+func TestHLCTime_HasMillisecondPrecision(t *testing.T) {
 	for timestamp, want := range map[cluster.HLC]string{
 		647611954860392449: "2026-11-23T01:38:42.087Z", // written by a 1.7.12 server
 		1:                  "2022-01-01T00:00:00Z",
@@ -25,7 +25,7 @@ func TestClockTimestampsCarryMilliseconds(t *testing.T) {
 	}
 }
 
-func TestFingerprintsPrintInBase62(t *testing.T) {
+func TestFingerprintString_IsBase62(t *testing.T) {
 	for fingerprint, want := range map[cluster.Fingerprint]string{
 		17700569142996992:    "01000000000",
 		12591687028427125161: "eABd3ofIJd4",

@@ -1,4 +1,6 @@
-// Package disks reads what a capture tells of data directories without holding them: lists of their files, and their cluster markers.
+// Package disks parses evidence about the nodes' data directories that a capture can include
+// without copying the data: file listings and cluster markers. Package snapshots adds the results
+// to a Snapshot.
 package disks
 
 import (
@@ -12,25 +14,28 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Listing says what is in the data directories of some nodes, as find, ls -a, ls -la or ls -R print it.
+// A Listing records which of Restate's files and directories appear in a listing of data
+// directories, as printed by find, ls -a, ls -la or ls -R.
 type Listing struct {
 	Source *text.Source
 
-	at map[string]int64
+	entryOffsets map[string]int64
 }
 
-// dataEntries are what a server keeps in its data directory, and nobody else has.
-var dataEntries = []string{"log-store", "replicated-metadata-server", "local-metadata-store", "local-loglet", "db-snapshots", documents.MarkerFile}
+// dataDirEntries lists the names that are characteristic of a Restate data directory.
+var dataDirEntries = []string{"log-store", "replicated-metadata-server", "local-metadata-store", "local-loglet",
+	"db-snapshots", documents.MarkerFile}
 
-// listingLine is a line of a listing: the sum of ls -l, a file with its mode, a folder, or a path.
-var listingLine = text.LazyRegexp(`^(?:total [0-9]+\S*|[-dlbcps][-rwxsStT]{9}[.+@]? .*?([^ /]+)/?|([^ \t\r\n]+):|([^ \t\r\n]+))\r?\n?$`)
+// listingLinePattern matches one line of a listing: the total of ls -l, a file with its mode, a
+// directory heading of ls -R, or a bare path.
+var listingLinePattern = text.LazyRegexp(`^(?:total [0-9]+\S*|[-dlbcps][-rwxsStT]{9}[.+@]? .*?([^ /]+)/?|([^ \t\r\n]+):|([^ \t\r\n]+))\r?\n?$`)
 
-// ReadListing reads a listing of data directories; nil for any other text.
+// ReadListing parses content as a listing of data directories. It returns nil for any other text.
 func ReadListing(source *text.Source, content []byte) *Listing {
-	if !slices.ContainsFunc(dataEntries, func(entry string) bool { return bytes.Contains(content, []byte(entry)) }) {
-		return nil // as for most files, and much quicker than the pattern
+	if !slices.ContainsFunc(dataDirEntries, func(entry string) bool { return bytes.Contains(content, []byte(entry)) }) {
+		return nil // fast path for most files: skip the regular expression
 	}
-	l := &Listing{Source: source, at: make(map[string]int64)}
+	l := &Listing{Source: source, entryOffsets: make(map[string]int64)}
 	folder, offset := "", int64(0)
 	for line := range bytes.Lines(content) {
 		start := offset
@@ -38,7 +43,7 @@ func ReadListing(source *text.Source, content []byte) *Listing {
 		if len(bytes.TrimSpace(line)) == 0 {
 			continue
 		}
-		match := listingLine().FindSubmatch(line)
+		match := listingLinePattern().FindSubmatch(line)
 		if match == nil {
 			return nil
 		}
@@ -49,44 +54,51 @@ func ReadListing(source *text.Source, content []byte) *Listing {
 		} else if !strings.Contains(entry, "/") {
 			entry = path.Join(folder, entry)
 		}
-		steps := strings.Split(entry, "/")
-		if i := slices.IndexFunc(steps, func(step string) bool { return slices.Contains(dataEntries, step) }); i >= 0 && !l.Has(steps[i]) {
-			l.at[steps[i]] = start
+		elements := strings.Split(entry, "/")
+		if i := slices.IndexFunc(elements, func(step string) bool {
+			return slices.Contains(dataDirEntries, step)
+		}); i >= 0 && !l.Has(elements[i]) {
+			l.entryOffsets[elements[i]] = start
 		}
 	}
-	if len(l.at) == 0 {
+	if len(l.entryOffsets) == 0 {
 		return nil
 	}
 	return l
 }
 
-// Has reports whether some data directory has an entry of this name, which must be one of those that servers keep there.
-func (l *Listing) Has(entry string) bool { _, ok := l.at[entry]; return ok }
+// Has reports whether any listed data directory contains entry, such as "log-store". Only names
+// that are characteristic of Restate are tracked.
+func (l *Listing) Has(entry string) bool { _, ok := l.entryOffsets[entry]; return ok }
 
-// At is the first line that names the entry.
-func (l *Listing) At(entry string) text.Position { return l.Source.At(l.at[entry], "") }
+// Pos returns the position of the first line that names entry.
+func (l *Listing) At(entry string) text.Position { return l.Source.At(l.entryOffsets[entry], "") }
 
-// A Marker is what a server leaves in its data directory (Restate 1.0): which cluster and which release the data is of.
-// A server refuses to start over a marker that it does not agree with.
+// A Marker is the cluster marker in a node's data directory (since Restate 1.0). It records the
+// cluster and the releases that the data belongs to. A server refuses to start if it is
+// incompatible with the marker.
 type Marker struct {
 	Document    *documents.Document
 	ClusterName text.Untrusted
-	// Fingerprint is 0 when the marker has none (Restate before 1.7), or one that looks as if a tool had rounded it.
+	// Fingerprint is 0 if the marker has none, as before Restate 1.7, or if the value looks
+	// rounded.
 	Fingerprint cluster.Fingerprint
-	// Max is the newest release that ever ran over the data, Current the last one, and MinForward the oldest that may
-	// still be started over it; the zero Release where the marker does not say (MinForward: Restate 1.0).
+	// MaxRelease is the newest release that has ever used the data, CurrentRelease the last one
+	// that did, and MinCompatibleRelease the oldest that still may. Each is the zero Release if
+	// omitted; Restate 1.0 omits MinCompatibleRelease.
 	Max, Current, MinForward cluster.Release
-	// MultiDB says that the data is kept in one database for each partition, which releases before 1.7 do not look for.
+	// MultiDB is set if each partition has its own database, a layout that releases before 1.7 do
+	// not recognize.
 	MultiDB bool
 
-	// These are the fields, or the document where they are left out.
+	// The positions of the marker's fields, or of the document for an omitted field.
 	ClusterNameAt, FingerprintAt, MultiDBAt text.Position
 }
 
-// DecodeMarker makes the marker of a document.
+// DecodeMarker decodes a cluster marker document. Invalid fields are recorded as anomalies of d.
 func DecodeMarker(d *documents.RawDocument) *Marker {
-	at := d.Fields.At()
-	m := &Marker{Document: d.Document, ClusterNameAt: at, FingerprintAt: at, MultiDBAt: at}
+	pos := d.Fields.At()
+	m := &Marker{Document: d.Document, ClusterNameAt: pos, FingerprintAt: pos, MultiDBAt: pos}
 	m.ClusterName = d.Fields.Optional("cluster_name", "cluster name", &m.ClusterNameAt).Text()
 	if n := text.Uint[uint64](d.Fields.Optional("cluster_fingerprint", "cluster fingerprint", &m.FingerprintAt)); !text.LooksRounded(n) {
 		m.Fingerprint = cluster.Fingerprint(n)

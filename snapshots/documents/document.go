@@ -1,4 +1,6 @@
-// Package documents says what a document of a capture is, and reads its fields before it is known which kind it is of.
+// Package documents defines the kinds of documents in a capture, and the gaps that record missing
+// or unreadable ones. Its RawDocument holds the fields of a JSON object until package snapshots has
+// detected its kind and decodes it.
 package documents
 
 import (
@@ -13,22 +15,24 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Document is one exported value, or what could be read of it.
+// A Document describes one exported value, such as a metadata document or a query result: its kind,
+// location and version.
 type Document struct {
 	Kind   Kind
 	Source *text.Source
-	// Offset is where the document starts in its source. A source may hold several documents.
+	// Offset is the byte offset of the document in Source, which may contain several documents.
 	Offset int64
-	// Version counts the writes of the value; 0 is invalid in Restate and stands here for a version that could not be read.
-	// Live documents have none.
+	// Version is the metadata version, which counts writes from 1. It is 0 if it could not be read,
+	// and for query results.
 	Version cluster.Version
-	// Partition is set for EpochMetadata only.
+	// Partition is the partition id of an EpochMetadata document, and 0 for other kinds.
 	Partition cluster.PartitionID
-	// Complete is false when a part of the document is a gap: what is missing from it must not be taken as absent.
+	// Complete is false if part of the document could not be read. An entry that it lacks may then
+	// exist nevertheless.
 	Complete bool
 }
 
-// Key is the metadata key of the document, such as "nodes_config" or "pp_epoch_3".
+// Key returns the metadata key of the document, such as "nodes_config" or "pp_epoch_3".
 func (d *Document) Key() string {
 	if d.Kind == EpochMetadata {
 		return "pp_epoch_" + strconv.FormatUint(uint64(d.Partition), 10)
@@ -36,38 +40,43 @@ func (d *Document) Key() string {
 	return string(d.Kind)
 }
 
-// At returns the position of a value in the document.
+// Pos returns the position of the value with the given source offset and JSON pointer.
 func (d *Document) At(offset int64, pointer string) text.Position {
 	return d.Source.At(offset, pointer)
 }
 
-// A Gap is a document, or a part of one, that is missing, unreadable, truncated or of an unknown shape.
+// A Gap records that a document, or part of one, is missing, unreadable, truncated or of unknown
+// shape.
 type Gap struct {
-	// Key is the metadata key of what is missing; empty where it cannot be told.
+	// Key is the metadata key of the affected document, or "" if unknown.
 	Key string
-	// Kind is the kind that Key belongs to; empty where it cannot be told.
+	// Kind is the kind of the affected document, or "" if unknown.
 	Kind Kind
-	// Source is the name of the source that should have held it; empty for what was not captured at all.
+	// Source names the file that should have contained the document. It is "" if nothing was
+	// captured.
 	Source text.Untrusted
 	Reason string
-	// Null is true when the metadata store was asked and has no such key.
+	// KeyNotFound is set if the metadata store is known not to have the key.
 	Null bool
-	// Empty is true for a file without content, and Compact where restatectl could not read the encoding of the schema registry.
+	// Empty is set for an empty file. CompactEncoding is set if restatectl could not decode the
+	// schema registry because of the compact encoding of Restate 1.8.
 	Empty, Compact bool
-	// Damaged is true for what was captured and cannot be read, or not as a whole: its file was cut off, emptied or overwritten.
+	// Damaged is set if the data was captured but is partly or wholly unreadable, because its file
+	// was truncated, emptied or overwritten.
 	Damaged bool
 	Cause   GapCause
 }
 
-// A GapCause says why a capture did not get what it asked for. It is empty for all other gaps.
+// A GapCause classifies a gap that results from a failed request. It is "" for all other gaps.
 type GapCause string
 
-// The causes of gaps.
+// The causes of gaps. The values appear in JSON reports.
 const (
-	SilentStore   GapCause = "silent-store"   // the metadata store answered nothing at all
-	FailedRequest GapCause = "failed-request" // restatectl ended with an error
+	SilentStore   GapCause = "silent-store"   // no request to the metadata store succeeded
+	FailedRequest GapCause = "failed-request" // restatectl exited with an error
 )
 
+// String formats the gap as "key (source): reason", leaving out an empty key or source.
 func (g Gap) String() string {
 	switch {
 	case g.Source == "":
@@ -78,27 +87,28 @@ func (g Gap) String() string {
 	return fmt.Sprintf("%s (%s): %s", g.Key, g.Source, g.Reason)
 }
 
-// Text is the document as it stands in its source.
+// Text reads the document's JSON from its source again.
 func (d *Document) Text() ([]byte, error) {
 	f, err := d.Source.Open(d.Offset)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	var w text.Scanner
-	w.Reset(f)
-	raw, _, err := w.Value()
+	var scanner text.Scanner
+	scanner.Reset(f)
+	raw, _, err := scanner.Value()
 	return raw, err
 }
 
-// Differing returns the documents that do not say the same as d. How they are printed and in which order they list their entries makes
-// no difference: Restate prints nodes and logs in another order every time. Documents that cannot be read as a whole are never the same.
+// FindDifferent returns those of others whose content differs from d. It ignores formatting and the
+// order of top-level arrays, because Restate prints nodes and logs in random order. An incomplete
+// or unreadable document always differs.
 func (d *Document) Differing(others ...*Document) (differing []*Document) {
-	want, err := d.content()
+	want, err := d.contentHashes()
 	for _, other := range others {
 		same := err == nil && d.Complete && other.Complete && d.Kind == other.Kind && d.Version == other.Version
 		if same {
-			got, err := other.content()
+			got, err := other.contentHashes()
 			same = err == nil && slices.Equal(got, want)
 		}
 		if !same {
@@ -108,8 +118,9 @@ func (d *Document) Differing(others ...*Document) (differing []*Document) {
 	return differing
 }
 
-// content is the hashes of all fields, and of each entry of a list by itself, in order.
-func (d *Document) content() (hashes []string, err error) {
+// contentHashes returns the sorted hashes of the document's top-level fields. Each element of an
+// array is hashed separately.
+func (d *Document) contentHashes() (hashes []string, err error) {
 	raw, err := d.Text()
 	if err != nil {
 		return nil, err
@@ -126,7 +137,8 @@ func (d *Document) content() (hashes []string, err error) {
 			entries = []any{value}
 		}
 		for _, entry := range entries {
-			text, _ := json.Marshal([]any{name, isList, entry}) // sorts the keys of objects, and cannot fail
+			// sorts object keys, and cannot fail
+			text, _ := json.Marshal([]any{name, isList, entry})
 			hash := sha256.Sum256(text)
 			hashes = append(hashes, string(hash[:]))
 		}

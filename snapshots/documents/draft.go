@@ -9,49 +9,54 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// MaxGaps bounds what is said about one document, or one log.
+// MaxGaps limits the number of problems recorded for one document or one log.
 const MaxGaps = 1_000
 
-// A RawDocument is the fields of a document as they were read, before its kind is known. Of a damaged document it has
-// what could be read.
+// A RawDocument holds the top-level fields of a JSON object whose kind may not be known yet. For a
+// damaged document it holds the readable part.
 type RawDocument struct {
 	*Document
-	// StoreKey is the metadata key that a store keeps the value under; empty for a file.
+	// StoreKey is the metadata key if the document was read from a store, and "" for a file.
 	StoreKey string
-	// Fields has every field that is read as a whole. The elements of lists that hold one thing each are in Lists, so that a
-	// damaged one does not hide the others; Whole tells which lists have all of theirs.
+	// Fields holds the fields that were parsed as a whole. Lists holds the arrays that were parsed
+	// element by element, so that one damaged element does not hide the others. ListComplete
+	// records whether all elements of such an array were read. SeenFields holds the names of the
+	// fields of both sorts.
 	Fields *text.Object
 	Lists  map[string][]text.Value
 	Whole  map[string]bool
 	Seen   map[string]bool
-	// Broken says why the document could not be read to its end.
+	// ReadErr is the error that stopped reading before the end of the document, or nil.
 	Broken error
 
 	Oddities []text.Anomaly
 	Gaps     []string
 }
 
-// A ListReader reads the array that comes next, which is the field of this name. If done is false, it has consumed nothing.
-type ListReader func(w *text.Scanner, name string) (done bool, err error)
+// A ListReader may consume the scanner's next array, which is the value of the field name. If it
+// returns done == false, it must not have consumed anything.
+type ListReader func(scanner *text.Scanner, name string) (done bool, err error)
 
-// Read fills an empty draft with the object that comes next.
-func (d *RawDocument) Read(w *text.Scanner, source *text.Source, readList ListReader) {
+// Read resets d and fills it from the scanner's next object, offering each array field to readList.
+// Errors are recorded in ReadErr and Gaps.
+func (d *RawDocument) Read(scanner *text.Scanner, source *text.Source, readList ListReader) {
 	*d = RawDocument{
-		Document: &Document{Source: source, Offset: w.Offset(), Complete: true},
+		Document: &Document{Source: source, Offset: scanner.Offset(), Complete: true},
 		Lists:    make(map[string][]text.Value), Whole: make(map[string]bool), Seen: make(map[string]bool),
 	}
 	d.Fields = text.NewObject(source, d.Offset, "", "document", &d.Oddities)
-	d.Broken = d.ReadObject(w, d.Fields, d.Seen, readList)
+	d.Broken = d.ReadObject(scanner, d.Fields, d.Seen, readList)
 	if d.Broken != nil {
 		d.Gap(d.Broken.Error())
 	}
 }
 
-// ReadList reads the array that comes next into Lists, element by element. What says what an element is.
-func (d *RawDocument) ReadList(w *text.Scanner, name, what string) error {
+// ReadList reads the next array into Lists[name], element by element. label is the noun for an
+// element in messages.
+func (d *RawDocument) ReadList(scanner *text.Scanner, name, label string) error {
 	whole := true
-	err := w.Each('[', text.MaxElements, func(n int) error {
-		v, ok, err := d.ReadValue(w, "/"+name+"/"+strconv.Itoa(n), what, "entry "+strconv.Itoa(n)+" of "+name)
+	err := scanner.Each('[', text.MaxElements, func(n int) error {
+		v, ok, err := d.ReadValue(scanner, "/"+name+"/"+strconv.Itoa(n), label, "entry "+strconv.Itoa(n)+" of "+name)
 		whole = whole && ok
 		if ok {
 			d.Lists[name] = append(d.Lists[name], v)
@@ -62,24 +67,25 @@ func (d *RawDocument) ReadList(w *text.Scanner, name, what string) error {
 	return err
 }
 
-// ReadObject reads the object that comes next, each field by itself: a damaged one hides no other. Of the arrays it keeps those that readList does
-// not read.
-func (d *RawDocument) ReadObject(w *text.Scanner, o *text.Object, seen map[string]bool, readList ListReader) error {
-	return w.Fields(func(name string, at int64) error {
+// ReadObject reads the next object into o and adds its field names to seen. Each field is parsed
+// separately, so that a damaged field does not hide the others. Arrays that readList consumes are
+// not added to o.
+func (d *RawDocument) ReadObject(scanner *text.Scanner, o *text.Object, seen map[string]bool, readList ListReader) error {
+	return scanner.Fields(func(name string, offset int64) error {
 		pointer := o.Pointer() + "/" + text.EscapePointer(name)
 		if seen[name] {
-			o.Add(text.Anomaly{Kind: text.DuplicateKey, At: d.At(at, pointer), Value: strconv.Quote(name)})
-			return w.Skip()
+			o.Add(text.Anomaly{Kind: text.DuplicateKey, At: d.At(offset, pointer), Value: strconv.Quote(name)})
+			return scanner.Skip()
 		}
 		if len(seen) < 1000 {
 			seen[name] = true
 		}
-		if c, _ := w.Peek(); c == '[' {
-			if done, err := readList(w, name); done {
+		if c, _ := scanner.Peek(); c == '[' {
+			if done, err := readList(scanner, name); done {
 				return err
 			}
 		}
-		v, ok, err := d.ReadValue(w, pointer, name, text.Shorten(name, 80))
+		v, ok, err := d.ReadValue(scanner, pointer, name, text.Shorten(name, 80))
 		if ok {
 			o.Set(name, v.Result)
 		}
@@ -87,20 +93,23 @@ func (d *RawDocument) ReadObject(w *text.Scanner, o *text.Object, seen map[strin
 	})
 }
 
-// ReadValue reads the value that comes next. If it is damaged, ok is false and the place is a gap. An error ends the document.
-func (d *RawDocument) ReadValue(w *text.Scanner, pointer, what, place string) (v text.Value, ok bool, err error) {
-	raw, at, err := w.Value()
+// ReadValue parses the next value and gives it the JSON pointer and the name label. For invalid
+// JSON it records a gap at the described location and returns ok == false. After an error, the rest
+// of the document cannot be read.
+func (d *RawDocument) ReadValue(scanner *text.Scanner, pointer, label, location string) (v text.Value, ok bool, err error) {
+	raw, offset, err := scanner.Value()
 	if err != nil {
 		return v, false, err
 	}
-	v, err = text.Parse(raw, d.Source, at, pointer, what, &d.Oddities)
+	v, err = text.Parse(raw, d.Source, offset, pointer, label, &d.Oddities)
 	if err != nil {
-		d.Gap(fmt.Sprintf("%s (byte %d): %v", place, at, err))
+		d.Gap(fmt.Sprintf("%s (byte %d): %v", location, offset, err))
 	}
 	return v, err == nil, nil
 }
 
-// Each decodes the elements of a list. It reports how many of them cannot be understood.
+// DecodeList calls decode for each element of Lists[name]. It records a gap for each element for
+// which decode returns false, and returns their number.
 func (d *RawDocument) Each(name string, decode func(text.Value) bool) (failed int) {
 	for _, v := range d.Lists[name] {
 		if !decode(v) {
@@ -111,7 +120,7 @@ func (d *RawDocument) Each(name string, decode func(text.Value) bool) (failed in
 	return failed
 }
 
-// Gap notes that a part of the document cannot be read.
+// AddGap records that part of the document is unreadable, and marks the document as incomplete.
 func (d *RawDocument) Gap(reason string) {
 	d.Complete = false
 	if len(d.Gaps) < MaxGaps {
@@ -119,33 +128,35 @@ func (d *RawDocument) Gap(reason string) {
 	}
 }
 
-// Lacks notes that a part is missing. For a truncated document there is a gap already.
+// ReportMissing records a gap for a missing part, unless ReadErr already explains its absence.
 func (d *RawDocument) Lacks(part string) {
 	if d.Broken == nil {
 		d.Gap("no " + part)
 	}
 }
 
-// HasList reports whether the document has a list that was read element by element.
+// HasList reports whether the array field name was read with ReadList.
 func (d *RawDocument) HasList(name string) bool {
 	_, ok := d.Whole[name]
 	return ok
 }
 
-// Has reports whether the document has one of the fields.
+// HasAnyField reports whether the document has at least one of the named top-level fields.
 func (d *RawDocument) Has(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return d.Seen[name] })
 }
 
-// Needed returns a field that only a damaged document may lack.
-func (d *RawDocument) Needed(name, what string) text.Value {
+// Required returns the field name, which messages will call label. The field counts as optional if
+// the document is already incomplete.
+func (d *RawDocument) Needed(name, label string) text.Value {
 	if d.Complete {
-		return d.Fields.Get(name, what)
+		return d.Fields.Get(name, label)
 	}
-	return d.Fields.Optional(name, what, nil)
+	return d.Fields.Optional(name, label, nil)
 }
 
-// Release reads a version of Restate.
+// DecodeRelease decodes a Restate version string. For an invalid one it records an anomaly and
+// returns the zero Release.
 func Release(v text.Value) cluster.Release {
 	return text.Parsed(v, cluster.ParseRelease, "a version such as 1.7.12")
 }

@@ -9,70 +9,76 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A Kind is what a document is, by the metadata key that Restate keeps it under, or by the table that it is a result of.
+// A Kind is the type of a document. For metadata it is the metadata key, and for a query result
+// "sql/" followed by the table name.
 type Kind string
 
-// The kinds of documents that `restatectl metadata get` prints. EpochMetadata stands for every pp_epoch_<partition id>.
+// The kinds of metadata documents, as printed by `restatectl metadata get`. EpochMetadata covers
+// every key pp_epoch_<partition id>.
 const (
 	NodesConfig    Kind = "nodes_config"
 	BifrostConfig  Kind = "bifrost_config"
 	PartitionTable Kind = "partition_table"
 	EpochMetadata  Kind = "pp_epoch_N"
 	SchemaRegistry Kind = "schema_registry"
-	SchedulingPlan Kind = "scheduling_plan" // written by Restate 1.1 only; may linger in old stores
-	// RuleBook is only in copies of stores: restatectl cannot print it (Restate 1.7). Nothing of it is checked.
+	SchedulingPlan Kind = "scheduling_plan" // written only by Restate 1.1; may remain in old stores
+	// RuleBook occurs only in copied stores, because restatectl cannot print it (Restate 1.7). Its
+	// content is not checked.
 	RuleBook Kind = "rule_book"
 )
 
-// The kinds of documents that are no metadata. None of them is missing from a capture without it.
+// The kinds of optional documents that do not come from the metadata store.
 const (
 	// ClusterMarker is the file .cluster-marker in the data directory of a node.
 	ClusterMarker Kind = "cluster_marker"
-	// SnapshotRepository is a latest.json, a metadata.json, or a listing of the bucket with the partition snapshots.
+	// SnapshotRepository is a latest.json, a metadata.json or a listing from the partition snapshot
+	// repository.
 	SnapshotRepository Kind = "snapshot_repository"
-	// LogStore is what the disk of a log server has of its loglets.
+	// LogStore is the loglet state read from a copy of a log server's disk.
 	LogStore Kind = "log_store"
-	// ServerConfigs are the configuration files of servers.
+	// ServerConfigs is the kind of server configuration files.
 	ServerConfigs Kind = "restate.toml"
 )
 
-// The results of `restatectl sql --json` or `--jsonl`, named after the table. They are as optional.
+// The kinds of results of `restatectl sql --json` or `--jsonl`, one per table. All are optional.
 const (
-	// LiveNodes is the table nodes; the table node_state of Restate 1.3 adds to it.
+	// LiveNodes is the table nodes, supplemented in Restate 1.3 by the table node_state.
 	LiveNodes Kind = "sql/nodes"
 	// LiveLogs is the table logs, or its view logs_tail_segments.
 	LiveLogs       Kind = "sql/logs"
 	LivePartitions Kind = "sql/partitions"
 	LiveProcessors Kind = "sql/partition_state"
-	// LiveReplicaSets says nothing that the other tables do not say.
+	// LiveReplicaSets is the table partition_replica_set, which only repeats data from other
+	// tables.
 	LiveReplicaSets Kind = "sql/partition_replica_set"
 	// LiveLoglets is the table loglet_workers (Restate 1.7).
 	LiveLoglets Kind = "sql/loglet_workers"
-	// LiveConfig is the table config (Restate 1.7). Only the destination of snapshots is kept: the rest may hold secrets.
+	// LiveConfig is the table config (Restate 1.7), which may contain secrets.
 	LiveConfig Kind = "sql/config"
 )
 
-// LivePrefix sets the live kinds apart from the keys of metadata.
+// LivePrefix is the prefix that distinguishes the kinds of query results from metadata keys.
 const LivePrefix = "sql/"
 
-// Expected are the documents that a complete capture has.
+// ExpectedKinds lists the metadata documents that a complete capture contains.
 var Expected = []Kind{BifrostConfig, EpochMetadata, NodesConfig, PartitionTable, SchemaRegistry}
 
-// MarkerFile is what a server calls the cluster marker in its data directory. A capture may hold it under any name.
+// MarkerFile is the name of the cluster marker in a data directory. A capture may store the marker
+// under any name.
 const MarkerFile = ".cluster-marker"
 
-// Stored reports whether documents of the kind are values of the metadata store.
+// IsStored reports whether documents of this kind are values in the metadata store.
 func (k Kind) Stored() bool {
 	return k == RuleBook || k == SchedulingPlan || slices.Contains(Expected, k)
 }
 
-// Live reports whether documents of the kind hold what running servers said.
+// IsLive reports whether documents of this kind are SQL query results from running nodes.
 func (k Kind) Live() bool { return strings.HasPrefix(string(k), LivePrefix) }
 
-// Table is the name of the table that a live document is the result of; ok is false for all others.
+// Table returns the SQL table name for the kind of a query result. ok is false for other kinds.
 func (k Kind) Table() (name string, ok bool) { return strings.CutPrefix(string(k), LivePrefix) }
 
-// KindOf is the kind of document that a metadata key has; empty for an unknown key.
+// KindOf returns the kind of document stored under a metadata key, or "" for an unknown key.
 func KindOf(key string) Kind {
 	if _, ok := EpochKey(key); ok {
 		return EpochMetadata
@@ -83,17 +89,20 @@ func KindOf(key string) Kind {
 	return ""
 }
 
-// EpochKey reads the partition from a key such as pp_epoch_3.
+// ParseEpochKey extracts the partition id from a key such as "pp_epoch_3". ok is false for any
+// other key.
 func EpochKey(key string) (id cluster.PartitionID, ok bool) {
 	digits, ok := strings.CutPrefix(key, "pp_epoch_")
 	n, err := strconv.ParseUint(digits, 10, 16)
 	return cluster.PartitionID(n), ok && err == nil
 }
 
-// KeyOf is a file's name without its folder and its ending.
+// KeyFromFileName returns the base name of a file without its extension, which for exported
+// metadata is the key.
 func KeyOf(name string) string { return strings.TrimSuffix(path.Base(name), path.Ext(name)) }
 
-// NamesDocument reports whether a file's name says that it holds a document which a capture should have.
+// IsDocumentFileName reports whether a file is named after one of ExpectedKinds or the cluster
+// marker.
 func NamesDocument(name string) bool {
 	return slices.Contains(Expected, KindOf(KeyOf(name))) || path.Base(name) == MarkerFile
 }

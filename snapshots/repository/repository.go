@@ -1,4 +1,5 @@
-// Package repository reads what was captured of the place that snapshots of partitions are kept in.
+// Package repository parses and models the captured part of a partition snapshot repository: its
+// JSON files and listings of its bucket. Package snapshots adds the result to a Snapshot.
 package repository
 
 import (
@@ -12,78 +13,92 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Repository is what was captured of the place that partition snapshots are kept in (Restate 1.2 and later):
+// A Repository is the captured part of a partition snapshot repository (since Restate 1.2), whose
+// layout is:
 //
 //	<prefix>/<partition>/latest.json
 //	<prefix>/<partition>/lsn_<20 digits>-<snapshot id>/metadata.json
 //	<prefix>/<partition>/lsn_<20 digits>-<snapshot id>/<NNNNNN>.sst
 //
-// It is read from the JSON files and from listings of the bucket. A bucket may hold the repositories of several clusters under different
-// prefixes: if one of them names this cluster, the others are left out.
+// It is built from the JSON files and from bucket listings. A bucket may hold the repositories of
+// several clusters under different prefixes. If one of them belongs to the captured cluster, the
+// others are ignored.
 type Repository struct {
-	// Latest are the pointers, in ascending order of partitions; one for each, the furthest where a partition has several.
+	// Latest holds one latest.json per partition, sorted by partition. Of duplicates, the one with
+	// the highest LSN is kept.
 	Latest []*LatestSnapshot
-	// Stored are the snapshots whose metadata.json was captured, in ascending order of partitions, then LSNs.
+	// Stored lists the snapshots whose metadata.json was captured, sorted by partition, then by
+	// LSN.
 	Stored []*StoredSnapshot
-	// Listed is true when a listing of snapshots was captured, so that what is not in it is not there.
+	// HasListing is set if a listing of snapshot folders was captured, so that an unlisted snapshot
+	// does not exist.
 	Listed bool
 
-	data       bool // a listing names other files than JSON
-	folders    map[folderKey]*SnapshotFolder
-	partitions map[cluster.PartitionID]bool
+	listsDataFiles bool // a listing includes data files, not only JSON
+	folders        map[folderKey]*SnapshotFolder
+	partitions     map[cluster.PartitionID]bool
 }
 
-// New returns a repository of which nothing was read yet.
+// New returns an empty Repository.
 func New() *Repository {
 	return &Repository{folders: make(map[folderKey]*SnapshotFolder), partitions: make(map[cluster.PartitionID]bool)}
 }
 
-// A folderKey names the folder of a snapshot. Listings and sources begin their paths at different places, and have this in common.
+// A folderKey identifies the folder of a snapshot. It omits the path prefix, which differs between
+// listings and captured files.
 type folderKey struct {
 	partition cluster.PartitionID
 	name      string
 }
 
-// A PartitionSnapshot is what a repository says of one snapshot, wherever it says it.
+// A PartitionSnapshot holds the properties of a snapshot that both latest.json and metadata.json
+// record.
 type PartitionSnapshot struct {
 	// ID is the snapshot's id, such as "snap_134PD57Pr1wIREDZAvU3LpL".
 	ID string
-	// MinAppliedLSN is a lower bound of the last record that the snapshot holds.
+	// MinAppliedLSN is a lower bound for the last record that the snapshot includes.
 	MinAppliedLSN cluster.LSN
-	// CreatedAt is the zero time where it is left out or cannot be read.
+	// CreatedAt is when the snapshot was taken, or the zero time if the field is missing or
+	// invalid.
 	CreatedAt time.Time
-	// Path is the name of the snapshot's folder, relative to that of the partition.
+	// Path is the snapshot's folder, relative to the partition's folder.
 	Path string
 	At   text.Position
 }
 
-// An Origin says which cluster wrote a file of a repository.
+// An Origin identifies the cluster, partition and log that a repository file was written for.
 type Origin struct {
 	Document    *documents.Document
 	Partition   cluster.PartitionID
 	ClusterName text.Untrusted
-	// Fingerprint is 0 where there is none (Restate before 1.4, and clusters without one). A tool may have rounded it.
+	// Fingerprint is the cluster fingerprint, or 0 before Restate 1.4 and for clusters without one.
+	// A JSON tool may have rounded it.
 	Fingerprint cluster.Fingerprint
-	// Log is the log that the snapshot continues with; HasLog is false where it is not stated (latest.json before 1.6).
+	// Log is the log to replay after the snapshot. HasLog is false if the file omits it, as
+	// latest.json does before Restate 1.6.
 	Log    cluster.LogID
 	HasLog bool
-	// Labelled is the partition that the file lies under, Under says whether its path tells one.
+	// PathPartition is the partition id in the file's path. It is valid only if HasPathPartition is
+	// set.
 	Labelled cluster.PartitionID
 	Under    bool
-	// ClusterAt, FingerprintAt and LogAt are those fields, or the document where they are left out.
+	// ClusterNamePos, FingerprintPos and LogPos are the positions of those fields, or of the
+	// document for an omitted field.
 	ClusterAt, FingerprintAt, LogAt text.Position
 
-	root string // the path of the repository
+	root string // path prefix of the repository
 }
 
-// A LatestSnapshot is a latest.json: the one snapshot that a replica without data starts from. No other is ever tried.
+// A LatestSnapshot is the latest.json of a partition. It points to the snapshot from which a new
+// replica bootstraps; Restate never falls back to another.
 type LatestSnapshot struct {
 	Origin
 	PartitionSnapshot
 	// Format is "V1" (Restate 1.2 to 1.5) or "V2" (1.6 and later).
 	Format   string
 	FormatAt text.Position
-	// Retained are the snapshots that are kept, newest first; the first one is the latest again. V1 has none.
+	// Retained lists the retained snapshots, newest first, starting with the latest itself. It is
+	// empty in format V1.
 	Retained []PartitionSnapshot
 }
 
@@ -91,7 +106,8 @@ type LatestSnapshot struct {
 type StoredSnapshot struct {
 	Origin
 	PartitionSnapshot
-	// Start and End are the keys that the snapshot holds; HasRange is false where they cannot be read.
+	// Start and End are the inclusive bounds of the snapshot's key range. HasRange is false if they
+	// are missing or inexact.
 	Start, End uint64
 	HasRange   bool
 	RangeAt    text.Position
@@ -99,52 +115,61 @@ type StoredSnapshot struct {
 	FilesAt    text.Position
 }
 
-// A SnapshotFolder is what is known of the folder of one snapshot.
+// A SnapshotFolder summarizes the known contents of one snapshot's folder.
 type SnapshotFolder struct {
-	// Metadata is true when its metadata.json is there, be it in a listing only.
+	// HasMetadata is set if the folder's metadata.json was captured or listed.
 	Metadata bool
-	// Files counts the other files that a listing names. Sizes are theirs in bytes, nil where the listing has none.
+	// FileCount is the number of listed files other than metadata.json. Sizes maps their names to
+	// sizes in bytes, or to nil if the listing shows no size.
 	Files int
 	Sizes map[string]*uint64
 
-	listed bool // with its metadata.json: all its files were there then
+	metadataListed bool // metadata.json is listed, so the upload had finished
 }
 
-// A SnapshotFile is one that a snapshot consists of.
+// A SnapshotFile is a data file that a snapshot's metadata.json refers to.
 type SnapshotFile struct {
-	Name string // without its folder
+	Name string // base name
 	Size uint64 // in bytes
 }
 
-// mostFiles bounds the files of a snapshot whose sizes are kept. Real ones have some ten.
-const mostFiles = 1 << 10
+// maxSnapshotFiles limits the number of file sizes kept per snapshot. Real snapshots have tens of
+// files.
+const maxSnapshotFiles = 1 << 10
 
-// Get returns the pointer of a partition, or nil. It may be called on nil.
+// Get returns the latest.json of partition id, or nil. The receiver may be nil.
 func (r *Repository) Get(id cluster.PartitionID) *LatestSnapshot {
 	if r == nil {
 		return nil
 	}
-	i, ok := slices.BinarySearchFunc(r.Latest, id, func(l *LatestSnapshot, id cluster.PartitionID) int { return cmp.Compare(l.Partition, id) })
+	i, ok := slices.BinarySearchFunc(r.Latest, id, func(l *LatestSnapshot, id cluster.PartitionID) int {
+		return cmp.Compare(l.Partition, id)
+	})
 	if !ok {
 		return nil
 	}
 	return r.Latest[i]
 }
 
-// Holds reports whether anything was captured that belongs to a partition: a file, or a line of a listing. It may be called on nil.
+// HasPartition reports whether any captured or listed file belongs to partition id. The receiver
+// may be nil.
 func (r *Repository) Holds(id cluster.PartitionID) bool { return r != nil && r.partitions[id] }
 
-// Cut finds a file of a snapshot that a listing lacks, or has with another size than its metadata.json says: nothing can start from the snapshot. The size
-// is 0 for a missing file. It returns nil where none is known, and may be called on nil.
-func (r *Repository) Cut(partition cluster.PartitionID, path string) (of *StoredSnapshot, file *SnapshotFile, size uint64) {
-	if r == nil || !r.data {
+// FindDamagedFile looks for a data file that makes the snapshot in folder path unusable, because
+// the listing lacks the file or shows a different size than metadata.json. It returns the snapshot,
+// the file and the listed size (0 if missing), or nil if no such file is known. The receiver may be
+// nil.
+func (r *Repository) Cut(partition cluster.PartitionID, path string) (snapshot *StoredSnapshot, file *SnapshotFile, size uint64) {
+	if r == nil || !r.listsDataFiles {
 		return nil, nil, 0
 	}
 	folder := r.folders[folderKey{partition, path}]
-	if folder == nil || !folder.listed || folder.Files > mostFiles {
+	if folder == nil || !folder.metadataListed || folder.Files > maxSnapshotFiles {
 		return nil, nil, 0
 	}
-	first, _ := slices.BinarySearchFunc(r.Stored, partition, func(s *StoredSnapshot, id cluster.PartitionID) int { return cmp.Compare(s.Partition, id) })
+	first, _ := slices.BinarySearchFunc(r.Stored, partition, func(s *StoredSnapshot, id cluster.PartitionID) int {
+		return cmp.Compare(s.Partition, id)
+	})
 	for _, stored := range r.Stored[first:] {
 		if stored.Partition != partition {
 			break
@@ -154,7 +179,7 @@ func (r *Repository) Cut(partition cluster.PartitionID, path string) (of *Stored
 		}
 		for i := range stored.Files {
 			file := &stored.Files[i]
-			if size, there := folder.Sizes[file.Name]; !there {
+			if size, listed := folder.Sizes[file.Name]; !listed {
 				return stored, file, 0
 			} else if size != nil && *size != file.Size {
 				return stored, file, *size
@@ -164,8 +189,9 @@ func (r *Repository) Cut(partition cluster.PartitionID, path string) (of *Stored
 	return nil, nil, 0
 }
 
-// Folder returns what is known of the folder of a snapshot that a pointer names. known is false when the capture cannot
-// tell whether it is there: nothing but the pointers was captured.
+// Folder returns the known contents of the snapshot folder path in the partition of latest. known
+// is false if the capture cannot show whether the folder exists, because it has only latest.json
+// files.
 func (r *Repository) Folder(latest *LatestSnapshot, path string) (folder SnapshotFolder, known bool) {
 	if found := r.folders[folderKey{latest.Partition, path}]; found != nil {
 		return *found, true
@@ -173,7 +199,7 @@ func (r *Repository) Folder(latest *LatestSnapshot, path string) (folder Snapsho
 	return SnapshotFolder{}, latest.Under && (r.Listed || len(r.Stored) > 0)
 }
 
-func (r *Repository) folder(file repositoryFile) *SnapshotFolder {
+func (r *Repository) ensureFolder(file repositoryFile) *SnapshotFolder {
 	key := folderKey{file.partition, file.folder}
 	found := r.folders[key]
 	if found == nil {
@@ -185,7 +211,8 @@ func (r *Repository) folder(file repositoryFile) *SnapshotFolder {
 	return found
 }
 
-// Settle brings what was read into order.
+// Finalize sorts the snapshots and, if one repository belongs to clusterName, drops those of the
+// other repositories. Call it after all files have been added.
 func (r *Repository) Settle(clusterName text.Untrusted) {
 	own := make(map[string]bool)
 	note := func(o *Origin) { own[o.root] = own[o.root] || o.ClusterName == clusterName }
@@ -210,11 +237,12 @@ func (r *Repository) Settle(clusterName text.Untrusted) {
 	})
 }
 
-// A repositoryFile is a file of a repository by its path, which is only a label for what it holds.
+// A repositoryFile is the parsed path of a file in a repository. The file's content may contradict
+// its path.
 type repositoryFile struct {
-	// root is the path of the repository and folder that of the snapshot, empty for a latest.json.
+	// root is the repository's path prefix. folder is the snapshot's folder, or "" for latest.json.
 	root, folder string
 	partition    cluster.PartitionID
-	// name is that of the file.
+	// name is the base name of the file, or "" if the path is a folder.
 	name string
 }

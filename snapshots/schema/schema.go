@@ -1,4 +1,5 @@
-// Package schema reads the schema registry of a cluster: its deployments, services and subscriptions.
+// Package schema decodes the schema registry of a Restate cluster: its deployments, services and
+// subscriptions. Package snapshots adds the result to a Snapshot.
 package schema
 
 import (
@@ -15,49 +16,55 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Registry is the schema registry: which services there are, and where they are deployed. It holds no more than rules
-// need: no header, no property and no part of an address that may be a secret is ever kept.
+// A Registry is the decoded schema registry: the services and their deployments. It keeps only what
+// rules need, and never the value of a header, a property or a URL component that may be secret.
 type Registry struct {
 	Document *documents.Document
-	// Legacy is true for the shape that Restate up to 1.4 writes (services and deployments), false for deployments_v2.
+	// Legacy is set for the format of Restate 1.4 and older (services and deployments), as opposed
+	// to deployments_v2.
 	Legacy bool
-	// Deployments are in ascending order of ids.
+	// Deployments is sorted by id.
 	Deployments []Deployment
-	// Subscriptions are in ascending order of ids.
+	// Subscriptions is sorted by id.
 	Subscriptions []Subscription
-	// Secrets are the places outside of deployments that seem to hold secrets.
+	// Secrets lists the suspected secrets in subscriptions and Kafka clusters.
 	Secrets []Secret
 
-	latest map[text.Untrusted]text.Untrusted // the deployment of each service in the legacy shape
+	// latestDeployments deployment id by service name, in the legacy format
+	latestDeployments map[text.Untrusted]text.Untrusted
 }
 
-// A Deployment is an endpoint that serves services.
+// A Deployment is a registered endpoint that hosts services.
 type Deployment struct {
 	ID text.Untrusted
 	// Endpoint is the scheme, host and port of an HTTP endpoint. It is empty for a Lambda.
 	Endpoint text.Untrusted
-	// ProtocolStart and ProtocolEnd are the lowest and the highest service protocol that the SDK speaks; 0 where unknown.
+	// MinProtocol and MaxProtocol bound the service protocol versions that the SDK supports. They
+	// are 0 if unknown.
 	ProtocolStart, ProtocolEnd uint64
 	SDK                        text.Untrusted
 	Services                   []ServiceRevision
-	// Secrets are the names of what seems to hold a secret, in ascending order.
+	// Secrets lists the suspected secrets in the deployment's address and headers, sorted by
+	// description.
 	Secrets []Secret
-	// EndpointAt is its type, ProtocolAt the range of protocols; the deployment where that is left out.
+	// EndpointPos and ProtocolPos are the positions of the deployment's type and of its protocol
+	// range, or of the deployment for an omitted field.
 	EndpointAt, ProtocolAt text.Position
 }
 
-// A ServiceRevision is a service as one deployment serves it.
+// A ServiceRevision is the revision of a service that one deployment hosts.
 type ServiceRevision struct {
 	Name     text.Untrusted
 	Revision uint64
 	// Public is true unless the service is hidden from the ingress.
 	Public   bool
 	Handlers []text.Untrusted
-	// Lazy is true if a handler fetches its state when it needs it, and does not get it with the invocation.
+	// LazyState is set if the service or any of its handlers fetches state on demand instead of
+	// receiving it with the invocation.
 	Lazy bool
 }
 
-// Has reports whether the service has a handler.
+// HasHandler reports whether the service revision has the named handler.
 func (s *ServiceRevision) Has(handler text.Untrusted) bool {
 	return slices.Contains(s.Handlers, handler)
 }
@@ -65,74 +72,79 @@ func (s *ServiceRevision) Has(handler text.Untrusted) bool {
 // A Subscription feeds the records of a Kafka topic to a handler.
 type Subscription struct {
 	ID text.Untrusted
-	// Service and Handler are where records go; empty where it cannot be told.
+	// Service and Handler identify the handler that receives the records. They are "" if the sink
+	// cannot be decoded.
 	Service, Handler text.Untrusted
 	At               text.Position
 }
 
-// A Secret is a value that seems to be a secret, by the place that it has. The value itself is not kept.
+// A Secret describes where the registry seems to contain a secret. The secret value is not kept.
 type Secret struct {
-	// What says which place it is, such as "header authorization".
+	// Description names the field, such as "header authorization".
 	What string
-	// Of says what the place belongs to, such as "subscription sub_…"; empty within a deployment.
+	// Owner names the object that has the field, such as "subscription sub_…". It is "" within a
+	// deployment.
 	Of string
 	At text.Position
 }
 
-// A Service is one that deployments serve.
+// A Service is a service with all deployments that host it.
 type Service struct {
 	Name text.Untrusted
-	// By are its deployments. New invocations go to the first one, and older ones finish what they have begun.
+	// Deployments is sorted newest first. New invocations go to the first deployment, while the
+	// others finish the invocations that they started.
 	By []ServedBy
 
-	settled bool // the registry names the first one
+	latestIsExplicit bool // the registry names the first deployment as the latest
 }
 
-// ServedBy is a service at one deployment.
+// A ServiceDeployment pairs a deployment with the revision of a service that it hosts.
 type ServedBy struct {
 	*Deployment
 	*ServiceRevision
 }
 
-// Newest are the deployments that have the newest revision of the service. If there are several, each node chooses one for itself.
+// NewestDeployments returns the deployments that host the newest revision of the service. If there
+// are several, each node picks one independently.
 func (s *Service) Newest() []ServedBy {
 	newest := 1
-	for newest < len(s.By) && !s.settled && s.By[0].Revision > 0 && s.By[newest].Revision == s.By[0].Revision {
+	for newest < len(s.By) && !s.latestIsExplicit && s.By[0].Revision > 0 && s.By[newest].Revision == s.By[0].Revision {
 		newest++
 	}
 	return s.By[:newest]
 }
 
-// Services are in order of names. It may be called on nil.
+// Services returns all services, sorted by name. The receiver may be nil.
 func (r *Registry) Services() (list []Service) {
 	if r == nil {
 		return nil
 	}
-	by := make(map[text.Untrusted][]ServedBy)
+	deployments := make(map[text.Untrusted][]ServedBy)
 	for i := range r.Deployments {
 		deployment := &r.Deployments[i]
 		for k := range deployment.Services {
 			service := &deployment.Services[k]
-			by[service.Name] = append(by[service.Name], ServedBy{deployment, service})
+			deployments[service.Name] = append(deployments[service.Name], ServedBy{deployment, service})
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(by)) {
-		latest := r.latest[name] // empty from Restate 1.5 on
+	for _, name := range slices.Sorted(maps.Keys(deployments)) {
+		latest := r.latestDeployments[name] // empty since Restate 1.5
 		rank := func(at ServedBy) int {
 			if at.ID == latest {
 				return 0
 			}
 			return 1
 		}
-		slices.SortStableFunc(by[name], func(a, b ServedBy) int {
+		slices.SortStableFunc(deployments[name], func(a, b ServedBy) int {
 			return cmp.Or(rank(a)-rank(b), cmp.Compare(b.Revision, a.Revision))
 		})
-		list = append(list, Service{name, by[name], by[name][0].ID == latest})
+		list = append(list, Service{name, deployments[name], deployments[name][0].ID == latest})
 	}
 	return list
 }
 
-// Serving are the services whose new invocations go to each deployment, by its id and in order of names.
+// ServicesByDeployment maps each deployment id to the services whose new invocations it receives,
+// sorted by name.
 func (r *Registry) Serving() map[text.Untrusted][]*ServiceRevision {
 	serving := make(map[text.Untrusted][]*ServiceRevision)
 	for _, service := range r.Services() {
@@ -142,10 +154,11 @@ func (r *Registry) Serving() map[text.Untrusted][]*ServiceRevision {
 	return serving
 }
 
-// Decode makes the schema registry of a document. What is odd about its values is not noted with them: they may be secrets.
+// Decode decodes a schema_registry document. Because values may be secrets, it marks the source as
+// having secrets and removes invalid and unknown values from the anomalies of d.
 func Decode(d *documents.RawDocument) *Registry {
 	d.Source.Secret = true
-	r := &Registry{Document: d.Document, latest: make(map[text.Untrusted]text.Untrusted)}
+	r := &Registry{Document: d.Document, latestDeployments: make(map[text.Untrusted]text.Untrusted)}
 	r.Legacy = !d.Has("deployments_v2") && d.Has("services", "deployments")
 	d.Each("deployments_v2", func(v text.Value) bool { return r.addDeployment("", v) })
 	d.Each("deployments", func(v text.Value) bool {
@@ -155,8 +168,8 @@ func Decode(d *documents.RawDocument) *Registry {
 	d.Each("subscriptions", r.addSubscription)
 	d.Each("kafka_clusters", r.addKafkaCluster)
 	d.Fields.Get("services", "services").ForEach(func(name, service gjson.Result) bool {
-		r.latest[text.Kept(name.Str)] = text.Kept(service.Get("location.latest_deployment").String())
-		return len(r.latest) < text.MaxElements
+		r.latestDeployments[text.Kept(name.Str)] = text.Kept(service.Get("location.latest_deployment").String())
+		return len(r.latestDeployments) < text.MaxElements
 	})
 	slices.SortStableFunc(r.Deployments, func(a, b Deployment) int { return cmp.Compare(a.ID, b.ID) })
 	slices.SortStableFunc(r.Subscriptions, func(a, b Subscription) int { return cmp.Compare(a.ID, b.ID) })
@@ -173,30 +186,31 @@ func sortSecrets(secrets []Secret) {
 	slices.SortStableFunc(secrets, func(a, b Secret) int { return cmp.Or(cmp.Compare(a.Of, b.Of), cmp.Compare(a.What, b.What)) })
 }
 
-// secretsIn are the fields of an object whose names stand for secrets.
-func secretsIn(v text.Value, kind, of string) (secrets []Secret) {
+// findSecretFields returns a Secret for each field of the object v whose name suggests one. kind is
+// the noun for such a field, such as "header".
+func findSecretFields(v text.Value, kind, owner string) (secrets []Secret) {
 	v.ForEach(func(name, _ gjson.Result) bool {
 		if v.IsObject() && documents.SeemsSecret(name.Str) && len(secrets) < documents.MaxGaps {
-			secrets = append(secrets, Secret{What: kind + " " + text.Untrusted(strings.ToLower(name.Str)).String(), Of: of, At: v.At()})
+			secrets = append(secrets, Secret{What: kind + " " + text.Untrusted(strings.ToLower(name.Str)).String(), Of: owner, At: v.At()})
 		}
 		return true
 	})
 	return secrets
 }
 
-// addDeployment takes over one deployment of either shape. In the legacy one the id stands before it, and most of it within
-// metadata.
+// addDeployment decodes a deployment in either format, and reports whether it succeeded. In the
+// legacy format the caller passes the id, and most fields are nested in "metadata".
 func (r *Registry) addDeployment(id text.Untrusted, v text.Value) bool {
-	about := v
+	details := v
 	if metadata := v.Find("metadata"); metadata.Get("supported_protocol_versions").Exists() {
-		about = metadata
+		details = metadata
 	}
-	d := Deployment{ID: cmp.Or(id, text.Kept(v.Get("id").Str)), ProtocolAt: v.At(), SDK: text.Kept(about.Get("sdk_version").Str)}
+	d := Deployment{ID: cmp.Or(id, text.Kept(v.Get("id").Str)), ProtocolAt: v.At(), SDK: text.Kept(details.Get("sdk_version").Str)}
 	if !v.IsObject() || d.ID == "" {
 		return false
 	}
-	d.address(about.Find("ty"))
-	if protocols := about.Find("supported_protocol_versions"); !protocols.IsNull() {
+	d.decodeEndpoint(details.Find("ty"))
+	if protocols := details.Find("supported_protocol_versions"); !protocols.IsNull() {
 		d.ProtocolAt = protocols.At()
 		protocol := func(end, what string) uint64 {
 			n, _ := protocols.Find(end).Called(what + " protocol of deployment " + d.ID.String()).UpTo(math.MaxInt32)
@@ -204,15 +218,15 @@ func (r *Registry) addDeployment(id text.Untrusted, v text.Value) bool {
 		}
 		d.ProtocolStart, d.ProtocolEnd = protocol("start", "lowest"), protocol("end", "highest")
 	}
-	d.Secrets = append(d.Secrets, secretsIn(about.Find("delivery_options.additional_headers"), "header", "")...)
+	d.Secrets = append(d.Secrets, findSecretFields(details.Find("delivery_options.additional_headers"), "header", "")...)
 	sortSecrets(d.Secrets)
-	// The services are an object by their names, a list of services, or one of pairs.
+	// The field services is an object keyed by name, an array of services, or an array of pairs.
 	v.Get("services").ForEach(func(name, service gjson.Result) bool {
 		if service.IsArray() {
 			name, service = service.Get("0"), service.Get("1")
 		}
 		if service.IsObject() {
-			d.Services = append(d.Services, serviceRevision(name.Str, service))
+			d.Services = append(d.Services, decodeServiceRevision(name.Str, service))
 		}
 		return len(d.Services) < text.MaxElements
 	})
@@ -221,7 +235,7 @@ func (r *Registry) addDeployment(id text.Untrusted, v text.Value) bool {
 	return true
 }
 
-func serviceRevision(name string, v gjson.Result) ServiceRevision {
+func decodeServiceRevision(name string, v gjson.Result) ServiceRevision {
 	s := ServiceRevision{Name: text.Kept(cmp.Or(v.Get("name").Str, name)), Public: v.Get("public").Type != gjson.False}
 	s.Revision, _, _ = text.ParseUint(v.Get("revision"))
 	s.Lazy = v.Get("enable_lazy_state").Bool()
@@ -235,8 +249,9 @@ func serviceRevision(name string, v gjson.Result) ServiceRevision {
 	return s
 }
 
-// address keeps of the deployment's type where it is, and notes what in it seems to be a secret.
-func (d *Deployment) address(v text.Value) {
+// decodeEndpoint sets Endpoint from the deployment's type v, and records any secrets in its HTTP
+// address.
+func (d *Deployment) decodeEndpoint(v text.Value) {
 	d.EndpointAt = v.At()
 	parsed, err := url.Parse(v.Get("Http.address").Str)
 	if err != nil || parsed.Host == "" {
@@ -248,13 +263,17 @@ func (d *Deployment) address(v text.Value) {
 	}
 	for key := range parsed.Query() {
 		if documents.SecretParameter(key) {
-			d.Secrets = append(d.Secrets, Secret{What: "parameter " + text.Untrusted(strings.ToLower(key)).String() + " of the address", At: v.At()})
+			d.Secrets = append(d.Secrets, Secret{
+				What: "parameter " + text.Untrusted(strings.ToLower(key)).String() + " of the address",
+				At:   v.At(),
+			})
 		}
 	}
 }
 
-// named takes an entry [name, body] apart, or a body that has its name in a field.
-func named(v text.Value, field string) (name text.Untrusted, body text.Value) {
+// splitNamedEntry returns the name and body of an entry that is either a pair [name, body] or an
+// object with its name in field.
+func splitNamedEntry(v text.Value, field string) (name text.Untrusted, body text.Value) {
 	if v.IsArray() {
 		id, body, _ := v.Pair()
 		return text.Kept(id.Str), body
@@ -263,20 +282,20 @@ func named(v text.Value, field string) (name text.Untrusted, body text.Value) {
 }
 
 func (r *Registry) addSubscription(v text.Value) bool {
-	id, body := named(v, "id")
+	id, body := splitNamedEntry(v, "id")
 	if !body.IsObject() {
 		return false
 	}
 	s := Subscription{ID: cmp.Or(id, text.Kept(body.Get("id").Str)), At: body.At()}
-	s.Service, s.Handler = sink(body.Get("sink"), 0)
-	r.Secrets = append(r.Secrets, secretsIn(body.Find("metadata"), "property", "subscription "+s.ID.String())...)
+	s.Service, s.Handler = decodeSink(body.Get("sink"), 0)
+	r.Secrets = append(r.Secrets, findSecretFields(body.Find("metadata"), "property", "subscription "+s.ID.String())...)
 	r.Subscriptions = append(r.Subscriptions, s)
 	return true
 }
 
-// sink finds the service and handler that records go to. The releases wrap them in objects of many names, or write
-// service://Greeter/greet.
-func sink(v gjson.Result, depth int) (service, handler text.Untrusted) {
+// decodeSink extracts the target service and handler from a subscription's sink. Depending on the
+// release, they are nested in objects of varying names, or written as service://Greeter/greet.
+func decodeSink(v gjson.Result, depth int) (service, handler text.Untrusted) {
 	switch {
 	case v.Type == gjson.String:
 		if rest, ok := strings.CutPrefix(v.Str, "service://"); ok {
@@ -294,18 +313,18 @@ func sink(v gjson.Result, depth int) (service, handler text.Untrusted) {
 	}
 	service, handler = "", ""
 	v.ForEach(func(_, inner gjson.Result) bool {
-		service, handler = sink(inner, depth+1)
+		service, handler = decodeSink(inner, depth+1)
 		return service == ""
 	})
 	return service, handler
 }
 
 func (r *Registry) addKafkaCluster(v text.Value) bool {
-	name, body := named(v, "name")
+	name, body := splitNamedEntry(v, "name")
 	name = cmp.Or(name, text.Kept(body.Get("name").Str))
 	if name == "" {
 		return false
 	}
-	r.Secrets = append(r.Secrets, secretsIn(body.Find("properties"), "property", "Kafka cluster "+name.String())...)
+	r.Secrets = append(r.Secrets, findSecretFields(body.Find("properties"), "property", "Kafka cluster "+name.String())...)
 	return true
 }

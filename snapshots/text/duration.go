@@ -8,15 +8,15 @@ import (
 	"time"
 )
 
-// A unit of time has names, of which Restate writes the first.
-type unit struct {
+// A durationUnit is a unit of time with its accepted spellings. Restate prints the first spelling.
+type durationUnit struct {
 	length time.Duration
 	names  []string
 }
 
 var (
-	durationPart = LazyRegexp(`^(\d{1,9})(?:[.,](\d{1,9}))? ?([a-zµ]+),? *`)
-	units        = []unit{
+	durationPartPattern = LazyRegexp(`^(\d{1,9})(?:[.,](\d{1,9}))? ?([a-zµ]+),? *`)
+	durationUnits       = []durationUnit{
 		{24 * time.Hour, strings.Fields("d day days")},
 		{time.Hour, strings.Fields("h hr hrs hour hours")},
 		{time.Minute, strings.Fields("m min mins minute minutes")},
@@ -28,29 +28,31 @@ var (
 	}
 )
 
-// CutDuration reads the duration that a text starts with, as Restate writes it in logs and reads it in settings: "4s 706ms", "4.33s" or
-// "2 minutes". It returns what follows, which is all of a text without one. A part that would make it 146 years or more is left unread.
-func CutDuration(written string) (sum time.Duration, rest string) {
-	for written != "" {
-		part := durationPart().FindStringSubmatch(written)
-		i := slices.IndexFunc(units, func(u unit) bool { return part != nil && slices.Contains(u.names, part[3]) })
+// CutDuration parses the duration at the start of input, in the formats of Restate's logs and
+// settings: "4s 706ms", "4.33s" or "2 minutes". It returns the duration and the rest of input,
+// which is all of input if it starts with no duration. Parsing stops before a component that would
+// bring the total to 146 years or more.
+func CutDuration(input string) (sum time.Duration, rest string) {
+	for input != "" {
+		part := durationPartPattern().FindStringSubmatch(input)
+		i := slices.IndexFunc(durationUnits, func(u durationUnit) bool { return part != nil && slices.Contains(u.names, part[3]) })
 		if i < 0 {
 			break
 		}
 		count, _ := strconv.ParseFloat(part[1]+"."+part[2]+"0", 64)
-		length := count * float64(units[i].length)
+		length := count * float64(durationUnits[i].length)
 		if float64(sum)+length >= 1<<62 {
 			break
 		}
-		sum, written = sum+time.Duration(length), written[len(part[0]):]
+		sum, input = sum+time.Duration(length), input[len(part[0]):]
 	}
-	return sum, written
+	return sum, input
 }
 
-// FormatDuration writes a duration as Restate does: 1m 30s.
+// FormatDuration formats a duration as Restate does: "1m 30s".
 func FormatDuration(duration time.Duration) string {
 	var parts []string
-	for _, u := range units {
+	for _, u := range durationUnits {
 		if n := duration / u.length; n > 0 {
 			parts = append(parts, fmt.Sprintf("%d%s", n, u.names[0]))
 			duration %= u.length

@@ -7,7 +7,7 @@ import (
 	"testing/fstest"
 )
 
-// naiveLine is what Lines must say about one offset.
+// naiveLine is the reference implementation of Source.Lines for a single offset.
 func naiveLine(text []byte, offset int64) (number, column int64, line []byte) {
 	start := bytes.LastIndexByte(text[:offset], '\n') + 1
 	line = text[start:]
@@ -49,8 +49,8 @@ func checkLines(t *testing.T, text []byte, offsets []int64) {
 	}
 }
 
-// Lines finds what counting finds.
-func TestLines(t *testing.T) {
+// Source.Lines must agree with naiveLine on random texts.
+func TestSourceLines_MatchesNaiveImplementation(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 5))
 	for range 300 {
 		text := make([]byte, random.IntN(200_000))
@@ -68,7 +68,7 @@ func TestLines(t *testing.T) {
 	}
 }
 
-// FuzzLines compares Lines with counting.
+// FuzzLines compares Source.Lines with naiveLine.
 func FuzzLines(f *testing.F) {
 	f.Add([]byte("one\ntwo\r\n\nthree"), uint32(3), uint32(9))
 	f.Add(bytes.Repeat([]byte("long line, "), 200), uint32(2000), uint32(0))
@@ -78,13 +78,13 @@ func FuzzLines(f *testing.F) {
 	})
 }
 
-// A window cuts values at the same places, however large its buffer is, and finds what is no value.
-func FuzzWindow(f *testing.F) {
+// A Scanner must return the same values, offsets and errors regardless of its buffer size.
+func FuzzScanner(f *testing.F) {
 	for _, text := range []string{`{"a":[1,"]}",null]} "x\"y" 12`, `[`, `{"a":"\\"}`, `]`, "\xef\xbb\xbf{}", `"`, ` `, `[[[]],{}]x`} {
 		f.Add([]byte(text), uint8(3))
 	}
 	f.Fuzz(func(t *testing.T, text []byte, size uint8) {
-		small := &Scanner{room: make([]byte, 1+int(size))}
+		small := &Scanner{ownBuf: make([]byte, 1+int(size))}
 		var large Scanner
 		small.Reset(bytes.NewReader(text))
 		large.Reset(bytes.NewReader(text))

@@ -7,19 +7,21 @@ import (
 	"github.com/tidwall/gjson"
 )
 
-// plainRow reads the row that a text begins with, if it is printed as most are: without spaces, escapes, lists and fractions. That takes one pass, where
-// cutting, validating and parsing take three. It returns the length of the row; 0 if it has another form, whatever columns were added by then.
-func plainRow(text []byte, add func(name string, value gjson.Result) bool) int {
+// scanFlatRow is the fast path for a table row at the start of text that has no white space,
+// escapes, arrays or fractions. It takes one pass, where splitting, validating and parsing take
+// three. It calls add for each column and returns the length of the row in bytes. For any other row
+// it returns 0, possibly after some calls of add.
+func scanFlatRow(text []byte, add func(name string, value gjson.Result) bool) int {
 	length := bytes.IndexByte(text[:min(len(text), 4<<10)], '}') + 1
 	if length == 0 || text[0] != '{' {
 		return 0
 	}
 	for rest := string(text[1:length]); ; rest = rest[1:] {
-		name := plainValue(rest)
+		name := scanScalar(rest)
 		if name.Type != gjson.String || rest[len(name.Raw)] != ':' {
 			return 0
 		}
-		value := plainValue(rest[len(name.Raw)+1:])
+		value := scanScalar(rest[len(name.Raw)+1:])
 		rest = rest[len(name.Raw)+1+len(value.Raw):]
 		switch {
 		case value.Raw == "" || rest[0] != ',' && rest[0] != '}' || !add(name.Str, value):
@@ -30,8 +32,9 @@ func plainRow(text []byte, add func(name string, value gjson.Result) bool) int {
 	}
 }
 
-// plainValue reads the string, integer or truth value at the start of a text that ends with a brace. It returns nothing for any other.
-func plainValue(text string) gjson.Result {
+// scanScalar parses the unescaped string, unsigned integer or boolean at the start of text, which
+// must end with "}". It returns the zero Result for any other value.
+func scanScalar(text string) gjson.Result {
 	end := 1
 	switch first := text[0]; {
 	case first == '"':

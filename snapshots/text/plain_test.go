@@ -7,11 +7,11 @@ import (
 	"github.com/tidwall/gjson"
 )
 
-// The short way to read a row gives the same as the general one, or leaves the row to it.
-func FuzzPlainRow(f *testing.F) {
+// If scanFlatRow accepts a row, it must produce the same columns as gjson.
+func FuzzScanFlatRow(f *testing.F) {
 	const row = `{"a":"N1:2","b":0,"c":120,"d":true,"e":false,"":""},{}`
-	if plainRow([]byte(row), func(string, gjson.Result) bool { return true }) != len(row)-len(",{}") {
-		f.Error("a plain row is left to the general way")
+	if scanFlatRow([]byte(row), func(string, gjson.Result) bool { return true }) != len(row)-len(",{}") {
+		f.Error("the fast path rejected a flat row")
 	}
 	for i := range row {
 		for _, sign := range `0"\,:{}e. ` + "\n" {
@@ -20,7 +20,7 @@ func FuzzPlainRow(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		var short, general []any
-		length := plainRow([]byte(text), func(name string, value gjson.Result) bool {
+		length := scanFlatRow([]byte(text), func(name string, value gjson.Result) bool {
 			short = append(short, name, value.Type, value.Raw, value.Str)
 			return true
 		})

@@ -1,7 +1,9 @@
-// Package text reads JSON of any quality, and remembers where everything stands.
+// Package text reads untrusted and possibly damaged JSON while tracking source positions. The
+// parsers of package snapshots are built on it.
 //
-// A Window cuts a source into values without holding it. A Value is decoded tolerantly: what is odd about it is noted, and
-// reading goes on.
+// A Source is an input file, and a Position a location in it. A Scanner splits a source into JSON
+// values without loading all of it. The methods of Value decode leniently: they record an Anomaly
+// for an unexpected value and continue. Untrusted makes strings from the input safe to print.
 package text
 
 import (
@@ -15,35 +17,38 @@ import (
 	"strings"
 )
 
-// A Source is where bytes came from: a file of a capture. It is only ever read, never held as a whole.
+// A Source is a read-only input: a file of a capture, or bytes in memory. Files are streamed unless
+// Load is called.
 type Source struct {
-	// Name is relative to the snapshot, with forward slashes. It is a label: nothing is concluded from it.
+	// Name is the slash-separated path relative to the capture.
 	Name Untrusted
-	// Size is in bytes.
+	// Size is the size in bytes. For a file it is 0 until OpenRegular, Load or Head is called.
 	Size int64
-	// Secret is true for a source that may hold passwords and tokens: none of its text is ever given out.
+	// HasSecrets is set if the source may contain passwords or tokens. Lines then returns no
+	// excerpts.
 	Secret bool
 
-	fsys fs.FS
-	file string // in fsys
-	held []byte // all of it, if somebody asked for that
+	fsys    fs.FS
+	file    string // path in fsys
+	content []byte // the whole content if it is in memory, or nil
 }
 
-// NewSource returns a file of a file system as a source.
+// NewSource returns a source for the file name in fsys, without opening it.
 func NewSource(fsys fs.FS, name string) *Source {
 	return &Source{Name: Untrusted(name), fsys: fsys, file: name}
 }
 
-// FromBytes returns a text in memory as a source.
+// FromBytes returns an in-memory source with the given name and content.
 func FromBytes(name string, content []byte) *Source {
-	return &Source{Name: Untrusted(name), Size: int64(len(content)), held: content}
+	return &Source{Name: Untrusted(name), Size: int64(len(content)), content: content}
 }
 
-// Open returns a reader over the bytes of the source from the given offset on.
+// Open returns a reader of the source that starts at the given byte offset. The caller must close
+// it.
 func (s *Source) Open(offset int64) (io.ReadCloser, error) {
-	if s.held != nil {
-		text := s.held[min(offset, s.Size):]
-		return inMemory{bytes.NewReader(text), text}, nil
+	if s.content != nil {
+		text := s.content[min(offset, s.Size):]
+		return memoryReader{bytes.NewReader(text), text}, nil
 	}
 	if s.fsys == nil {
 		return nil, fmt.Errorf("%s: %w", s.Name, fs.ErrNotExist)
@@ -66,30 +71,33 @@ func (s *Source) Open(offset int64) (io.ReadCloser, error) {
 	return f, nil
 }
 
-// inMemory reads a text that is held. A window looks at the text itself.
-type inMemory struct {
+// A memoryReader reads an in-memory source. Scanner recognizes this type and uses the bytes without
+// copying them.
+type memoryReader struct {
 	*bytes.Reader
 	text []byte
 }
 
-func (inMemory) Close() error { return nil }
+func (memoryReader) Close() error { return nil }
 
-// OpenRegular opens a source from its beginning, and sets its size. What is no regular file is never opened.
+// OpenRegular opens the source at its start and sets Size. It fails, without opening the file, if
+// the source is not a regular file.
 func (s *Source) OpenRegular() (f io.ReadCloser, err error) {
-	if s.held != nil {
+	if s.content != nil {
 		return s.Open(0)
 	}
 	f, s.Size, err = OpenRegular(s.fsys, s.file)
 	return f, err
 }
 
-// OpenRegular opens a regular file, and no other: opening a pipe may take for ever. It also returns the size in bytes. A file system that
-// has a method of this name does it by itself.
+// OpenRegular opens the file name in fsys and returns its size in bytes. It fails for anything but
+// a regular file, because opening a pipe can block forever. If fsys has an OpenRegular method, the
+// call is delegated to it.
 func OpenRegular(fsys fs.FS, name string) (f fs.File, size int64, err error) {
-	if careful, ok := fsys.(interface {
+	if opener, ok := fsys.(interface {
 		OpenRegular(name string) (fs.File, int64, error)
 	}); ok {
-		return careful.OpenRegular(name)
+		return opener.OpenRegular(name)
 	}
 	if size, err = RegularSize(fs.Stat(fsys, name)); err == nil {
 		f, err = fsys.Open(name)
@@ -97,7 +105,8 @@ func OpenRegular(fsys fs.FS, name string) (f fs.File, size int64, err error) {
 	return f, size, err
 }
 
-// RegularSize is the size of a file, given what Stat says of it. It is an error if that is no regular file.
+// RegularSize takes the results of a Stat call and returns the file's size in bytes. It fails if
+// err is not nil or the file is not regular.
 func RegularSize(info fs.FileInfo, err error) (int64, error) {
 	if err == nil && !info.Mode().IsRegular() {
 		err = errors.New("not a regular file")
@@ -108,46 +117,49 @@ func RegularSize(info fs.FileInfo, err error) (int64, error) {
 	return info.Size(), nil
 }
 
-// ErrNoRoom says that a source is too large to be held.
+// ErrSourceTooLarge is returned by Source.Load for a source that exceeds the size limit.
 var ErrNoRoom = errors.New("too large to be held")
 
-// Hold reads the source into memory if it has at most so many bytes: a small file is then opened but once. Nobody may change the content.
-func (s *Source) Hold(most int64) ([]byte, error) {
+// Load reads the source into memory and returns its content, so that later reads need not open the
+// file again. It returns ErrSourceTooLarge if the source exceeds limit bytes. The caller must not
+// modify the content.
+func (s *Source) Hold(limit int64) ([]byte, error) {
 	f, err := s.OpenRegular()
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	if s.Size > most {
+	if s.Size > limit {
 		return nil, ErrNoRoom
 	}
-	if file, ok := f.(interface{ Content() []byte }); ok { // it is in memory already
-		s.held = file.Content()
-	} else if s.held == nil {
+	if file, ok := f.(interface{ Content() []byte }); ok { // already in memory
+		s.content = file.Content()
+	} else if s.content == nil {
 		content := make([]byte, s.Size)
 		if _, err := io.ReadFull(f, content); err != nil {
 			return nil, err
 		}
-		s.held = content
+		s.content = content
 	}
-	return s.held, nil
+	return s.content, nil
 }
 
-// Head is how the source begins, up to so many bytes; empty where it cannot be read.
-func (s *Source) Head(most int64) []byte {
-	if s.held != nil {
-		return s.held[:min(most, s.Size)]
+// Head returns up to limit bytes from the start of the source, or nil if it cannot be opened.
+func (s *Source) Head(limit int64) []byte {
+	if s.content != nil {
+		return s.content[:min(limit, s.Size)]
 	}
 	f, err := s.OpenRegular()
 	if err != nil {
 		return nil
 	}
 	defer f.Close()
-	head, _ := io.ReadAll(io.LimitReader(f, most))
+	head, _ := io.ReadAll(io.LimitReader(f, limit))
 	return head
 }
 
-// Underlying drops the path that fs errors carry: a report must not depend on where a capture lies.
+// UnwrapPathError returns the cause of an fs.PathError, and any other error unchanged. Dropping the
+// path keeps reports independent of where the capture is stored.
 func Underlying(err error) error {
 	if pathError := (*fs.PathError)(nil); errors.As(err, &pathError) {
 		return pathError.Err
@@ -169,34 +181,36 @@ func (s *Source) SHA256() (string, error) {
 	return hex.EncodeToString(hash.Sum(nil)), nil
 }
 
-// At returns the position of a value in the source, whose JSON pointer is relative to its document.
+// Pos returns the position at the given byte offset in the source. pointer is the JSON pointer of
+// the value there, relative to its document.
 func (s *Source) At(offset int64, pointer string) Position {
 	return Position{Source: s, File: s.Name, Offset: offset, Pointer: pointer}
 }
 
-// Inside returns the position of something within a field of the value at this position, which holds JSON as a string. Both are paths of
-// names and numbers such as "1.params"; inner may be empty. It is looked for when somebody asks for its line.
+// WithinField returns the position of a field nested in the value at p. field is a dotted path such
+// as "1.params". If that field is a string that contains JSON, inner is a path within that JSON;
+// otherwise it is "". The offset is resolved lazily, by Source.Lines.
 func (p Position) Inside(field, inner string) Position {
 	p.Pointer += "/" + strings.ReplaceAll(field, ".", "/")
 	p.field, p.inner = field, inner
 	return p
 }
 
-// A Position is a place in a source. The zero value is "nowhere".
+// A Position is a location in a source. The zero value means no position.
 type Position struct {
-	// Source is nil in a report that was read from a file.
+	// Source is nil if the position was loaded from a saved report.
 	Source *Source `json:"-"`
 	// File is the name of the source.
 	File Untrusted `json:"source"`
-	// Line and Column start at 1 and are 0 until somebody looked for them (see Lines); columns count bytes.
+	// Line and Column start at 1, and are 0 until Source.Lines resolves them. Columns count bytes.
 	Line   int64 `json:"line"`
 	Column int64 `json:"column"`
 	// Pointer is the JSON pointer (RFC 6901) of the value, relative to its document.
 	Pointer string `json:"pointer"`
-	// Offset counts bytes from the start of the source.
+	// Offset is the byte offset from the start of the source.
 	Offset int64 `json:"-"`
 
-	// field is the path of a field of the value at Offset, and inner that of a value in the JSON text which this field holds as
-	// a string. Lines follows them: most places are never shown.
+	// field and inner are the unresolved paths passed to WithinField. Resolving them is deferred to
+	// Source.Lines because most positions are never displayed.
 	field, inner string
 }

@@ -11,63 +11,71 @@ import (
 	"unicode/utf8"
 )
 
-// An Untrusted text was written by somebody else, such as a name or an address in a capture. However it is printed, it cannot pass for words of
-// the program: what is not a plain word stands in quotes, is cut, and has no space at which a line may break.
+// Untrusted is a string from the input, such as a node name or an address. Formatting it with any
+// verb is safe and cannot be mistaken for the program's own text: anything but a plain word is
+// quoted, escaped and truncated, and its spaces become non-breaking.
 type Untrusted string
 
 const (
-	// longest bounds a text that is kept, in bytes. A plain word of this length is printed as it is.
-	longest = 1 << 10
-	// mostShown is how many bytes of any other text are printed.
-	mostShown = 120
+	// maxStringLength is the length in bytes to which stored strings are truncated. Plain words up
+	// to this length are printed in full.
+	maxStringLength = 1 << 10
+	// maxQuotedLength is the number of bytes printed of a string that needs quoting.
+	maxQuotedLength = 120
 )
 
-// String is a plain word as it is, and any other text in quotes.
+// String returns a plain word unchanged, and any other string as Quoted does.
 func (u Untrusted) String() string {
-	if len(u) <= longest && !strings.ContainsFunc(string(u), unusual) && !strings.HasPrefix(string(u), "::") && !strings.Contains(string(u), "##[") {
+	if len(u) <= maxStringLength && !strings.ContainsFunc(string(u), needsQuoting) &&
+		!strings.HasPrefix(string(u), "::") && !strings.Contains(string(u), "##[") {
 		return string(u)
 	}
 	return u.Quoted()
 }
 
-// unusual reports whether a character has no place in names, addresses and paths, of any language.
-func unusual(r rune) bool {
-	if r < utf8.RuneSelf { // most are, and small letters
+// needsQuoting reports whether r is a character that does not occur in ordinary names, addresses
+// and paths, in any script.
+func needsQuoting(r rune) bool {
+	if r < utf8.RuneSelf { // fast path for ASCII, lower-case letters first
 		return (r < 'a' || r > 'z') && !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-._:/@+=%~#[]", r)
 	}
 	return !unicode.In(r, unicode.L, unicode.M, unicode.N) || Invisible(r)
 }
 
-// Invisible reports whether a character has no shape of its own, although it may count as a letter.
+// IsInvisible reports whether r has no glyph of its own. Some such characters count as letters in
+// Unicode.
 func Invisible(r rune) bool {
 	return unicode.In(r, unicode.Cf, unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector)
 }
 
-// HardSpace is a space at which no line is broken.
+// NoBreakSpace is U+00A0, a space at which lines are not wrapped.
 const HardSpace = "\u00a0"
 
-// hold keeps a quoted text on its line, and from being a command: in a shell that somebody pastes it into, and in the log of a GitHub workflow.
-var hold = strings.NewReplacer(" ", HardSpace, "$", `\x24`, "`", `\x60`, "##[", `#\x23[`)
+// outputEscaper makes spaces non-breaking, and escapes the sequences that a shell or a GitHub
+// Actions log would interpret as commands.
+var outputEscaper = strings.NewReplacer(" ", HardSpace, "$", `\x24`, "`", `\x60`, "##[", `#\x23[`)
 
-// Quoted is the text in quotes, with escapes as in Go. It is cut in its middle: names and paths differ at their ends.
+// Quoted returns the string in double quotes, with Go escapes. A long string is shortened in the
+// middle, because names and paths tend to differ at their ends.
 func (u Untrusted) Quoted() string {
-	for half := mostShown / 2; ; half-- { // an escape is longer than what it stands for
+	for half := maxQuotedLength / 2; ; half-- { // shrink until the escaped form fits
 		cut := string(u)
 		if len(cut) > 2*half {
 			cut = strings.ToValidUTF8(cut[:half], "") + "…" + strings.ToValidUTF8(cut[len(cut)-half:], "")
 		}
-		if quoted := strconv.Quote(cut); len(quoted) <= mostShown+len(`"…"`) {
-			return hold.Replace(quoted)
+		if quoted := strconv.Quote(cut); len(quoted) <= maxQuotedLength+len(`"…"`) {
+			return outputEscaper.Replace(quoted)
 		}
 	}
 }
 
-// Literal is the whole text as a string of TOML, for people to type. All that has no place in a plain word is written as its number.
+// TOMLString returns the string, truncated to 1 KiB, as a TOML string for the operator to copy.
+// Characters that do not belong in a plain word are written as Unicode escapes.
 func (u Untrusted) Literal() string {
 	var literal strings.Builder
-	for _, r := range Shorten(string(u), longest) {
+	for _, r := range Shorten(string(u), maxStringLength) {
 		switch {
-		case !unusual(r) && r != '#':
+		case !needsQuoting(r) && r != '#':
 			literal.WriteRune(r)
 		case r <= 0xffff:
 			fmt.Fprintf(&literal, `\u%04x`, r)
@@ -78,27 +86,29 @@ func (u Untrusted) Literal() string {
 	return `"` + literal.String() + `"`
 }
 
-// Format prints the text for all verbs of fmt: %q always in quotes, the others as String does.
+// Format implements fmt.Formatter. The verb %q prints Quoted, and all other verbs print String.
 func (u Untrusted) Format(f fmt.State, verb rune) {
 	if verb == 'q' {
-		_, _ = io.WriteString(f, u.Quoted()) // fmt keeps no errors
+		_, _ = io.WriteString(f, u.Quoted()) // a Formatter cannot return errors
 		return
 	}
 	_, _ = fmt.Fprintf(f, fmt.FormatString(f, verb), u.String())
 }
 
-// Shorten cuts a text to a number of bytes, between characters.
-func Shorten(s string, most int) string {
-	if len(s) <= most {
+// Truncate shortens s to at most limit bytes, at a character boundary, and appends "…" if it
+// removed anything.
+func Shorten(s string, limit int) string {
+	if len(s) <= limit {
 		return s
 	}
-	for most > 0 && !utf8.RuneStart(s[most]) {
-		most--
+	for limit > 0 && !utf8.RuneStart(s[limit]) {
+		limit--
 	}
-	return s[:most] + "…"
+	return s[:limit] + "…"
 }
 
-// LazyRegexp is a regular expression that is compiled when it is needed, and not at every start of the program.
+// LazyRegexp returns a function that compiles the regular expression on its first call, which keeps
+// program startup fast. That function panics if the expression is invalid.
 func LazyRegexp(text string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(text) })
 }

@@ -9,9 +9,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestPlainNamesStayAsTheyAre(t *testing.T) {
+func TestUntrusted_PrintsPlainNamesUnchanged(t *testing.T) {
 	for _, name := range []string{
-		"", "n1", "restate-0", "http://10.0.0.1:5122/", "http://[::1]:5122", "unix:/tmp/n1/fabric.sock", "eu-west.1", "köln-1", "节点", "my_cluster",
+		"", "n1", "restate-0", "http://10.0.0.1:5122/", "http://[::1]:5122", "unix:/tmp/n1/fabric.sock", "eu-west.1",
+		"köln-1", "节点", "my_cluster",
 		"http://restate-cluster-0.restate-cluster.some-namespace.svc.cluster.local:5122/",
 	} {
 		u := Untrusted(name)
@@ -21,7 +22,7 @@ func TestPlainNamesStayAsTheyAre(t *testing.T) {
 	}
 }
 
-func TestOtherTextsAreMarked(t *testing.T) {
+func TestUntrusted_QuotesUnusualStrings(t *testing.T) {
 	for text, want := range map[string]string{
 		"n2 is dead":               `"n2_is_dead"`,
 		"n2\nrestatectl":           `"n2\nrestatectl"`,
@@ -38,26 +39,30 @@ func TestOtherTextsAreMarked(t *testing.T) {
 	}
 }
 
-// Whatever somebody writes: it has no space at which a line may break, no end of line, and ends where its quotes do.
-func TestNoTextLeavesItsQuotes(t *testing.T) {
+// For any input, the output has no breaking space, newline, terminal escape or shell substitution,
+// and no unescaped quote inside its quotes.
+func TestUntrusted_CannotEscapeQuotes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		got := Untrusted(rapid.String().Draw(t, "text")).String()
-		if strings.ContainsAny(got, " \n\r\t\x1b$`") || len(got) > longest {
+		if strings.ContainsAny(got, " \n\r\t\x1b$`") || len(got) > maxStringLength {
 			t.Fatalf("got %q", got)
 		}
-		if inner, quoted := strings.CutPrefix(got, `"`); quoted && strings.Contains(strings.ReplaceAll(strings.ReplaceAll(strings.TrimSuffix(inner, `"`), `\\`, ""), `\"`, ""), `"`) {
+		if inner, quoted := strings.CutPrefix(got, `"`); quoted &&
+			strings.Contains(strings.ReplaceAll(strings.ReplaceAll(strings.TrimSuffix(inner, `"`), `\\`, ""), `\"`, ""), `"`) {
 			t.Fatalf("%s ends early", got)
 		}
 	})
 }
 
-// Whatever a node is called, a server reads that name from what people are told to type, and a shell finds nothing to run in it.
-func TestLiteralsAreTheirTexts(t *testing.T) {
+// For any node name, TOMLString parses back to that name and contains nothing that a shell would
+// expand.
+func TestUntrusted_TOMLStringRoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		name := rapid.OneOf(rapid.StringN(0, 200, -1), rapid.StringMatching("[nN3 $`#\\[\"\\\\]{1,8}")).Draw(t, "name")
 		literal := Untrusted(name).Literal()
 		var read struct{ Name string }
-		if err := toml.Unmarshal([]byte("name = "+literal), &read); err != nil || read.Name != name || strings.ContainsAny(literal, " $`#\n\x1b"+HardSpace) {
+		if err := toml.Unmarshal([]byte("name = "+literal), &read); err != nil || read.Name != name ||
+			strings.ContainsAny(literal, " $`#\n\x1b"+HardSpace) {
 			t.Fatalf("%s is read as %q: %v", literal, read.Name, err)
 		}
 	})

@@ -14,69 +14,81 @@ import (
 	"github.com/tidwall/gjson"
 )
 
-// An OddityKind is a way in which a value is not what Restate writes.
+// An AnomalyKind classifies how a value differs from what Restate writes.
 type OddityKind uint8
 
-// The kinds of oddities.
+// The kinds of anomalies.
 const (
-	// DuplicateKey: an object has the same key twice; the first value is used.
+	// DuplicateKey means that an object repeats a key. The first value is used.
 	DuplicateKey OddityKind = iota + 1
-	// ControlCharacter: a string has a raw control character, which JSON forbids and restatectl never prints.
+	// ControlCharacter means that a string contains a raw control character, which JSON forbids and
+	// restatectl never prints.
 	ControlCharacter
-	// InvalidUTF8: the text is not UTF-8.
+	// InvalidUTF8 means that the text is not valid UTF-8.
 	InvalidUTF8
-	// ForeignText: something that is not JSON stands before a document, such as log lines.
+	// ForeignText means that text other than JSON, such as log lines, precedes a document.
 	ForeignText
-	// RoundedNumber: an integer was rewritten by a tool that computes in 64-bit floats (jq up to 1.6, JavaScript).
+	// RoundedNumber means that an integer was rewritten by a tool that uses 64-bit floats, such as
+	// JavaScript or jq up to 1.6.
 	RoundedNumber
-	// UnknownValue: an enumeration has a spelling that is not known; perhaps a newer Restate wrote it.
+	// UnknownValue means that an enum has an unrecognized value, perhaps from a newer Restate.
 	UnknownValue
-	// InvalidValue: a value is missing, of the wrong type, out of range or otherwise impossible.
+	// InvalidValue means that a value is missing, of the wrong type, out of range or otherwise
+	// impossible.
 	InvalidValue
 )
 
-// An Anomaly is a value that is not as Restate writes it. Reading goes on behind it.
+// An Anomaly is a value that Restate would not have written. It does not stop parsing.
 type Anomaly struct {
 	Kind OddityKind
 	At   Position
-	// What names the value in Restate's words, such as "storage state of N3".
+	// Subject names the value in Restate's terms, such as "storage state of N3".
 	What string
-	// Value is what stands there, shortened.
+	// Value is the offending text, truncated.
 	Value string
-	// Want is what belongs there.
+	// Expected describes a valid value, such as "an array".
 	Want string
 }
 
-// MaxOddities bounds a list of oddities.
+// MaxAnomalies limits the length of a list of anomalies. Further anomalies are dropped.
 const MaxOddities = 10_000
 
-// ErrNotJSON is what is wrong with a value that cannot be parsed.
+// ErrNotJSON is returned by Parse for text that is not valid JSON.
 var ErrNotJSON = errors.New("not valid JSON")
 
-// A Value is one JSON value of a source, with its place and its name. What is odd about it is added to a list. Its Index counts from the start of the source.
+// A Value is a JSON value with its source position and a name for messages. Its decoding methods
+// append anomalies to the list that was passed to Parse. The embedded Index is a byte offset from
+// the start of the source.
 type Value struct {
 	gjson.Result
 
-	what, of     string // its name in Restate's words: "name" and " of N1"
-	parent, step string // its JSON pointer, relative to its document
-	optional     bool   // nothing is odd if it is missing or null
-	source       *Source
-	oddities     *[]Anomaly
-	row          *Row // that it is in; nil in a document
+	label, labelSuffix          string // name for messages, such as "name" and " of N1"
+	pointerPrefix, pointerToken string // prefix and last token of the JSON pointer
+	optional                    bool   // missing or null is not an anomaly
+	source                      *Source
+	anomalies                   *[]Anomaly
+	row                         *Row // the enclosing table row; nil in a document
 }
 
-// Parse validates the text of a value at an offset. Raw control characters in strings are tolerated, as an oddity.
-func Parse(raw []byte, source *Source, offset int64, pointer, what string, oddities *[]Anomaly) (Value, error) {
-	v := Value{parent: pointer, what: what, source: source, oddities: oddities}
+// Parse validates raw, which starts at offset in source, and returns it as a Value with the given
+// JSON pointer and name. Invalid UTF-8 and raw control characters in strings are tolerated and
+// appended to anomalies. Any other syntax error yields ErrNotJSON.
+func Parse(raw []byte, source *Source, offset int64, pointer, label string, anomalies *[]Anomaly) (Value, error) {
+	v := Value{pointerPrefix: pointer, label: label, source: source, anomalies: anomalies}
 	if !utf8.Valid(raw) {
 		at := 0
 		for r, size := utf8.DecodeRune(raw); r != utf8.RuneError || size > 1; r, size = utf8.DecodeRune(raw[at:]) {
 			at += size
 		}
-		v.Add(Anomaly{Kind: InvalidUTF8, At: source.At(offset+int64(at), pointer), Value: strconv.QuoteToASCII(string(raw[at : at+1])), Want: "UTF-8"})
+		v.Add(Anomaly{
+			Kind:  InvalidUTF8,
+			At:    source.At(offset+int64(at), pointer),
+			Value: strconv.QuoteToASCII(string(raw[at : at+1])),
+			Want:  "UTF-8",
+		})
 	}
 	if !gjson.ValidBytes(raw) {
-		clean, at := blankControls(raw)
+		clean, at := replaceControlChars(raw)
 		if at < 0 || !gjson.ValidBytes(clean) {
 			return v, ErrNotJSON
 		}
@@ -88,9 +100,9 @@ func Parse(raw []byte, source *Source, offset int64, pointer, what string, oddit
 	return v, nil
 }
 
-// blankControls returns a copy in which raw control characters inside strings are spaces, so that all offsets stay, and the
-// place of the first one, or -1.
-func blankControls(raw []byte) (clean []byte, first int) {
+// replaceControlChars returns a copy of raw in which control characters inside strings are replaced
+// by spaces, which preserves all offsets. first is the index of the first replacement, or -1.
+func replaceControlChars(raw []byte) (clean []byte, first int) {
 	clean, first = bytes.Clone(raw), -1
 	inString, escaped := false, false
 	for i, c := range clean {
@@ -112,10 +124,10 @@ func blankControls(raw []byte) (clean []byte, first int) {
 	return clean, first
 }
 
-// Pointer is the JSON pointer of the value, relative to its document.
-func (v Value) Pointer() string { return v.parent + EscapePointer(v.step) }
+// Pointer returns the JSON pointer of the value, relative to its document.
+func (v Value) Pointer() string { return v.pointerPrefix + EscapePointer(v.pointerToken) }
 
-// At is the position of the value, or of the row that it is in.
+// Pos returns the source position of the value or, for a table cell, of its row.
 func (v Value) At() Position {
 	if v.InRow() {
 		return v.source.At(int64(v.row.Index), "/"+strconv.Itoa(v.row.number))
@@ -123,92 +135,100 @@ func (v Value) At() Position {
 	return v.source.At(int64(v.Index), v.Pointer())
 }
 
-// Name is what the value is in Restate's words, such as "storage state of N3".
-func (v Value) Name() string { return v.what + v.of }
+// Name returns the name of the value for messages, such as "storage state of N3".
+func (v Value) Name() string { return v.label + v.labelSuffix }
 
-// Called is the value under another name.
-func (v Value) Called(what string) Value {
-	v.what, v.of = what, ""
+// WithName returns a copy of v with a different name for messages.
+func (v Value) Called(label string) Value {
+	v.label, v.labelSuffix = label, ""
 	return v
 }
 
-// InRow reports whether the value is from a table. Tables print ids, lists and properties as texts.
+// InRow reports whether the value is a cell of a table row. Tables print ids, lists and replication
+// properties as strings.
 func (v Value) InRow() bool { return v.row != nil }
 
 // IsNull reports whether the value is missing or null.
 func (v Value) IsNull() bool { return v.Type == gjson.Null }
 
-// LeftOut reports whether the value is missing or null, and may be. Whatever is read of it is then the zero value.
+// IsOmitted reports whether the value is optional and is missing or null. Decoding it yields the
+// zero value and no anomaly.
 func (v Value) LeftOut() bool { return v.optional && v.IsNull() }
 
-// Add notes an oddity: at the value and with its name where it states neither.
-func (v Value) Add(oddity Anomaly) {
+// AddAnomaly records an anomaly, using the position and name of v if the anomaly has none. For a
+// table cell it adds to Row.Problems instead.
+func (v Value) Add(anomaly Anomaly) {
 	if v.InRow() {
-		v.row.Problems = append(v.row.Problems, v.what+" is "+oddity.Value)
+		v.row.Problems = append(v.row.Problems, v.label+" is "+anomaly.Value)
 		return
 	}
-	if len(*v.oddities) == MaxOddities {
+	if len(*v.anomalies) == MaxOddities {
 		return
 	}
-	if oddity.At.Source == nil {
-		oddity.At = v.At()
+	if anomaly.At.Source == nil {
+		anomaly.At = v.At()
 	}
-	if oddity.What == "" {
-		oddity.What = v.Name()
+	if anomaly.What == "" {
+		anomaly.What = v.Name()
 	}
-	*v.oddities = append(*v.oddities, oddity)
+	*v.anomalies = append(*v.anomalies, anomaly)
 }
 
-// Invalid notes that something else belongs here, unless the value was left out.
+// ReportInvalid records an InvalidValue anomaly, unless v is omitted. want describes a valid value,
+// such as "an array".
 func (v Value) Invalid(want string) {
 	if !v.LeftOut() {
 		v.Add(Anomaly{Kind: InvalidValue, Value: Shown(v.Result), Want: want})
 	}
 }
 
-// Shown is a value as it stands in the text, shortened. No line is broken within it.
+// Excerpt formats a JSON value for messages: compacted, truncated to 80 bytes and with non-breaking
+// spaces. A missing value yields "nothing".
 func Shown(result gjson.Result) string {
-	const most = 80
+	const limit = 80
 	raw := result.Raw
 	switch {
 	case raw == "":
 		return "nothing"
 	case result.Type == gjson.JSON:
-		raw = result.Get("@ugly").Raw // the same however it is printed
+		raw = result.Get("@ugly").Raw // independent of indentation
 	}
-	return hold.Replace(Shorten(raw, most))
+	return outputEscaper.Replace(Shorten(raw, limit))
 }
 
-// child is a value within v, whose pointer begins with parent.
-func (v Value) child(result gjson.Result, parent, step string) Value {
+// child returns the Value for an element or field of v. Its JSON pointer is parent followed by
+// token.
+func (v Value) child(result gjson.Result, parent, token string) Value {
 	v.Result, v.optional = result, false
-	v.parent, v.step = parent, step
+	v.pointerPrefix, v.pointerToken = parent, token
 	return v
 }
 
 var pointerEscapes = strings.NewReplacer("~", "~0", "/", "~1")
 
-// EscapePointer makes a name a step of a JSON pointer.
-func EscapePointer(step string) string { return pointerEscapes.Replace(step) }
+// EscapePointer escapes a field name for use as a token of a JSON pointer (RFC 6901).
+func EscapePointer(token string) string { return pointerEscapes.Replace(token) }
 
-// Find returns what is at a path of names, such as "metadata.id". Nothing odd about the way there is noted.
+// Find returns the value at a dotted path such as "metadata.id", or a null value. It records no
+// anomalies along the path.
 func (v Value) Find(path string) Value {
 	return v.child(v.Get(path), v.Pointer()+"/"+strings.ReplaceAll(path, ".", "/"), "")
 }
 
-// Kept is a string that outlives its document, shortened.
-func Kept(s string) Untrusted { return Untrusted(strings.Clone(Shorten(s, longest))) }
+// CloneUntrusted truncates s to 1 KiB and copies it, so that the result does not keep the
+// document's buffer alive.
+func Kept(s string) Untrusted { return Untrusted(strings.Clone(Shorten(s, maxStringLength))) }
 
-// An Object is the fields of a JSON object, the first one of each name.
+// An Object gives access to the fields of a JSON object. Of duplicate keys, the first is used.
 type Object struct {
 	Value
-	// Found is false where the value is no object. All its fields are left out then.
+	// Found is false if the value is not an object. All fields then count as omitted.
 	Found bool
-	// Of ends the names of its fields: " of N1".
+	// NameSuffix is appended to the names of the fields in messages, such as " of N1".
 	Of string
 
-	inside string // begins their pointers
-	fields []field
+	fieldPointerPrefix string // prefix of the fields' JSON pointers
+	fields             []field
 }
 
 type field struct {
@@ -216,19 +236,21 @@ type field struct {
 	value gjson.Result
 }
 
-// Object returns the fields of v. There are none, with an oddity, when v is not an object. A row is flat: its columns are the fields of every object in it.
+// Object returns the fields of v. If v is not an object, it records an anomaly and returns an
+// Object without fields. Table rows are flat, so every object nested in a row has the row's columns
+// as its fields.
 func (v Value) Object() *Object {
-	o := &Object{Value: v} // small enough to be inlined, so that most objects need no memory of their own
-	o.read()
+	o := &Object{Value: v} // keep this function inlinable, so that most objects stay on the stack
+	o.parseFields()
 	return o
 }
 
-func (o *Object) read() {
-	o.Found, o.Of = o.IsObject() || o.InRow() && !o.IsNull(), o.of
+func (o *Object) parseFields() {
+	o.Found, o.Of = o.IsObject() || o.InRow() && !o.IsNull(), o.labelSuffix
 	if o.InRow() || o.LeftOut() {
 		return
 	}
-	o.inside = o.Pointer() + "/"
+	o.fieldPointerPrefix = o.Pointer() + "/"
 	if !o.Found {
 		o.Invalid("an object")
 		return
@@ -240,7 +262,7 @@ func (o *Object) read() {
 			break
 		}
 		if seen[key.Str] {
-			o.child(key, o.inside, key.Str).Add(Anomaly{Kind: DuplicateKey, Value: strconv.Quote(key.Str)})
+			o.child(key, o.fieldPointerPrefix, key.Str).Add(Anomaly{Kind: DuplicateKey, Value: strconv.Quote(key.Str)})
 		} else {
 			seen[key.Str], fields = true, append(fields, field{key.Str, result})
 		}
@@ -248,13 +270,13 @@ func (o *Object) read() {
 	o.fields = append([]field(nil), fields...)
 }
 
-// NewObject returns an object whose fields are added one by one.
-func NewObject(source *Source, offset int64, pointer, what string, oddities *[]Anomaly) *Object {
-	v := Value{Result: gjson.Result{Index: int(offset)}, parent: pointer, what: what, source: source, oddities: oddities}
-	return &Object{Value: v, Found: true, inside: pointer + "/"}
+// NewObject returns an empty Object, to be filled with Set. The parameters are as for Parse.
+func NewObject(source *Source, offset int64, pointer, label string, anomalies *[]Anomaly) *Object {
+	v := Value{Result: gjson.Result{Index: int(offset)}, pointerPrefix: pointer, label: label, source: source, anomalies: anomalies}
+	return &Object{Value: v, Found: true, fieldPointerPrefix: pointer + "/"}
 }
 
-// Set adds a field.
+// Set appends a field. It does not check for duplicates.
 func (o *Object) Set(name string, value gjson.Result) {
 	if o.fields == nil {
 		o.fields = make([]field, 0, 8)
@@ -262,18 +284,18 @@ func (o *Object) Set(name string, value gjson.Result) {
 	o.fields = append(o.fields, field{name, value})
 }
 
-// All yields the fields by their names.
+// All iterates over the names and values of the fields, in document order.
 func (o *Object) All() iter.Seq2[string, Value] {
 	return func(yield func(string, Value) bool) {
 		for _, f := range o.fields {
-			if !yield(f.name, o.child(f.value, o.inside, f.name)) {
+			if !yield(f.name, o.child(f.value, o.fieldPointerPrefix, f.name)) {
 				return
 			}
 		}
 	}
 }
 
-// find returns a field. One that is missing is a null at the place of the object.
+// find returns the named field, or a null at the object's offset if it is missing.
 func (o *Object) find(name string) gjson.Result {
 	for i := range o.fields {
 		if o.fields[i].name == name {
@@ -283,51 +305,60 @@ func (o *Object) find(name string) gjson.Result {
 	return gjson.Result{Index: o.Index}
 }
 
-// Get returns the named field under a name in Restate's words. Of a row, it is the column that stands for the field.
-func (o *Object) Get(name, what string) Value {
+// Get returns the required field name, which messages will call label. In a table row it returns
+// the column that corresponds to the field.
+func (o *Object) Get(name, label string) Value {
 	if o.InRow() {
-		v := o.row.Cell(cmp.Or(o.row.Columns[[2]string{o.step, name}], name))
-		v.step = name
+		v := o.row.Cell(cmp.Or(o.row.Columns[[2]string{o.pointerToken, name}], name))
+		v.pointerToken = name
 		return v
 	}
-	v := o.child(o.find(name), o.inside, name)
-	v.what, v.of = what, o.Of
+	v := o.child(o.find(name), o.fieldPointerPrefix, name)
+	v.label, v.labelSuffix = label, o.Of
 	v.optional = !o.Found
 	return v
 }
 
-// Optional returns a field that may be left out. If it is there, it sets where, unless at is nil.
-func (o *Object) Optional(name, what string, at *Position) Value {
-	v := o.Get(name, what)
+// Optional is like Get for a field that may be omitted. If the field is present and pos is not nil,
+// it stores the field's position in *pos.
+func (o *Object) Optional(name, label string, pos *Position) Value {
+	v := o.Get(name, label)
 	v.optional = true
-	if at != nil && !v.IsNull() {
-		*at = v.At()
+	if pos != nil && !v.IsNull() {
+		*pos = v.At()
 	}
 	return v
 }
 
-// Columns has the columns of a table for fields of a document.
+// A ColumnMap maps a document field, given as {parent field, field}, to the table column that holds
+// the same value.
 type Columns map[[2]string]string
 
-// A Row of a table is read like the entry of a document that it repeats. Every column may be left out, and a wrong value is no oddity but a problem.
+// A Row is a row of an SQL table that can be decoded like the document entry from which it derives.
+// Every column is optional, and invalid values are recorded in Problems instead of as anomalies.
 type Row struct {
 	Object
-	// Columns are those that are not called like their fields, by the object and the field. The row itself has no name.
+	// Columns lists the columns whose names differ from those of their fields. The parent of a
+	// top-level field is "".
 	Columns  Columns
 	Problems []string
 
 	number int
 }
 
-// maxColumns bounds those of a row.
+// maxColumns limits the number of columns read from one row.
 const maxColumns = 1000
 
-// Read consumes the value that comes next as the row of this number. Found is false if it is no valid object. It reports whether the row before had
-// the same columns, as most have.
-func (r *Row) Read(w *Scanner, source *Source, number int) (same bool, err error) {
-	w.Peek()
+// Read consumes the next JSON value as the row with index number, and sets Found to whether it is a
+// valid object. same reports whether the row has the same columns as the previous one, as most do.
+func (r *Row) Read(scanner *Scanner, source *Source, number int) (same bool, err error) {
+	scanner.Peek()
 	before := r.fields
-	r.Object = Object{Value: Value{Result: gjson.Result{Index: int(w.Offset())}, source: source, row: r}, Found: true, fields: before[:0]}
+	r.Object = Object{
+		Value:  Value{Result: gjson.Result{Index: int(scanner.Offset())}, source: source, row: r},
+		Found:  true,
+		fields: before[:0],
+	}
 	r.number, r.Problems = number, nil
 	same = true
 	add := func(name string, value gjson.Result) bool {
@@ -335,11 +366,11 @@ func (r *Row) Read(w *Scanner, source *Source, number int) (same bool, err error
 		r.Set(name, value)
 		return len(r.fields) < maxColumns
 	}
-	if length := plainRow(w.Ahead(1), add); length > 0 {
-		w.Advance(length)
+	if length := scanFlatRow(scanner.Ahead(1), add); length > 0 {
+		scanner.Advance(length)
 	} else {
 		var raw []byte
-		raw, _, err = w.Value()
+		raw, _, err = scanner.Value()
 		row := gjson.ParseBytes(raw)
 		r.fields, r.Found = r.fields[:0], row.IsObject() && gjson.Valid(row.Raw)
 		row.ForEach(func(name, value gjson.Result) bool { return add(name.Str, value) })
@@ -347,13 +378,14 @@ func (r *Row) Read(w *Scanner, source *Source, number int) (same bool, err error
 	return same && len(r.fields) == len(before), err
 }
 
-// Cell returns the value of a column.
+// Cell returns the value of column, which is null if the row lacks it.
 func (r *Row) Cell(column string) Value {
-	return Value{Result: r.find(column), what: column, optional: true, source: r.source, row: r}
+	return Value{Result: r.find(column), label: column, optional: true, source: r.source, row: r}
 }
 
-// Elements yields the elements of v; none, with an oddity, when v is not an array.
-func (v Value) Elements(most int) iter.Seq[Value] {
+// Elements iterates over up to limit elements of the array v. It records an anomaly if v is not an
+// array or is longer.
+func (v Value) Elements(limit int) iter.Seq[Value] {
 	return func(yield func(Value) bool) {
 		if !v.IsArray() {
 			v.Invalid("an array")
@@ -361,8 +393,8 @@ func (v Value) Elements(most int) iter.Seq[Value] {
 		}
 		inside, i := v.Pointer()+"/", 0
 		v.ForEach(func(_, result gjson.Result) bool {
-			if i == most {
-				v.Invalid(fmt.Sprintf("an array of at most %d elements", most))
+			if i == limit {
+				v.Invalid(fmt.Sprintf("an array of at most %d elements", limit))
 				return false
 			}
 			i++
@@ -371,7 +403,8 @@ func (v Value) Elements(most int) iter.Seq[Value] {
 	}
 }
 
-// Two returns the elements of an array that has exactly two.
+// TwoElements returns the elements of v if it is an array of exactly two. Unlike Pair, it records
+// no anomaly.
 func (v Value) Two() (two [2]gjson.Result, ok bool) {
 	n := 0
 	v.ForEach(func(_, result gjson.Result) bool {
@@ -382,7 +415,8 @@ func (v Value) Two() (two [2]gjson.Result, ok bool) {
 	return two, n == 2 && v.IsArray()
 }
 
-// Pair returns the two elements of v, which is how Restate prints an entry of a map.
+// Pair decodes [key, value], the form in which Restate prints a map entry. For any other value it
+// records an anomaly and returns false.
 func (v Value) Pair() (first, second Value, ok bool) {
 	two, ok := v.Two()
 	if !ok {
@@ -393,13 +427,15 @@ func (v Value) Pair() (first, second Value, ok bool) {
 	return v.child(two[0], inside, "0"), v.child(two[1], inside, "1"), true
 }
 
-// Quoted returns the fields of the JSON object that v holds as a string. What is odd about them is noted at its place in the string.
+// EmbeddedObject parses the string v as a JSON object, and fails if it is not one. Anomalies found
+// while parsing are recorded at their position inside the string.
 func (v Value) Quoted() (*Object, error) {
-	if strings.Count(v.Str, "[")+strings.Count(v.Str, "{") > maxDepth { // gjson validates recursively
+	// gjson validates recursively
+	if strings.Count(v.Str, "[")+strings.Count(v.Str, "{") > maxDepth {
 		return nil, ErrTooDeep
 	}
-	var oddities []Anomaly
-	inner, err := Parse([]byte(v.Str), v.source, 0, v.Pointer(), v.Name(), &oddities)
+	var anomalies []Anomaly
+	inner, err := Parse([]byte(v.Str), v.source, 0, v.Pointer(), v.Name(), &anomalies)
 	if err != nil {
 		return nil, fmt.Errorf("%q is not JSON", Shorten(v.Str, 80))
 	}
@@ -407,20 +443,21 @@ func (v Value) Quoted() (*Object, error) {
 		return nil, fmt.Errorf("%s is not an object", Shown(inner.Result))
 	}
 	o := inner.Object()
-	for _, oddity := range oddities {
-		oddity.At = v.source.At(int64(v.Index+EscapedOffset(v.Raw, int(oddity.At.Offset))), v.Pointer())
-		v.Add(oddity)
+	for _, anomaly := range anomalies {
+		anomaly.At = v.source.At(int64(v.Index+escapedOffset(v.Raw, int(anomaly.At.Offset))), v.Pointer())
+		v.Add(anomaly)
 	}
 	return o, nil
 }
 
-// UpTo returns an integer of 0 to most; ok is false, with an oddity, when v is none.
-func (v Value) UpTo(most uint64) (n uint64, ok bool) {
+// UintUpTo decodes an integer from 0 to limit. For any other value ok is false, and an anomaly is
+// recorded unless v is omitted.
+func (v Value) UpTo(limit uint64) (n uint64, ok bool) {
 	n, rounded, ok := ParseUint(v.Result)
 	switch {
 	case v.LeftOut():
-	case !ok || n > most || rounded && v.InRow():
-		v.Invalid("an integer of 0 to " + strconv.FormatUint(most, 10))
+	case !ok || n > limit || rounded && v.InRow():
+		v.Invalid("an integer of 0 to " + strconv.FormatUint(limit, 10))
 		return 0, false
 	case rounded:
 		v.Add(Anomaly{Kind: RoundedNumber, Value: Shown(v.Result)})
@@ -428,20 +465,23 @@ func (v Value) UpTo(most uint64) (n uint64, ok bool) {
 	return n, ok
 }
 
-// Uint returns an integer that fits its type; 0, with an oddity, when v is none.
+// Uint decodes an integer in the range of T. For any other value it returns 0, and records an
+// anomaly unless v is omitted.
 func Uint[T ~uint16 | ~uint32 | ~uint64](v Value) T {
 	n, _ := v.UpTo(uint64(^T(0)))
 	return T(n)
 }
 
-// Exact reads an integer of 0 to most that nobody has rounded.
-func Exact(result gjson.Result, most uint64) (n uint64, ok bool) {
+// ExactUint parses an integer from 0 to limit, and rejects one in floating-point notation. It
+// records no anomaly.
+func Exact(result gjson.Result, limit uint64) (n uint64, ok bool) {
 	n, rounded, ok := ParseUint(result)
-	return n, ok && !rounded && n <= most
+	return n, ok && !rounded && n <= limit
 }
 
-// ParseUint reads an exact integer. A number that only a float could have become, such as 1.8446744073709552e19, is taken at its
-// value, saturated, and marked as rounded.
+// ParseUint parses a JSON number as an unsigned integer. A large number in floating-point notation,
+// such as 1.8446744073709552e19, is accepted with rounded set; 2^64 saturates to the largest
+// uint64.
 func ParseUint(result gjson.Result) (n uint64, rounded, ok bool) {
 	if result.Type != gjson.Number {
 		return 0, false, false
@@ -460,20 +500,22 @@ func ParseUint(result gjson.Result) (n uint64, rounded, ok bool) {
 	return uint64(f), true, true
 }
 
-// LooksRounded reports whether an integer beyond 2^53 is what a 64-bit float of its size would be, printed in full or in its
-// shortest form. One number may look so by chance (1 in 1,000); all numbers of a document do not.
+// LooksRounded reports whether n exceeds 2^53 and equals a 64-bit float, printed in full or in its
+// shortest form. A single number does so by chance about once in 1,000, but not all numbers of a
+// document.
 func LooksRounded(n uint64) bool {
 	f := float64(n)
 	return n > 1<<53 && (f < 1<<64 && uint64(f) == n || strconv.FormatFloat(f, 'f', -1, 64) == strconv.FormatUint(n, 10))
 }
 
-// ReportRounded marks the large integers of a document as rounded when every one of them looks so.
+// ReportRounded records a RoundedNumber anomaly for each of the numbers above 2^53, provided that
+// all of those look rounded.
 func ReportRounded(numbers ...Value) {
 	var large []Value
 	for _, v := range numbers {
 		n, rounded, ok := ParseUint(v.Result)
 		switch {
-		case !ok || rounded || n <= 1<<53: // rounded ones are reported already
+		case !ok || rounded || n <= 1<<53: // UintUpTo has reported floating-point notation
 		case !LooksRounded(n):
 			return
 		default:
@@ -485,7 +527,7 @@ func ReportRounded(numbers ...Value) {
 	}
 }
 
-// Flag returns true or false; with an oddity when v is neither.
+// CheckedBool decodes a boolean, and records an anomaly if v has another type.
 func (v Value) Flag() bool {
 	if !v.IsBool() {
 		v.Invalid("true or false")
@@ -493,45 +535,49 @@ func (v Value) Flag() bool {
 	return v.Bool()
 }
 
-// isString reports whether v is one, with an oddity if not.
-func (v Value) isString() bool {
+// checkString reports whether v is a string, and records an anomaly if it is not.
+func (v Value) checkString() bool {
 	if v.Type != gjson.String {
 		v.Invalid("a string")
 	}
 	return v.Type == gjson.String
 }
 
-// Text returns a string, shortened; empty, with an oddity, when v is none.
+// Text decodes a string, truncated to 1 KiB. For any other type it records an anomaly and returns
+// "".
 func (v Value) Text() Untrusted {
-	if !v.isString() {
+	if !v.checkString() {
 		return ""
 	}
 	return Kept(v.Str)
 }
 
-// Word returns a short text in lower case, such as a state, as it may be printed.
+// LowerWord decodes a short string, such as a state, in lower case and sanitized for printing.
 func (v Value) Word() string {
 	return Untrusted(strings.ToLower(Shorten(string(v.Text()), 64))).String()
 }
 
-// Parsed returns what a string stands for; the zero value, with an oddity, when it is not what is wanted.
+// ParseString decodes the string v with parse. If v is not a string or parse fails, it records an
+// anomaly; want describes a valid value.
 func Parsed[T any](v Value, parse func(string) (T, error), want string) (parsed T) {
-	if !v.isString() {
+	if !v.checkString() {
 		return parsed
 	}
-	parsed, err := parse(Shorten(v.Str, longest))
+	parsed, err := parse(Shorten(v.Str, maxStringLength))
 	if err != nil {
 		v.Invalid(want)
 	}
 	return parsed
 }
 
-// Enum returns a string, with an oddity when it is not one of the known ones. Tables spell them in any case, and say what the node knows.
-func Enum[T ~string](v Value, known []T, leftOut T) T {
+// Enum decodes a string that should be one of known, and returns fallback if v is omitted. An
+// unknown value is returned sanitized, with an UnknownValue anomaly. Table cells are converted to
+// lower case and not validated, since a running node printed them.
+func Enum[T ~string](v Value, known []T, fallback T) T {
 	switch {
 	case v.InRow() || v.LeftOut():
-		return cmp.Or(T(v.Word()), leftOut)
-	case !v.isString():
+		return cmp.Or(T(v.Word()), fallback)
+	case !v.checkString():
 		return ""
 	}
 	list := make([]string, len(known))

@@ -10,17 +10,20 @@ import (
 	"github.com/tidwall/gjson"
 )
 
-// MaxValue bounds one value that has to be held as a whole, in bytes. Tests make it small, to reach it soon.
+// MaxValueSize limits the size in bytes of a single JSON value that must be buffered whole. It is a
+// variable so that tests can lower it.
 var MaxValue = 64 << 20
 
 const (
-	// maxDepth is the deepest nesting that is followed; Restate's own documents stay below 20.
+	// maxDepth limits the nesting of JSON values. Restate's own documents have fewer than 20
+	// levels.
 	maxDepth = 256
-	// MaxElements bounds lists and objects. Restate has at most 65,536 partitions, which is the longest of its lists.
+	// MaxElements limits the length of arrays and objects. Restate's longest list is that of its
+	// partitions, of which there are at most 65,536.
 	MaxElements = 1 << 17
 )
 
-// What can be wrong with a text.
+// Errors for JSON that is truncated or exceeds a limit.
 var (
 	ErrTruncated = errors.New("the text ends in the middle of a value")
 	ErrTooDeep   = errors.New("nested deeper than " + strconv.Itoa(maxDepth) + " levels")
@@ -28,7 +31,7 @@ var (
 	ErrTooMany   = errors.New("a list or an object has more than " + strconv.Itoa(MaxElements) + " elements")
 )
 
-// A SyntaxError is a place at which the bytes stop being JSON.
+// A SyntaxError reports invalid JSON at a byte offset of the source.
 type SyntaxError struct {
 	Offset int64
 	What   string
@@ -36,212 +39,222 @@ type SyntaxError struct {
 
 func (e *SyntaxError) Error() string { return fmt.Sprintf("byte %d: %s", e.Offset, e.What) }
 
-// A Scanner slides over a source and cuts it into JSON values without ever holding more than one of them. It checks only what
-// cutting needs (strings, brackets, depth); whoever keeps a value validates it.
+// A Scanner splits a stream into JSON values, buffering at most one value at a time. It checks only
+// strings, brackets and depth; the caller must validate the values that it keeps. Call Reset before
+// the first use.
 type Scanner struct {
-	r    io.Reader
-	buf  []byte
-	pos  int    // the next unread byte in buf
-	end  int    // the bytes of buf that are filled
-	base int64  // the offset of buf[0] in the source
-	err  error  // sticky: io.EOF at the end of the source, or what went wrong
-	room []byte // what buf is where the source is not in memory
+	r      io.Reader
+	buf    []byte
+	pos    int    // index of the next unread byte in buf
+	end    int    // number of valid bytes in buf
+	base   int64  // source offset of buf[0]
+	err    error  // sticky read error, or io.EOF
+	ownBuf []byte // reusable buffer for sources that are not in memory
 }
 
-// Reset begins with another source, whose first byte r reads next. The zero Window may be reset.
-func (w *Scanner) Reset(r io.Reader) {
-	if held, ok := r.(inMemory); ok {
-		*w = Scanner{buf: held.text, end: len(held.text), err: io.EOF, room: w.room}
+// Reset makes the scanner read from r, counting offsets from 0. It may be called on the zero
+// Scanner.
+func (s *Scanner) Reset(r io.Reader) {
+	if memory, ok := r.(memoryReader); ok {
+		*s = Scanner{buf: memory.text, end: len(memory.text), err: io.EOF, ownBuf: s.ownBuf}
 		return
 	}
-	if w.room == nil {
-		w.room = make([]byte, 64<<10)
+	if s.ownBuf == nil {
+		s.ownBuf = make([]byte, 64<<10)
 	}
-	*w = Scanner{r: r, buf: w.room, room: w.room}
+	*s = Scanner{r: r, buf: s.ownBuf, ownBuf: s.ownBuf}
 }
 
-// Offset is the place of the next unread byte in the source.
-func (w *Scanner) Offset() int64 { return w.base + int64(w.pos) }
+// Offset returns the source offset of the next unread byte.
+func (s *Scanner) Offset() int64 { return s.base + int64(s.pos) }
 
-// Err is what kept the source from being read to its end, or nil.
-func (w *Scanner) Err() error {
-	if w.err == nil || errors.Is(w.err, io.EOF) {
+// Err returns the error that stopped reading, or nil if there was none or it was io.EOF.
+func (s *Scanner) Err() error {
+	if s.err == nil || errors.Is(s.err, io.EOF) {
 		return nil
 	}
-	return w.err
+	return s.err
 }
 
-// fill reads at least one more byte, after it has moved what is unread to the front. It reports by how much, and whether there
-// is more to look at.
-func (w *Scanner) fill() (shift int, more bool) {
-	if w.err != nil {
+// fill moves the unread bytes to the front of the buffer and reads more. It returns the distance by
+// which the bytes moved, and whether any new byte was read.
+func (s *Scanner) fill() (shift int, more bool) {
+	if s.err != nil {
 		return 0, false
 	}
-	shift = w.pos
-	w.end = copy(w.buf, w.buf[w.pos:w.end])
-	w.base, w.pos = w.base+int64(shift), 0
-	if w.end > len(w.buf)/2 && len(w.buf) < MaxValue {
-		grown := make([]byte, min(2*len(w.buf), MaxValue))
-		copy(grown, w.buf[:w.end])
-		w.buf, w.room = grown, grown
+	shift = s.pos
+	s.end = copy(s.buf, s.buf[s.pos:s.end])
+	s.base, s.pos = s.base+int64(shift), 0
+	if s.end > len(s.buf)/2 && len(s.buf) < MaxValue {
+		grown := make([]byte, min(2*len(s.buf), MaxValue))
+		copy(grown, s.buf[:s.end])
+		s.buf, s.ownBuf = grown, grown
 	}
-	if w.end == len(w.buf) {
-		w.err = ErrTooLarge
+	if s.end == len(s.buf) {
+		s.err = ErrTooLarge
 		return shift, false
 	}
 	for tries := 0; ; tries++ {
-		n, err := w.r.Read(w.buf[w.end:])
-		w.end += n
+		n, err := s.r.Read(s.buf[s.end:])
+		s.end += n
 		if err != nil {
-			w.err = err
+			s.err = err
 		} else if n == 0 && tries > 100 {
-			w.err = io.ErrNoProgress
+			s.err = io.ErrNoProgress
 		}
-		if n > 0 || w.err != nil {
+		if n > 0 || s.err != nil {
 			return shift, n > 0
 		}
 	}
 }
 
-// Ahead returns what comes next without consuming it: n bytes or more, unless the source ends before.
-func (w *Scanner) Ahead(n int) []byte {
-	for w.end-w.pos < n {
-		if _, more := w.fill(); !more {
+// Lookahead returns the upcoming bytes without consuming them: at least n, unless the source ends
+// first.
+func (s *Scanner) Ahead(n int) []byte {
+	for s.end-s.pos < n {
+		if _, more := s.fill(); !more {
 			break
 		}
 	}
-	return w.buf[w.pos:w.end]
+	return s.buf[s.pos:s.end]
 }
 
-// Advance consumes bytes that Ahead returned, or gives back what Value did.
-func (w *Scanner) Advance(n int) { w.pos += n }
+// Advance consumes n bytes that Lookahead returned. A negative n unreads bytes that ReadValue has
+// just returned.
+func (s *Scanner) Advance(n int) { s.pos += n }
 
-// Line consumes the next line, with its end. It is valid until the window moves; of one that is longer than a value may be, the
-// beginning.
-func (w *Scanner) Line() []byte {
+// ReadLine consumes and returns the next line, including its line ending. The result is valid until
+// the next read. Of a line longer than MaxValueSize, only the start is returned.
+func (s *Scanner) Line() []byte {
 	for from := 0; ; {
-		if i := bytes.IndexByte(w.buf[w.pos+from:w.end], '\n'); i >= 0 {
-			line := w.buf[w.pos : w.pos+from+i+1]
-			w.pos += len(line)
+		if i := bytes.IndexByte(s.buf[s.pos+from:s.end], '\n'); i >= 0 {
+			line := s.buf[s.pos : s.pos+from+i+1]
+			s.pos += len(line)
 			return line
 		}
-		from = w.end - w.pos
-		if _, more := w.fill(); !more {
-			line := w.buf[w.pos:w.end]
-			w.pos = w.end
+		from = s.end - s.pos
+		if _, more := s.fill(); !more {
+			line := s.buf[s.pos:s.end]
+			s.pos = s.end
 			return line
 		}
 	}
 }
 
-// failure turns the end of the input into the error that a reader in the middle of a value must give.
-func (w *Scanner) failure() error {
-	if w.err == nil || errors.Is(w.err, io.EOF) || errors.Is(w.err, io.ErrUnexpectedEOF) {
+// unexpectedEndError returns the error for input that ends inside a value: the read error if there
+// is one, and otherwise ErrTruncated.
+func (s *Scanner) unexpectedEndError() error {
+	if s.err == nil || errors.Is(s.err, io.EOF) || errors.Is(s.err, io.ErrUnexpectedEOF) {
 		return ErrTruncated
 	}
-	return w.err
+	return s.err
 }
 
-// Peek skips white space and returns the next byte without consuming it; ok is false at the end of the source.
-func (w *Scanner) Peek() (c byte, ok bool) {
+// Peek skips white space and returns the next byte without consuming it; ok is false at the end of
+// the source.
+func (s *Scanner) Peek() (c byte, ok bool) {
 	for {
-		for ; w.pos < w.end; w.pos++ {
-			if c := w.buf[w.pos]; c != ' ' && c != '\n' && c != '\t' && c != '\r' {
+		for ; s.pos < s.end; s.pos++ {
+			if c := s.buf[s.pos]; c != ' ' && c != '\n' && c != '\t' && c != '\r' {
 				return c, true
 			}
 		}
-		if _, more := w.fill(); !more {
+		if _, more := s.fill(); !more {
 			return 0, false
 		}
 	}
 }
 
-// Fields calls read for each field of the object that comes next, with its name and where that stands. Read must consume the value.
-func (w *Scanner) Fields(read func(name string, at int64) error) error {
-	return w.Each('{', MaxElements, func(int) error {
-		raw, at, err := w.Value()
+// EachField calls read for each field of the next object, with the field's name and the offset of
+// that name. read must consume the field's value.
+func (s *Scanner) Fields(read func(name string, offset int64) error) error {
+	return s.Each('{', MaxElements, func(int) error {
+		raw, offset, err := s.Value()
 		if err != nil {
 			return err
 		}
 		if raw[0] != '"' || !gjson.ValidBytes(raw) {
-			return &SyntaxError{at, "not a field name"}
+			return &SyntaxError{offset, "not a field name"}
 		}
 		name := gjson.ParseBytes(raw).Str
-		if c, ok := w.Peek(); !ok {
-			return w.failure()
+		if c, ok := s.Peek(); !ok {
+			return s.unexpectedEndError()
 		} else if c != ':' {
-			return &SyntaxError{w.Offset(), fmt.Sprintf("%q where ':' belongs", c)}
+			return &SyntaxError{s.Offset(), fmt.Sprintf("%q where ':' belongs", c)}
 		}
-		w.pos++
-		if _, ok := w.Peek(); !ok {
-			return w.failure()
+		s.pos++
+		if _, ok := s.Peek(); !ok {
+			return s.unexpectedEndError()
 		}
-		return read(name, at)
+		return read(name, offset)
 	})
 }
 
-// Each calls read for each element of the array that comes next, or for each field of the object: what opens it says which. Read must consume the
-// element. Any other value has none. It is an error if there are more than most.
-func (w *Scanner) Each(opener byte, most int, read func(n int) error) error {
-	if c, _ := w.Peek(); c != opener {
-		return w.Skip()
+// EachElement calls read for each element of the next array (if opener is '[') or each field of the
+// next object ('{'). read must consume the element. A value of another type is skipped. It returns
+// ErrTooMany after limit elements.
+func (s *Scanner) Each(opener byte, limit int, read func(n int) error) error {
+	if c, _ := s.Peek(); c != opener {
+		return s.Skip()
 	}
-	closer := opener + 2 // '[' and ']', '{' and '}' are two apart
-	w.pos++
-	c, ok := w.Peek()
+	closer := opener + 2 // in ASCII, each closing bracket is two after its opening bracket
+	s.pos++
+	c, ok := s.Peek()
 	for n := 0; ok && c != closer; n++ {
-		if n == most {
+		if n == limit {
 			return ErrTooMany
 		}
 		if err := read(n); err != nil {
 			return err
 		}
-		c, ok = w.Peek()
+		c, ok = s.Peek()
 		if c == ',' {
-			w.pos++
+			s.pos++
 		} else if ok && c != closer {
-			return &SyntaxError{w.Offset(), fmt.Sprintf("%q where ',' or %q belongs", c, closer)}
+			return &SyntaxError{s.Offset(), fmt.Sprintf("%q where ',' or %q belongs", c, closer)}
 		}
 	}
 	if !ok {
-		return w.failure()
+		return s.unexpectedEndError()
 	}
-	w.pos++
+	s.pos++
 	return nil
 }
 
-// Value cuts the next value and returns its bytes, valid until the window moves, and its offset.
-func (w *Scanner) Value() (raw []byte, at int64, err error) {
-	length, err := w.span(true)
-	raw, at = w.buf[w.pos:w.pos+length], w.Offset()
-	w.pos += length
-	return raw, at, err
+// ReadValue consumes the next JSON value and returns its bytes and source offset. The bytes are
+// valid until the next read.
+func (s *Scanner) Value() (raw []byte, offset int64, err error) {
+	length, err := s.scanValue(true)
+	raw, offset = s.buf[s.pos:s.pos+length], s.Offset()
+	s.pos += length
+	return raw, offset, err
 }
 
-// Skip passes over the next value without holding it.
-func (w *Scanner) Skip() error {
-	length, err := w.span(false)
-	w.pos += length
+// Skip consumes the next JSON value without buffering all of it.
+func (s *Scanner) Skip() error {
+	length, err := s.scanValue(false)
+	s.pos += length
 	return err
 }
 
-// classes say what a byte means to span.
-var classes = [256]uint8{
-	' ': between, '\t': between, '\r': between, '\n': between, ',': between, ':': between,
-	'"': quote, '{': opening, '[': opening, '}': closing, ']': closing,
+// byteClasses maps each byte to its role in JSON syntax, for scanValue.
+var byteClasses = [256]uint8{
+	' ': classSeparator, '\t': classSeparator, '\r': classSeparator, '\n': classSeparator, ',': classSeparator, ':': classSeparator,
+	'"': classQuote, '{': classOpenBracket, '[': classOpenBracket, '}': classCloseBracket, ']': classCloseBracket,
 }
 
 const (
-	scalar = iota
-	between
-	quote
-	opening
-	closing
+	classScalar = iota
+	classSeparator
+	classQuote
+	classOpenBracket
+	classCloseBracket
 )
 
-// restOfString measures a string that has begun, with its closing quote if the text has it. Escaped says that a backslash stands before the text,
-// and escapes that one ends it.
-func restOfString(text []byte, escaped bool) (length int, escapes, closed bool) {
+// scanStringRest scans text, which starts inside a JSON string, up to and including the closing
+// quote. escaped is set if a backslash precedes text. It returns the number of bytes scanned,
+// whether text ends in a pending escape, and whether the string was closed.
+func scanStringRest(text []byte, escaped bool) (length int, escapes, closed bool) {
 	for i, c := range text {
 		switch {
 		case escaped:
@@ -255,66 +268,68 @@ func restOfString(text []byte, escaped bool) (length int, escapes, closed bool) 
 	return len(text), escaped, false
 }
 
-// span measures the next value, and moves to its start. With keep the whole value is in buf afterwards and the length is its size;
-// without, pos has moved and the length is what is left of it.
-func (w *Scanner) span(keep bool) (length int, err error) {
-	w.Peek()
+// scanValue finds the end of the next JSON value and returns its distance from pos. With keep, the
+// whole value stays in buf, starting at pos. Without keep, pos may advance into the value as the
+// buffer is refilled.
+func (s *Scanner) scanValue(keep bool) (length int, err error) {
+	s.Peek()
 	var closers [maxDepth]byte
-	depth, i := 0, w.pos
+	depth, i := 0, s.pos
 	more := func() bool {
 		if !keep {
-			w.pos = i
+			s.pos = i
 		}
-		shift, ok := w.fill()
+		shift, ok := s.fill()
 		i -= shift
 		return ok
 	}
 	for {
-		if i == w.end && !more() {
-			return 0, w.failure()
+		if i == s.end && !more() {
+			return 0, s.unexpectedEndError()
 		}
-		c := w.buf[i]
-		switch classes[c] {
-		case opening:
+		c := s.buf[i]
+		switch byteClasses[c] {
+		case classOpenBracket:
 			if depth == maxDepth {
 				return 0, ErrTooDeep
 			}
-			closers[depth] = c + 2 // '[' and ']', '{' and '}' are two apart
+			// in ASCII, each closing bracket is two after its opening bracket
+			closers[depth] = c + 2
 			depth++
 			i++
 			continue
-		case closing:
+		case classCloseBracket:
 			if depth == 0 || closers[depth-1] != c {
-				return 0, &SyntaxError{w.base + int64(i), fmt.Sprintf("%q closes nothing", c)}
+				return 0, &SyntaxError{s.base + int64(i), fmt.Sprintf("%q closes nothing", c)}
 			}
 			depth--
 			i++
-		case quote:
+		case classQuote:
 			i++
 			for escaped, closed := false, false; !closed; {
-				if i == w.end && !more() {
-					return 0, w.failure()
+				if i == s.end && !more() {
+					return 0, s.unexpectedEndError()
 				}
 				var length int
-				length, escaped, closed = restOfString(w.buf[i:w.end], escaped)
+				length, escaped, closed = scanStringRest(s.buf[i:s.end], escaped)
 				i += length
 			}
-		case between:
+		case classSeparator:
 			if depth == 0 {
-				return 0, &SyntaxError{w.base + int64(i), fmt.Sprintf("%q where a value belongs", c)}
+				return 0, &SyntaxError{s.base + int64(i), fmt.Sprintf("%q where a value belongs", c)}
 			}
 			i++
 			continue
 		default:
-			for classes[w.buf[i]] == scalar {
+			for byteClasses[s.buf[i]] == classScalar {
 				i++
-				if i == w.end && !more() {
+				if i == s.end && !more() {
 					break
 				}
 			}
 		}
 		if depth == 0 {
-			return i - w.pos, nil
+			return i - s.pos, nil
 		}
 	}
 }

@@ -7,13 +7,15 @@ import (
 	"time"
 )
 
-// Length is a duration in nanoseconds as people say it: "1.5 s", "62 s", "9 min", "3 h". It is exact to half a second below 3 s.
+// Duration formats a duration in nanoseconds for prose: "1.5 s", "62 s", "9 min", "3 h". Below 3 s
+// it rounds to half seconds.
 func Length[D ~int64](d D) string { return Between(d, d) }
 
-// Between is the range of two durations: "9 to 13 min", "62 s".
-func Between[D ~int64](least, most D) string {
-	from, unit := measure(time.Duration(least))
-	to, toUnit := measure(time.Duration(most))
+// DurationRange formats the range from low to high like Duration: "9 to 13 min", or "62 s" if both
+// round to the same value.
+func Between[D ~int64](low, high D) string {
+	from, unit := roundDuration(time.Duration(low))
+	to, toUnit := roundDuration(time.Duration(high))
 	if unit != toUnit {
 		from += " " + unit
 	} else if from == to {
@@ -22,7 +24,7 @@ func Between[D ~int64](least, most D) string {
 	return from + " to " + to + " " + toUnit
 }
 
-func measure(d time.Duration) (number, unit string) {
+func roundDuration(d time.Duration) (number, unit string) {
 	switch seconds := d.Seconds(); {
 	case seconds < 2.75:
 		return strings.TrimSuffix(fmt.Sprintf("%.1f", max(math.Round(2*seconds)/2, 0.5)), ".0"), "s"

@@ -2,20 +2,22 @@ package wording
 
 import "strings"
 
-// plain are the characters that mean nothing to a shell.
-const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_/.:@%=,+-"
+// shellSafeChars lists the characters that need no quoting in a POSIX shell.
+const shellSafeChars = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_/.:@%=,+-"
 
-// ShellWord is a text as one word of a shell, in quotes if it needs them.
+// ShellQuote returns word as a single POSIX shell argument, in single quotes if necessary.
 func ShellWord(word string) string {
-	if word != "" && strings.Trim(word, plain) == "" {
+	if word != "" && strings.Trim(word, shellSafeChars) == "" {
 		return word
 	}
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// ShellPath is a path as one word of a shell. No command takes it for an option.
+// ShellQuotePath is like ShellQuote, but prefixes "./" to a path that a command would parse as an
+// option.
 func ShellPath(path string) string {
-	if strings.HasPrefix(path, "-") || strings.HasPrefix(path, "+") { // a shell has options with both
+	// shell options start with either sign
+	if strings.HasPrefix(path, "-") || strings.HasPrefix(path, "+") {
 		path = "./" + path
 	}
 	return ShellWord(path)

@@ -1,4 +1,5 @@
-// Package wording makes sentences of names, numbers and lists. No other package joins words.
+// Package wording formats numbers, lists, durations and shell arguments for English messages. All
+// packages that produce messages share it, so that their output is consistent.
 package wording
 
 import (
@@ -10,18 +11,18 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// Count is "1 log" or "1,234 logs".
+// Count formats n with a regular noun: "1 log" or "1,234 logs".
 func Count(n int, noun string) string { return Thousands(n) + " " + Agree(n, noun, noun+"s") }
 
-// Agree is the form for so many things: "is" for one, "are" for any other number.
-func Agree(n int, one, several string) string {
+// Plural returns singular if n is 1, and otherwise plural.
+func Agree(n int, singular, plural string) string {
 	if n == 1 {
-		return one
+		return singular
 	}
-	return several
+	return plural
 }
 
-// Thousands is a number with separators: 1,048,576.
+// GroupDigits formats n with thousands separators: "1,048,576".
 func Thousands(n int) string {
 	digits := strconv.Itoa(n)
 	for i := len(digits) - 3; i > 0 && digits[i-1] != '-'; i -= 3 {
@@ -30,25 +31,26 @@ func Thousands(n int) string {
 	return digits
 }
 
-// Minute is "22 December 2026, 07:22 UTC".
+// DateTime formats t in UTC, to the minute: "22 December 2026, 07:22 UTC".
 func Minute(t time.Time) string { return t.UTC().Format("2 January 2006, 15:04 UTC") }
 
-// listed is how many things a sentence names.
-const listed = 8
+// maxListItems is the number of items that JoinAnd and JoinOr print, including the final "N more".
+const maxListItems = 8
 
-// And is "none", "N1", "N1 and N2" or "N1, N2 and 7 more".
-func And[T any](things []T) string { return list(things, " and ") }
+// JoinAnd formats items as an English list: "none", "N1" or "N1 and N2". A list of more than eight
+// items is shortened to seven, followed by "and 2 more" or similar.
+func And[T any](items []T) string { return joinList(items, " and ") }
 
-// Or is the same with "or".
-func Or[T any](things []T) string { return list(things, " or ") }
+// JoinOr is like JoinAnd with the conjunction "or".
+func Or[T any](items []T) string { return joinList(items, " or ") }
 
-func list[T any](things []T, conjunction string) string {
+func joinList[T any](items []T, conjunction string) string {
 	var words []string
-	for _, thing := range things[:min(len(things), listed)] {
-		words = append(words, fmt.Sprint(thing))
+	for _, item := range items[:min(len(items), maxListItems)] {
+		words = append(words, fmt.Sprint(item))
 	}
-	if more := len(things) - listed; more > 0 {
-		words[listed-1] = Thousands(more+1) + " more"
+	if more := len(items) - maxListItems; more > 0 {
+		words[maxListItems-1] = Thousands(more+1) + " more"
 	}
 	last := len(words) - 1
 	switch last {
@@ -60,26 +62,28 @@ func list[T any](things []T, conjunction string) string {
 	return strings.Join(words[:last], ", ") + conjunction + words[last]
 }
 
-// Joined are things with a separator, as commands and tables have them: "N1,N2".
-func Joined[T any](things []T, separator string) string {
-	words := make([]string, len(things))
-	for i, thing := range things {
-		words[i] = fmt.Sprint(thing)
+// Join formats all items and joins them with separator, as for commands and tables: "N1,N2".
+func Joined[T any](items []T, separator string) string {
+	words := make([]string, len(items))
+	for i, item := range items {
+		words[i] = fmt.Sprint(item)
 	}
 	return strings.Join(words, separator)
 }
 
-// Counted is "1 log is" or "2 logs are".
-func Counted(n int, noun, one, several string) string {
-	return Count(n, noun) + " " + Agree(n, one, several)
+// CountWithVerb formats a count and the verb form that agrees with it: "1 log is" or "2 logs are".
+func Counted(n int, noun, singular, plural string) string {
+	return Count(n, noun) + " " + Agree(n, singular, plural)
 }
 
-// Say is a sentence about some things: "N1 is dead", "N1 and N2 are dead".
-func Say[T any](things []T, one, several string) string {
-	return And(things) + " " + Agree(len(things), one, several)
+// ListWithVerb formats items and the predicate that agrees with their number: "N1 is dead" or "N1
+// and N2 are dead".
+func Say[T any](items []T, singular, plural string) string {
+	return And(items) + " " + Agree(len(items), singular, plural)
 }
 
-// Node is how a sentence names a node: "N3 (restate-2)", or "N3" where the name says no more, or too much.
+// NodeLabel formats a node as "N3 (restate-2)". It omits a name that is empty, only repeats the id,
+// or has 64 bytes or more.
 func Node[Name ~string](id cluster.NodeID, name Name) string {
 	if name == "" || len(name) >= 64 || string(name) == strings.ToLower(id.String()) {
 		return id.String()
@@ -87,19 +91,20 @@ func Node[Name ~string](id cluster.NodeID, name Name) string {
 	return fmt.Sprintf("%v (%v)", id, name)
 }
 
-// ranges is how many ranges of numbers are listed.
-const ranges = 12
+// maxRanges is the number of ranges that IDRanges prints before "…".
+const maxRanges = 12
 
-// Numbers is "0, 3-5, 8" of ascending numbers.
+// IDRanges formats sorted ids as ranges: "0, 3-5, 8". It prints at most 12 ranges.
 func Numbers[ID ~uint16 | ~uint32 | ~uint64](ids []ID) string {
 	all := cluster.Ranges(ids)
-	if len(all) > ranges {
-		all = append(all[:ranges], "…")
+	if len(all) > maxRanges {
+		all = append(all[:maxRanges], "…")
 	}
 	return strings.Join(all, ", ")
 }
 
-// Numbered is "log 4" or "logs 0-2, 7" of ascending numbers; empty without any.
+// NounWithIDs formats a regular noun and sorted ids: "log 4" or "logs 0-2, 7". It returns "" if ids
+// is empty.
 func Numbered[ID ~uint16 | ~uint32 | ~uint64](noun string, ids []ID) string {
 	if len(ids) == 0 {
 		return ""
@@ -110,13 +115,13 @@ func Numbered[ID ~uint16 | ~uint32 | ~uint64](noun string, ids []ID) string {
 	return noun + " " + Numbers(ids)
 }
 
-// Clause is a text with a small letter at its start, to follow a comma.
+// Uncapitalize converts the first letter of text, which must be ASCII, to lower case.
 func Clause(text string) string {
 	first := min(len(text), 1)
 	return strings.ToLower(text[:first]) + text[first:]
 }
 
-// Sentence is a text with a capital letter at its start.
+// Capitalize converts the first letter of text, which must be ASCII, to upper case.
 func Sentence(text string) string {
 	first := min(len(text), 1)
 	return strings.ToUpper(text[:first]) + text[first:]

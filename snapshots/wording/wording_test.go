@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestSentences(t *testing.T) {
+func TestFormatting(t *testing.T) {
 	nodes := strings.Fields("N1 N2 N3 N4 N5 N6 N7 N8 N9")
 	many := []uint32{0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, 24}
 	for _, test := range []struct{ got, want string }{

@@ -1,4 +1,6 @@
-// Package testcluster makes up clusters of any size for tests: their metadata as restatectl prints it, with faults at known places.
+// Package testcluster generates the metadata of synthetic clusters of any size, formatted as
+// restatectl prints it and optionally with injected faults. Tests and benchmarks use it where real
+// captures are too small.
 package testcluster
 
 import (
@@ -14,27 +16,33 @@ import (
 	"testing/fstest"
 )
 
-// A Cluster says what a made-up cluster is like. It always gives the same bytes. The zero value is a small healthy one.
+// A Cluster holds the parameters of a synthetic cluster. The generated documents are deterministic.
+// The zero value describes a small, healthy cluster.
 type Cluster struct {
-	// Seed tells clusters apart that are alike.
+	// Seed seeds the random nodesets, LSNs and order of entries.
 	Seed uint64
-	// Nodes have the ids 1 to Nodes (3 if zero). The Removed ones behind them have left a tombstone.
+	// Nodes is the number of registered nodes (default 3), with ids from 1. RemovedNodes is the
+	// number of tombstones, whose ids follow.
 	Nodes, Removed int
-	// Zones is the number of zones that the nodes are spread over. If zero, nodes have no location.
+	// Zones is the number of zones that the nodes are spread over. If it is 0, nodes have no
+	// location.
 	Zones int
-	// Logs is the number of logs and of partitions (4 if zero), Segments the length of each chain (3 if zero).
+	// Logs is the number of logs and of partitions (default 4). Segments is the number of segments
+	// per log (default 3).
 	Logs, Segments int
-	// Members is the size of nodesets (3 if zero). Removed nodes are members like others.
+	// NodesetSize is the number of members per nodeset (default 3). Removed nodes can be members
+	// too.
 	Members int
-	// Kept is the number of segments in a row that share a nodeset (1 if zero).
+	// SegmentsPerNodeset is the number of consecutive segments that share a nodeset (default 1).
 	Kept int
-	// SealedEvery makes one of so many logs end in a seal marker; none if zero.
+	// SealedEvery, if positive, appends a seal marker to every log whose id is a multiple of it.
 	SealedEvery int
-	// Unknown is the number of segments in which a node that was never registered, with a higher id than all others, replaces a member.
+	// UnknownNodeSegments is the number of segments in which one nodeset member is replaced by an
+	// unregistered id, higher than all others.
 	Unknown int
 }
 
-func (c Cluster) filled() Cluster {
+func (c Cluster) withDefaults() Cluster {
 	c.Nodes = cmp.Or(c.Nodes, 3)
 	c.Logs = cmp.Or(c.Logs, 4)
 	c.Segments = cmp.Or(c.Segments, 3)
@@ -43,9 +51,9 @@ func (c Cluster) filled() Cluster {
 	return c
 }
 
-// FS holds the documents of the cluster, below metadata.
+// FS returns a capture of the cluster, with the documents in the directory metadata.
 func (c Cluster) FS() fs.FS {
-	c = c.filled()
+	c = c.withDefaults()
 	files := fstest.MapFS{
 		"metadata/bifrost_config.json":  {Data: c.LogsConfig()},
 		"metadata/nodes_config.json":    {Data: c.NodesConfig()},
@@ -57,21 +65,21 @@ func (c Cluster) FS() fs.FS {
 	return files
 }
 
-// printed lays out compact JSON as restatectl does.
-func printed(text []byte) []byte {
+// indentJSON indents compact JSON as restatectl does.
+func indentJSON(text []byte) []byte {
 	var pretty bytes.Buffer
 	if err := json.Indent(&pretty, text, "", "  "); err != nil {
-		panic(err) // all documents are made here
+		panic(err) // only this package's own JSON gets here
 	}
 	return append(pretty.Bytes(), '\n')
 }
 
-// NodesConfig is the document nodes_config.
+// NodesConfig returns the document nodes_config.
 func (c Cluster) NodesConfig() []byte {
-	c = c.filled()
+	c = c.withDefaults()
 	ids := map[string]int{}
 	var nodes []byte
-	for _, i := range c.random(1).Perm(c.Nodes + c.Removed) {
+	for _, i := range c.newRand(1).Perm(c.Nodes + c.Removed) {
 		id, location := i+1, ""
 		if i >= c.Nodes {
 			nodes = fmt.Appendf(nodes, `,[%d,"Tombstone"]`, id)
@@ -86,45 +94,46 @@ func (c Cluster) NodesConfig() []byte {
 			`"metadata_server_config":{"metadata_server_state":"member"},"name":"n%[1]d",`+
 			`"roles":["http-ingress","admin","worker","log-server","metadata-server"],"worker_config":{"worker_state":"active"}}}]`, id, location)
 	}
-	names, _ := json.Marshal(ids) // numbers by names
-	return printed(fmt.Appendf(nil, `{"version":7,"cluster_fingerprint":12591687028427125161,"cluster_name":"test",`+
+	names, _ := json.Marshal(ids) // cannot fail for a map of ints
+	return indentJSON(fmt.Appendf(nil, `{"version":7,"cluster_fingerprint":12591687028427125161,"cluster_name":"test",`+
 		`"features":["controlled-idempotent-sharding"],"modified_at":647611954860392449,"name_lookup":%s,"nodes":[%s]}`, names, nodes[1:]))
 }
 
-// PartitionTable is the document partition_table, with equal partitions.
+// PartitionTable returns the document partition_table, with key ranges of equal size.
 func (c Cluster) PartitionTable() []byte {
-	c = c.filled()
+	c = c.withDefaults()
 	var partitions []byte
 	start := uint64(0)
 	for i := range c.Logs {
-		next := uint64(0) // ceil((i+1) * 2^64 / Logs); the last partition ends where the first one starts
+		next := uint64(0) // ceil((i+1) * 2^64 / Logs), which wraps to 0 for the last partition
 		if i+1 < c.Logs {
 			quotient, rest := bits.Div64(uint64(i+1), 0, uint64(c.Logs))
 			next = quotient + min(rest, 1)
 		}
-		partitions = fmt.Appendf(partitions, `,[%d,{"cf_name":null,"db_name":null,"key_range":{"end":%d,"start":%d},"log_id":null}]`, i, next-1, start)
+		partitions = fmt.Appendf(partitions,
+			`,[%d,{"cf_name":null,"db_name":null,"key_range":{"end":%d,"start":%d},"log_id":null}]`, i, next-1, start)
 		start = next
 	}
-	return printed(fmt.Appendf(nil, `{"version":7,"num_partitions":%d,"partitions":[%s],"replication":{"limit":%d}}`,
+	return indentJSON(fmt.Appendf(nil, `{"version":7,"num_partitions":%d,"partitions":[%s],"replication":{"limit":%d}}`,
 		c.Logs, partitions[1:], min(2, c.Nodes)))
 }
 
-// Epoch is the document pp_epoch_<partition>.
+// Epoch returns the document pp_epoch_<partition>.
 func (c Cluster) Epoch(partition int) []byte {
-	c = c.filled()
+	c = c.withDefaults()
 	leader := partition%c.Nodes + 1
 	replicas := fmt.Sprint(leader)
 	if c.Nodes > 1 {
 		replicas += fmt.Sprintf(",%d", (partition+1)%c.Nodes+1)
 	}
-	return printed(fmt.Appendf(nil, `{"version":7,"current":{"context":{},"modified_at":1795397922235,"replica_set":[%s],`+
+	return indentJSON(fmt.Appendf(nil, `{"version":7,"current":{"context":{},"modified_at":1795397922235,"replica_set":[%s],`+
 		`"replication":"{node: %d}","version":1},"epoch":2,"leader_metadata":{"node_id":[%d,2],"partition_id":%d},"next":null}`,
 		replicas, min(2, c.Nodes), leader, partition))
 }
 
-// LogsConfig is the document bifrost_config.
+// LogsConfig returns the document bifrost_config.
 func (c Cluster) LogsConfig() []byte {
-	c = c.filled()
+	c = c.withDefaults()
 	copies := min(3, (c.Members+1)/2)
 	property, replication := fmt.Sprintf("{node: %d}", copies), fmt.Sprintf(`{"node":%d}`, copies)
 	if zones := min(2, c.Zones, copies); zones > 1 {
@@ -136,7 +145,7 @@ func (c Cluster) LogsConfig() []byte {
 		for _, s := range chain {
 			kind, params := "sealed", `{"sealed_at":1795398527827,"context":{"node":"N1:2","source":"find-tail"},"tail_ts":null}`
 			if s.nodeset != nil {
-				nodeset, _ := json.Marshal(s.nodeset) // numbers
+				nodeset, _ := json.Marshal(s.nodeset) // cannot fail for a slice of ints
 				kind, params = "replicated", fmt.Sprintf(`{"loglet_id":%d,"sequencer":"N%d:2","replication":%s,"nodeset":%s}`,
 					uint64(log)<<32|s.index, s.nodeset[0], replication, nodeset)
 			}
@@ -144,19 +153,19 @@ func (c Cluster) LogsConfig() []byte {
 		}
 		text = append(text[:len(text)-1], "]}],"...)
 	}
-	return printed(append(text[:len(text)-1], `],"modified_at":null}`...))
+	return indentJSON(append(text[:len(text)-1], `],"modified_at":null}`...))
 }
 
-// A segment is one element of a chain; a seal marker if it has no nodeset.
+// A segment is one element of a generated chain. A nil nodeset makes it a seal marker.
 type segment struct {
 	base, index uint64
 	nodeset     []int
 }
 
-// chains yields the logs in the order of the document. It is random, as in Restate.
+// chains iterates over the log ids and their chains in random order, as Restate prints them.
 func (c Cluster) chains() iter.Seq2[int, []segment] {
-	random := c.random(2)
-	unknown := map[int]bool{} // by the segment's place among all
+	random := c.newRand(2)
+	unknown := map[int]bool{} // by segment index across all logs
 	for len(unknown) < min(c.Unknown, c.Logs*c.Segments) {
 		unknown[random.IntN(c.Logs*c.Segments)] = true
 	}
@@ -167,7 +176,7 @@ func (c Cluster) chains() iter.Seq2[int, []segment] {
 			next := segment{base: 1}
 			for i := range c.Segments {
 				if i%c.Kept == 0 {
-					nodeset = c.nodeset(random)
+					nodeset = c.randomNodeset(random)
 				}
 				next.nodeset = slices.Clone(nodeset)
 				if unknown[log*c.Segments+i] {
@@ -186,7 +195,7 @@ func (c Cluster) chains() iter.Seq2[int, []segment] {
 	}
 }
 
-func (c Cluster) nodeset(random *rand.Rand) []int {
+func (c Cluster) randomNodeset(random *rand.Rand) []int {
 	nodes := random.Perm(c.Nodes + c.Removed)[:c.Members]
 	for i := range nodes {
 		nodes[i]++
@@ -194,7 +203,7 @@ func (c Cluster) nodeset(random *rand.Rand) []int {
 	return nodes
 }
 
-func (c Cluster) random(stream uint64) *rand.Rand { return rand.New(rand.NewPCG(c.Seed, stream)) }
+func (c Cluster) newRand(stream uint64) *rand.Rand { return rand.New(rand.NewPCG(c.Seed, stream)) }
 
 // MetadataFiles returns the paths in FS of the nodes configuration, the logs, the partition table
 // and the epoch metadata of every partition, in this order.

@@ -16,10 +16,10 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-const capture = "../../../snapshots/testdata/captures/removed-node-1.7.12/4-tombstone/metadata/"
+const captureDir = "../../../snapshots/testdata/captures/removed-node-1.7.12/4-tombstone/metadata/"
 
-// Every line that is printed has the form of one that restatectl has printed.
-func TestPrintsAsRestatectlDoes(t *testing.T) {
+// Every generated line must match a line of a real capture, apart from numbers and names.
+func TestCluster_MatchesRestatectlFormat(t *testing.T) {
 	digits, list, names := regexp.MustCompile(`[0-9]+`), regexp.MustCompile(`#(,#)*`), regexp.MustCompile(`"cap-[^"]*"|"http:[^"]*"`)
 	shape := func(line string) string {
 		line = names.ReplaceAllString(line, `"…"`)
@@ -31,7 +31,7 @@ func TestPrintsAsRestatectlDoes(t *testing.T) {
 		t.Fatal(paths, err)
 	}
 	for _, name := range paths {
-		real, err := os.ReadFile(capture + path.Base(name))
+		real, err := os.ReadFile(captureDir + path.Base(name))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -59,8 +59,8 @@ func TestPrintsAsRestatectlDoes(t *testing.T) {
 	}
 }
 
-// What is read of a made-up cluster is what was made up, faults included.
-func TestReadsAsMadeUp(t *testing.T) {
+// Parsing a generated cluster must yield exactly the configured properties and faults.
+func TestCluster_ParsesAsConfigured(t *testing.T) {
 	for _, c := range []testcluster.Cluster{
 		{},
 		{Seed: 2, Nodes: 1, Logs: 1, Segments: 1},
@@ -77,7 +77,7 @@ func TestReadsAsMadeUp(t *testing.T) {
 			t.Fatal(err)
 		}
 		if len(s.Oddities) > 0 || len(s.Gaps) != 1 || s.Gaps[0].Kind != documents.SchemaRegistry {
-			t.Errorf("%+v: oddities %v, gaps %v", c, s.Oddities, s.Gaps)
+			t.Errorf("%+v: anomalies %v, gaps %v", c, s.Oddities, s.Gaps)
 		}
 		var next uint64
 		for partition := range s.Partitions.All() {
@@ -92,7 +92,7 @@ func TestReadsAsMadeUp(t *testing.T) {
 		references := make(map[cluster.Class]int)
 		for log := range s.Logs.All() {
 			if len(log.Oddities)+len(log.Defects) > 0 {
-				t.Errorf("log %d: oddities %v, defects %v", log.ID, log.Oddities, log.Defects)
+				t.Errorf("log %d: anomalies %v, defects %v", log.ID, log.Oddities, log.Defects)
 			}
 			for _, segment := range log.Segments {
 				if segment.Placement != nil {

@@ -1,4 +1,5 @@
-// Package testdump turns captures into what `restatectl status --dump` saves of the same cluster.
+// Package testdump converts a capture to the file that `restatectl status --dump` would write for
+// the same cluster, for tests of the dump parser.
 package testdump
 
 import (
@@ -13,16 +14,18 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// A Dump says what happened between its five samples. The zero value is a cluster in which nothing moved.
+// A Dump configures the activity between the five samples of a generated dump. The zero value
+// describes an idle cluster.
 type Dump struct {
-	// Written is how many records were added to each log before each sample, and Applied how many each copy of a partition applied.
+	// RecordsWritten is the number of records appended to each log between two samples, and
+	// RecordsApplied the number that each replica applies.
 	Written, Applied uint64
 }
 
 type object = map[string]any
 
-// Of makes the dump of a capture, which has the folders metadata and restatectl. Like restatectl it lacks the epochs of partitions, what nodes say of
-// each other, and the settings.
+// FromCapture returns the dump for a capture that has the directories metadata and restatectl. Like
+// a real dump, it lacks epoch metadata, the nodes' views of each other, and settings.
 func (d Dump) Of(capture fs.FS) []byte {
 	read := func(name string) json.RawMessage {
 		content, err := fs.ReadFile(capture, name)
@@ -37,17 +40,21 @@ func (d Dump) Of(capture fs.FS) []byte {
 		}
 		return object{"Err": "Error during planning: table 'datafusion.public." + name + "' not found"}
 	}
-	nodes, processors := gjson.ParseBytes(read("restatectl/sql-nodes.json")).Array(), gjson.ParseBytes(read("restatectl/sql-partition_state.json")).Array()
+	nodes := gjson.ParseBytes(read("restatectl/sql-nodes.json")).Array()
+	processors := gjson.ParseBytes(read("restatectl/sql-partition_state.json")).Array()
 	dump := object{
-		"format": 1, "written_by": "1.9.0", "nodes_probed": true, "warnings": []string{}, "dialed": object{}, "metadata_servers": object{}, "idents": object{},
-		"nodes_config": read("metadata/nodes_config.json"), "partition_table": read("metadata/partition_table.json"), "logs": read("metadata/bifrost_config.json"),
+		"format": 1, "written_by": "1.9.0", "nodes_probed": true, "warnings": []string{}, "dialed": object{},
+		"metadata_servers": object{}, "idents": object{},
+		"nodes_config": read("metadata/nodes_config.json"), "partition_table": read("metadata/partition_table.json"),
+		"logs": read("metadata/bifrost_config.json"),
 	}
 	for _, node := range nodes {
 		id := node.Get("plain_node_id").Str[1:]
 		dump["dialed"].(object)[id] = node.Get("address").Str
 		if node.Get("state").Str == "alive" {
-			dump["idents"].(object)[id] = encoded(message(1, 1), message(2, generational(node.Get("gen_node_id").Str)), message(5, 3600))
-			dump["metadata_servers"].(object)[id] = object{"Ok": encoded(message(1, 1))}
+			dump["idents"].(object)[id] = encodeBase64(protoField(1, 1),
+				protoField(2, encodeGenerationalID(node.Get("gen_node_id").Str)), protoField(5, 3600))
+			dump["metadata_servers"].(object)[id] = object{"Ok": encodeBase64(protoField(1, 1))}
 		}
 	}
 	tables := object{}
@@ -68,7 +75,7 @@ func (d Dump) Of(capture fs.FS) []byte {
 			workers = append(workers, row)
 		}
 		samples = append(samples, object{
-			"captured_at": time.Date(2026, 12, 1, 3, 0, int(i), 0, time.UTC), "cluster_state": d.clusterState(i, nodes, processors),
+			"captured_at": time.Date(2026, 12, 1, 3, 0, int(i), 0, time.UTC), "cluster_state": d.encodeClusterState(i, nodes, processors),
 			"tables": object{"loglet_workers": object{"Ok": workers}, "bifrost_read_streams": object{"Ok": []object{}}}, "warnings": []string{},
 		})
 	}
@@ -80,13 +87,14 @@ func (d Dump) Of(capture fs.FS) []byte {
 	return text
 }
 
-// clusterState encodes a ClusterState of Restate's.
-func (d Dump) clusterState(sample uint64, nodes, processors []gjson.Result) string {
+// encodeClusterState returns Restate's protobuf message ClusterState for the given sample, in
+// base64.
+func (d Dump) encodeClusterState(sample uint64, nodes, processors []gjson.Result) string {
 	var fields [][]byte
 	for _, node := range nodes {
-		state := message(2, []byte{}) // a DeadNode
+		state := protoField(2, []byte{}) // a DeadNode
 		if node.Get("state").Str == "alive" {
-			alive := [][]byte{message(1, generational(node.Get("gen_node_id").Str))}
+			alive := [][]byte{protoField(1, encodeGenerationalID(node.Get("gen_node_id").Str))}
 			for _, p := range processors {
 				if p.Get("plain_node_id").Str != node.Get("plain_node_id").Str {
 					continue
@@ -95,44 +103,49 @@ func (d Dump) clusterState(sample uint64, nodes, processors []gjson.Result) stri
 				if strings.EqualFold(p.Get("effective_mode").Str, "leader") {
 					mode = 1
 				}
-				applied := message(1, p.Get("applied_log_lsn").Uint()+sample*d.Applied)
-				alive = append(alive, message(3, join(message(1, p.Get("partition_id").Uint()), message(2, join(message(3, mode), message(6, applied), message(9, 2))))))
+				applied := protoField(1, p.Get("applied_log_lsn").Uint()+sample*d.Applied)
+				alive = append(alive, protoField(3,
+					concatFields(protoField(1, p.Get("partition_id").Uint()),
+						protoField(2, concatFields(protoField(3, mode), protoField(6, applied), protoField(9, 2))))))
 			}
-			state = message(1, join(alive...))
+			state = protoField(1, concatFields(alive...))
 		}
-		fields = append(fields, message(4, join(message(1, number(node.Get("plain_node_id").Str[1:])), message(2, state))))
+		fields = append(fields, protoField(4,
+			concatFields(protoField(1, parseNumber(node.Get("plain_node_id").Str[1:])), protoField(2, state))))
 	}
-	return encoded(fields...)
+	return encodeBase64(fields...)
 }
 
-// generational encodes an id such as N1:2.
-func generational(id string) []byte {
+// encodeGenerationalID encodes a node id such as "N1:2" as a protobuf message.
+func encodeGenerationalID(id string) []byte {
 	node, generation, _ := strings.Cut(strings.TrimPrefix(id, "N"), ":")
-	return join(message(1, number(node)), message(2, number(generation)))
+	return concatFields(protoField(1, parseNumber(node)), protoField(2, parseNumber(generation)))
 }
 
-func number(digits string) uint64 {
+func parseNumber(digits string) uint64 {
 	n, _ := strconv.ParseUint(digits, 10, 32)
 	return n
 }
 
-// message is a field of a protobuf message: a number, or a message of its own.
-func message[T uint64 | int | []byte](field protowire.Number, value T) []byte {
+// protoField encodes one protobuf field: a varint for an integer, or a nested message for bytes.
+func protoField[T uint64 | int | []byte](field protowire.Number, value T) []byte {
 	switch value := any(value).(type) {
 	case []byte:
 		return protowire.AppendBytes(protowire.AppendTag(nil, field, protowire.BytesType), value)
 	case uint64:
 		return protowire.AppendVarint(protowire.AppendTag(nil, field, protowire.VarintType), value)
 	default:
-		return message(field, uint64(value.(int)))
+		return protoField(field, uint64(value.(int)))
 	}
 }
 
-func join(fields ...[]byte) (all []byte) {
+func concatFields(fields ...[]byte) (all []byte) {
 	for _, field := range fields {
 		all = append(all, field...)
 	}
 	return all
 }
 
-func encoded(fields ...[]byte) string { return base64.StdEncoding.EncodeToString(join(fields...)) }
+func encodeBase64(fields ...[]byte) string {
+	return base64.StdEncoding.EncodeToString(concatFields(fields...))
+}

@@ -1,0 +1,29 @@
+package snapshots_test
+
+import (
+	"fmt"
+
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/text"
+)
+
+func ExampleReader() {
+	const nodesConfig = `{"version": 3, "cluster_name": "prod", "nodes": [
+		[1, {"Node": {"name": "restate-0", "current_generation": [1, 4], "roles": ["worker"]}}],
+		[2, "Tombstone"]
+	]}`
+	reader := snapshots.NewReader("example")
+	reader.File(text.FromBytes("nodes_config.json", []byte(nodesConfig)), "", true)
+	snapshot := reader.Snapshot()
+
+	fmt.Println("cluster", snapshot.ClusterName())
+	for node := range snapshot.Nodes.All() {
+		fmt.Println(node, "is", snapshot.Nodes.Class(node.ID))
+	}
+	fmt.Println(snapshot.Gaps[0])
+	// Output:
+	// cluster prod
+	// N1 (restate-0) is registered
+	// N2 is removed
+	// bifrost_config: not captured
+}

@@ -1,0 +1,15 @@
+package text_test
+
+import (
+	"fmt"
+
+	"restate-lint/snapshots/text"
+)
+
+func ExampleUntrusted() {
+	fmt.Println(text.Untrusted("restate-0"))
+	fmt.Println(text.Untrusted("$(reboot)\n"))
+	// Output:
+	// restate-0
+	// "\x24(reboot)\n"
+}
