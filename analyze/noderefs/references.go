@@ -1,5 +1,6 @@
-// Package references says who refers to a node: which segments list it, and which partitions name it. That is why a node cannot
-// leave yet, and what shows that one left too early, or never existed.
+// Package noderefs finds the references to a node in a cluster's metadata: the log segments and the
+// partitions that name it. References explain why a node cannot be removed yet, and reveal nodes
+// that were removed too early or never existed.
 package noderefs
 
 import (
@@ -12,32 +13,39 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// An Index has what a capture names some nodes for.
+// An Index holds the references that a capture contains to a set of nodes.
 type Index struct {
-	// Local are the segments that a single node holds without being named, in files of its own or in memory.
+	// LocalSegments are the segments of local and in-memory loglets. Each is stored on a single
+	// node, which the metadata does not name.
 	Local Segments
-	// Undecodable counts the segments that may name any node. A log without segments is damaged, and counts as one.
+	// UndecodableSegments counts the segments that could not be decoded and so may refer to any
+	// node. A log without segments is corrupt and counts as one.
 	Undecodable int
-	// Unaddressable is true if some loglet does not have the id that restatectl composes of log and index.
+	// HasNonstandardLogletID is true if a loglet that was examined does not have the id that
+	// restatectl derives from its log id and segment index.
 	Unaddressable bool
 
 	want  func(cluster.NodeID) bool
 	nodes map[cluster.NodeID]*Node
 }
 
-// A Node is what a capture names one node for.
+// A NodeRefs holds the references to one node.
 type Node struct {
 	ID cluster.NodeID
-	// Nodesets are the segments that list the node, and Sequences those that it sequences, in any generation.
+	// Nodesets are the segments whose nodeset contains the node. SequencerOf are the segments whose
+	// sequencer is any generation of the node.
 	Nodesets, Sequences Segments
-	// Current and Next are the partitions whose replica set it is in. Leads are those that it claimed last, Frozen those of them
-	// whose elections are frozen, and Pinned those whose leader ought to be the node. All are ascending.
+	// CurrentReplicaOf and NextReplicaOf are the partitions whose current or next replica set
+	// contains the node. LeaderOf are those whose latest epoch names it as leader, FrozenLeaderOf
+	// the subset with frozen elections, and PinnedLeaderOf those whose leader affinity names it.
+	// All lists are in ascending order.
 	Current, Next, Leads, Frozen, Pinned []cluster.PartitionID
-	// At is the first place that names it, and PartitionAt the first replica set or policy.
+	// Pos is the position of the first reference. PartitionPos is that of the first reference in a
+	// replica set or leadership policy.
 	At, PartitionAt text.Position
 }
 
-// To looks for references to some nodes.
+// ForNodes returns the references in s to the given nodes.
 func To(s *snapshots.Snapshot, nodes ...cluster.NodeID) *Index {
 	nodes = slices.Sorted(slices.Values(nodes))
 	return Find(s, func(id cluster.NodeID) bool {
@@ -46,7 +54,8 @@ func To(s *snapshots.Snapshot, nodes ...cluster.NodeID) *Index {
 	})
 }
 
-// Find looks for references to the wanted nodes, whether the nodes configuration knows them or not.
+// Find returns the references in s to the nodes for which want returns true, including nodes that
+// are not in the nodes configuration.
 func Find(s *snapshots.Snapshot, want func(cluster.NodeID) bool) *Index {
 	index := &Index{want: want, nodes: make(map[cluster.NodeID]*Node)}
 	for log := range s.Logs.All() {
@@ -54,16 +63,18 @@ func Find(s *snapshots.Snapshot, want func(cluster.NodeID) bool) *Index {
 	}
 	for _, epoch := range s.Epochs {
 		if s.Partitions.Len() == 0 || !s.Captured(documents.PartitionTable) || s.Partitions.Get(epoch.Partition) != nil {
-			index.addEpoch(epoch) // others are left over: there is no such partition
+			index.addEpoch(epoch) // epochs of partitions that do not exist are ignored
 		}
 	}
 	return index
 }
 
-// Named are the wanted nodes that something names, in ascending order.
+// ReferencedNodes returns, in ascending order, the requested nodes that have at least one
+// reference.
 func (index *Index) Named() []cluster.NodeID { return slices.Sorted(maps.Keys(index.nodes)) }
 
-// Of returns what names a wanted node. It is never nil.
+// Lookup returns the references to a requested node. The result is empty, never nil, if there are
+// none.
 func (index *Index) Of(id cluster.NodeID) *Node {
 	if n := index.nodes[id]; n != nil {
 		return n
@@ -71,18 +82,21 @@ func (index *Index) Of(id cluster.NodeID) *Node {
 	return &Node{ID: id}
 }
 
-// Needed reports whether anything counts on the node: what is trimmed does not, nor does a sealed segment on its sequencer.
+// IsNeeded reports whether the cluster depends on the node. Membership in a trimmed segment and
+// being the sequencer of a sealed segment do not count.
 func (n *Node) Needed() bool {
 	return len(n.Nodesets.Only(Untrimmed))+len(n.Sequences.Only(Open))+len(n.Current)+len(n.Next)+len(n.Pinned)+len(n.Frozen) > 0
 }
 
-// Used reports whether the node is needed, or stands in a segment until the next trim.
+// IsInUse reports whether the node is needed, or is still listed in a trimmed segment that the next
+// trim will drop.
 func (n *Node) Used() bool { return len(n.Nodesets) > 0 || n.Needed() }
 
-// meet returns the entry of a node that stands at some place. Few places are ever asked for, and finding one takes time.
-func (index *Index) meet(id cluster.NodeID, at func() text.Position) *Node {
+// getOrAdd returns the entry for a node, creating it if necessary. pos is called only for a new
+// entry, because computing a position is expensive.
+func (index *Index) getOrAdd(id cluster.NodeID, pos func() text.Position) *Node {
 	if index.nodes[id] == nil {
-		index.nodes[id] = &Node{ID: id, At: at()}
+		index.nodes[id] = &Node{ID: id, At: pos()}
 	}
 	return index.nodes[id]
 }
@@ -103,53 +117,53 @@ func (index *Index) addLog(log *snapshots.Log, trimmed snapshots.TrimPoint) {
 	}
 }
 
-func (index *Index) addSegment(at Segment) {
-	segment := at.Get()
-	index.Unaddressable = index.Unaddressable || segment.Loglet != at.ID()
+func (index *Index) addSegment(ref Segment) {
+	segment := ref.Get()
+	index.Unaddressable = index.Unaddressable || segment.Loglet != ref.ID()
 	for k, id := range segment.Placement.Nodeset {
 		if index.want(id) {
-			n := index.meet(id, func() text.Position { return at.Log.MemberAt(at.Place, k) })
-			n.Nodesets = appendOnce(n.Nodesets, at)
+			n := index.getOrAdd(id, func() text.Position { return ref.Log.MemberAt(ref.Place, k) })
+			n.Nodesets = appendOnce(n.Nodesets, ref)
 		}
 	}
 	if id := segment.Sequencer.ID; index.want(id) {
-		n := index.meet(id, func() text.Position { return at.Log.SequencerAt(at.Place) })
-		n.Sequences = append(n.Sequences, at)
+		n := index.getOrAdd(id, func() text.Position { return ref.Log.SequencerAt(ref.Place) })
+		n.Sequences = append(n.Sequences, ref)
 	}
 }
 
 func (index *Index) addEpoch(epoch *snapshots.Epoch) {
-	meet := func(id cluster.NodeID, at text.Position) *Node {
+	entry := func(id cluster.NodeID, pos text.Position) *Node {
 		if !index.want(id) {
 			return new(Node)
 		}
-		return index.meet(id, func() text.Position { return at })
+		return index.getOrAdd(id, func() text.Position { return pos })
 	}
-	add := func(n *Node, list *[]cluster.PartitionID, at text.Position) {
+	add := func(n *Node, list *[]cluster.PartitionID, pos text.Position) {
 		*list = appendOnce(*list, epoch.Partition)
 		if n.PartitionAt.Source == nil {
-			n.PartitionAt = at
+			n.PartitionAt = pos
 		}
 	}
 	leader := new(Node)
 	if epoch.Leader != nil {
-		leader = meet(epoch.Leader.Node.ID, epoch.Leader.At)
+		leader = entry(epoch.Leader.Node.ID, epoch.Leader.At)
 		leader.Leads = append(leader.Leads, epoch.Partition)
 	}
 	if current := epoch.Current; current != nil {
 		for _, id := range current.ReplicaSet {
-			n := meet(id, current.At)
+			n := entry(id, current.At)
 			add(n, &n.Current, current.At)
 		}
 	}
 	if next := epoch.Next; next != nil {
 		for _, id := range next.ReplicaSet {
-			n := meet(id, next.At)
+			n := entry(id, next.At)
 			add(n, &n.Next, next.At)
 		}
 	}
 	if pin := epoch.Affinity; pin != nil && pin.Location == "" {
-		n := meet(pin.Node, pin.At)
+		n := entry(pin.Node, pin.At)
 		add(n, &n.Pinned, pin.At)
 	}
 	if freeze := epoch.LeadershipFreeze; freeze != nil {

@@ -12,13 +12,14 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-func segment(index int, sequencer, nodeset string) string {
+func segmentJSON(index int, sequencer, nodeset string) string {
 	params := fmt.Sprintf(`{"loglet_id":%d,"sequencer":%q,"replication":{"node":1},"nodeset":%s}`, index, sequencer, nodeset)
 	return fmt.Sprintf(`[%d,{"kind":"replicated","params":%q,"index":%d}]`, 1+10*index, params, index)
 }
 
-func TestEachUseOfANodeIsFoundOnce(t *testing.T) {
-	chain := []string{segment(0, "N3:1", "[1,2,1]"), `[11,{"kind":"replicated","params":"?","index":1}]`, segment(2, "N2:1", "[1,4]")}
+func TestForNodes_FindsEachReferenceOnce(t *testing.T) {
+	chain := []string{segmentJSON(0, "N3:1", "[1,2,1]"), `[11,{"kind":"replicated","params":"?","index":1}]`,
+		segmentJSON(2, "N2:1", "[1,4]")}
 	logs := `{"version":1,"logs":[[0,{"chain":[` + strings.Join(chain, ",") + `]}]]}`
 	s, err := load.Read("", fstest.MapFS{"logs.json": {Data: []byte(logs)}}, "logs.json")
 	if err != nil {
@@ -26,7 +27,7 @@ func TestEachUseOfANodeIsFoundOnce(t *testing.T) {
 	}
 	index := noderefs.To(s, 3, 1, 2, 9)
 	if !slices.Equal(index.Named(), []cluster.NodeID{1, 2, 3}) || index.Undecodable != 1 {
-		t.Errorf("%v are named, and %d segments cannot be decoded", index.Named(), index.Undecodable)
+		t.Errorf("got referenced nodes %v and %d undecodable segments", index.Named(), index.Undecodable)
 	}
 	for id, want := range map[cluster.NodeID]string{
 		1: "open [0_2], sealed [0_0], sequences [], needed true",
@@ -35,7 +36,8 @@ func TestEachUseOfANodeIsFoundOnce(t *testing.T) {
 		9: "open [], sealed [], sequences [], needed false",
 	} {
 		n := index.Of(id)
-		got := fmt.Sprintf("open %v, sealed %v, sequences %v, needed %t", n.Nodesets.Only(noderefs.Open), n.Nodesets.Only(noderefs.Sealed), n.Sequences, n.Needed())
+		got := fmt.Sprintf("open %v, sealed %v, sequences %v, needed %t", n.Nodesets.Only(noderefs.Open),
+			n.Nodesets.Only(noderefs.Sealed), n.Sequences, n.Needed())
 		if got != want {
 			t.Errorf("%v: %s, want %s", id, got, want)
 		}

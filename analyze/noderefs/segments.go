@@ -8,10 +8,12 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// An Age says what a segment is still good for. Several can be joined with |.
+// A SegmentState is the stage of a segment's life cycle. States can be combined with | to form a
+// filter.
 type Age uint8
 
-// The ages. Nobody needs a trimmed segment: captured log servers show that it lies below the trim point, and the next trim drops it.
+// The states of a segment. A segment is Trimmed if the captured log servers show that it lies
+// entirely below the trim point; the next trim drops it from the chain.
 const (
 	Open Age = 1 << iota
 	Sealed
@@ -19,14 +21,14 @@ const (
 	Untrimmed = Open | Sealed
 )
 
-// A Segment is one of some log, by its place in the chain.
+// A Segment identifies a segment by its log and its position in the log's chain.
 type Segment struct {
 	Log   *snapshots.Log
 	Place int
 	Age   Age
 }
 
-// At is the i-th segment of a log that was trimmed up to some point.
+// NewSegment returns the i-th segment of log, with its state derived from the trim point.
 func At(log *snapshots.Log, i int, trimmed snapshots.TrimPoint) Segment {
 	switch {
 	case log.Open(i):
@@ -37,34 +39,34 @@ func At(log *snapshots.Log, i int, trimmed snapshots.TrimPoint) Segment {
 	return Segment{log, i, Sealed}
 }
 
-// Get returns what the chain says of the segment.
+// Metadata returns the segment's entry in the chain.
 func (s Segment) Get() *snapshots.Segment { return &s.Log.Segments[s.Place] }
 
-// ID is the loglet id that its place in the chain implies.
+// ID returns the loglet id that the log id and the segment index imply.
 func (s Segment) ID() cluster.LogletID { return cluster.NewLogletID(s.Log.ID, s.Get().Index) }
 
-// String is "0_1".
+// String returns the loglet id, such as "0_1".
 func (s Segment) String() string { return s.ID().String() }
 
-// MemberAt is where its nodeset has a node.
+// MemberPos returns the source position of node id in the segment's nodeset.
 func (s Segment) MemberAt(id cluster.NodeID) text.Position {
 	return s.Log.MemberAt(s.Place, slices.Index(s.Get().Placement.Nodeset, id))
 }
 
-// Segments are in the order of their logs and chains.
+// Segments is a list of segments, ordered by log and then by position in the chain.
 type Segments []Segment
 
-// Only returns those of some ages.
-func (list Segments) Only(ages Age) (only Segments) {
+// Filter returns the segments that are in one of the given states.
+func (list Segments) Only(states Age) (filtered Segments) {
 	for _, s := range list {
-		if s.Age&ages != 0 {
-			only = append(only, s)
+		if s.Age&states != 0 {
+			filtered = append(filtered, s)
 		}
 	}
-	return only
+	return filtered
 }
 
-// IDs are those of their loglets.
+// IDs returns the loglet ids of the segments.
 func (list Segments) IDs() (ids []cluster.LogletID) {
 	for _, s := range list {
 		ids = append(ids, s.ID())
@@ -72,7 +74,7 @@ func (list Segments) IDs() (ids []cluster.LogletID) {
 	return ids
 }
 
-// Logs are their logs, in ascending order.
+// Logs returns the distinct log ids of the segments, in ascending order.
 func (list Segments) Logs() (logs []cluster.LogID) {
 	for _, s := range list {
 		logs = appendOnce(logs, s.Log.ID)
@@ -81,7 +83,8 @@ func (list Segments) Logs() (logs []cluster.LogID) {
 	return slices.Compact(logs)
 }
 
-// appendOnce does not repeat the last element: a damaged list can name a node twice.
+// appendOnce appends element unless it equals the last element of list. A corrupt nodeset or
+// replica set can name a node twice.
 func appendOnce[T comparable](list []T, element T) []T {
 	if len(list) > 0 && list[len(list)-1] == element {
 		return list

@@ -218,7 +218,8 @@ func (e *Evidence) inferNodeLiveness(node *Node, signals *nodeSignals, singleHos
 	case dead:
 		node.Runs = Unknown
 	case !unreached && (signals.clientConnectFailed || signals.unreachableFromUnknownPeer):
-		node.Flaky, node.UnreachableFromClient = signals.unreachableFromUnknownPeer || e.Snapshot.Manifest.SlowStore(), signals.clientConnectFailed
+		node.Flaky = signals.unreachableFromUnknownPeer || e.Snapshot.Manifest.SlowStore()
+		node.UnreachableFromClient = signals.clientConnectFailed
 	}
 }
 

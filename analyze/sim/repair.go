@@ -27,7 +27,8 @@ func (s *Scenario) afterRepair(repair *Repair) *Scenario {
 	if len(repair.Nodes) > 0 {
 		next.restoreNodes(repair.Nodes)
 	}
-	evidence.sequencerInBackoff, evidence.partitionStates = maps.Clone(s.evidence.sequencerInBackoff), maps.Clone(s.evidence.partitionStates)
+	evidence.sequencerInBackoff = maps.Clone(s.evidence.sequencerInBackoff)
+	evidence.partitionStates = maps.Clone(s.evidence.partitionStates)
 	maps.DeleteFunc(evidence.sequencerInBackoff, func(id cluster.LogID, _ bool) bool {
 		placement := s.evidence.Tail(id).Placement
 		return slices.Contains(repair.Logs, id) ||
@@ -78,7 +79,8 @@ func (s *Scenario) restoreNodes(ids []cluster.NodeID) {
 		}
 	}
 	s.evidence.NodeStates, s.evidence.indexByID = nodes, index
-	s.evidence.EffectiveNodes, s.evidence.quorums = s.evidence.EffectiveNodes.With(entries...), make(map[*snapshots.Placement]*nodesetQuorum)
+	s.evidence.EffectiveNodes = s.evidence.EffectiveNodes.With(entries...)
+	s.evidence.quorums = make(map[*snapshots.Placement]*nodesetQuorum)
 }
 
 // resetLinks returns a copy of matrix, grown to the given number of nodes, in which the rows and

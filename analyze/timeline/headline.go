@@ -11,44 +11,50 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// conclude says in sentences what the worst outage was, and why it happened. One that lasts counts more than any that is over.
-func (t *Timeline) conclude() {
-	all := groups(slices.DeleteFunc(silencesOf(t.Partitions), func(s unavailability) bool { return s.minor }), Interval.begins, briefly)
+// summarize sets Headline and Cause to describe the worst outage. An ongoing outage outranks any
+// that has ended.
+func (t *Timeline) summarize() {
+	all := groupOutages(slices.DeleteFunc(unavailabilitiesOf(t.Partitions), func(s unavailability) bool {
+		return s.overshadowed
+	}), Interval.startTime, briefDowntime)
 	weight := func(o outage) (sum Time) {
 		for _, s := range o {
 			sum += cmp.Or(s.To, t.To) - s.From
 		}
-		if _, most := o.lengths(t.To); o.span().To == 0 && most > briefly {
-			sum += never / 2
+		if _, longest := o.durationRange(t.To); o.span().To == 0 && longest > briefDowntime {
+			sum += endOfTime / 2
 		}
 		return sum
 	}
-	inVain := slices.IndexFunc(t.Events, func(e Event) bool { return e.Kind == notStarting && len(e.Partitions) == 0 })
+	failedStart := slices.IndexFunc(t.Events, func(e Event) bool { return e.Kind == kindStartFailed && len(e.Partitions) == 0 })
 	t.Cause = ""
 	switch {
 	case t.To == 0:
 		t.Headline = "Without server logs, it is not known which partitions answered."
-	case t.total == 0 && inVain >= 0:
-		t.Headline = t.Events[inVain].Title + "."
-	case t.total == 0 && len(t.alone) > 0:
-		t.Headline = wording.Say(t.alone, "has", "have") + " not joined a cluster."
+	case t.totalPartitions == 0 && failedStart >= 0:
+		t.Headline = t.Events[failedStart].Title + "."
+	case t.totalPartitions == 0 && len(t.unjoinedServers) > 0:
+		t.Headline = wording.Say(t.unjoinedServers, "has", "have") + " not joined a cluster."
 		t.Cause = "Does its cluster run elsewhere? Then set metadata-client.addresses to the metadata servers of the cluster. " +
 			"Never run restatectl provision then: it makes a second cluster. Only if there never was one, type: restatectl provision"
 	case len(all) > 0:
 		worst := slices.MaxFunc(all, func(a, b outage) int { return cmp.Compare(weight(a), weight(b)) })
-		t.Headline, t.Cause = t.sentence(worst), t.cause(worst)+t.others(all, worst)+t.over()
+		t.Headline, t.Cause = t.describeOutage(worst), t.describeCause(worst)+t.otherOutagesSentence(all, worst)+t.recoverySentence()
 		return
-	case t.whole && len(t.Partitions) > 0 && len(t.Holes) == 0:
-		t.Headline = map[bool]string{false: "All", true: "The chosen"}[len(t.Partitions) < t.total] + " partitions answered."
+	case t.logsCoverStart && len(t.Partitions) > 0 && len(t.Holes) == 0:
+		t.Headline = map[bool]string{false: "All", true: "The chosen"}[len(t.Partitions) < t.totalPartitions] + " partitions answered."
 	default:
 		t.Headline = "Not known: these logs do not show whether all partitions answered."
 	}
-	t.blameService()
+	t.headlineServiceOutage()
 }
 
-// blameService names the service that was down for longest. That is what people noticed if the cluster answered.
-func (t *Timeline) blameService() {
-	down := slices.DeleteFunc(slices.Clone(within(t.Events, 0, t.To+1)), func(e Event) bool { return e.Kind != serviceDown || e.Last < t.From })
+// headlineServiceOutage makes the longest outage of a user service the headline, if there is one.
+// When all partitions were available, that outage is what clients noticed.
+func (t *Timeline) headlineServiceOutage() {
+	down := slices.DeleteFunc(slices.Clone(startingBetween(t.Events, 0, t.To+1)), func(e Event) bool {
+		return e.Kind != kindServiceDown || e.Last < t.From
+	})
 	if len(down) == 0 {
 		return
 	}
@@ -56,30 +62,36 @@ func (t *Timeline) blameService() {
 	t.Cause = "That is not the cluster: start the service, or correct its address. " + t.Headline
 	t.Headline = fmt.Sprintf("The %s from %s on. The last error was at %s.", worst.What, t.Clock(worst.Time), t.Clock(worst.Last))
 	if i := slices.IndexFunc(down, func(e Event) bool { return e.What == worst.What && e.Time > worst.Last }); i >= 0 {
-		t.Headline = fmt.Sprintf("The %s from %s to about %s, and again from %s on.", worst.What, t.Clock(worst.Time), t.Clock(worst.Last), t.Clock(down[i].Time))
+		t.Headline = fmt.Sprintf("The %s from %s to about %s, and again from %s on.", worst.What, t.Clock(worst.Time),
+			t.Clock(worst.Last), t.Clock(down[i].Time))
 	}
 }
 
-// over says since when all partitions answer again; empty if some do not, or if it is not known.
-func (t *Timeline) over() string {
-	since := outage(silencesOf(t.Partitions)).span().To
-	unknown := slices.ContainsFunc(t.Partitions, func(p Partition) bool { return firstOverlap(p.Unknown, Interval{From: never}) != nil })
-	if since == 0 || unknown || !t.whole || len(t.Holes) > 0 {
+// recoverySentence returns a sentence that states since when all partitions are available again, or
+// "" if some are still unavailable or the logs are incomplete.
+func (t *Timeline) recoverySentence() string {
+	since := outage(unavailabilitiesOf(t.Partitions)).span().To
+	unknown := slices.ContainsFunc(t.Partitions, func(p Partition) bool {
+		return firstOverlap(p.Unknown, Interval{From: endOfTime}) != nil
+	})
+	if since == 0 || unknown || !t.logsCoverStart || len(t.Holes) > 0 {
 		return ""
 	}
-	return " Since " + t.Clock(since) + map[bool]string{false: ", all", true: ", the chosen partitions"}[len(t.Partitions) < t.total] + " answer."
+	return " Since " + t.Clock(since) +
+		map[bool]string{false: ", all", true: ", the chosen partitions"}[len(t.Partitions) < t.totalPartitions] + " answer."
 }
 
-// noticed is how long an outage lasts that people ask about.
-const noticed = 10 * second
+// minNotableOutage is the shortest additional outage that the summary mentions.
+const minNotableOutage = 10 * second
 
-// others says when there were more outages than the worst one.
-func (t *Timeline) others(all []outage, worst outage) string {
+// otherOutagesSentence returns a sentence that lists the notable outages besides worst that have
+// ended, or "" if there are none.
+func (t *Timeline) otherOutagesSentence(all []outage, worst outage) string {
 	var more []string
 	span := worst.span()
 	for _, o := range all {
-		if _, most := o.lengths(t.To); o.span().To != 0 && !o.span().overlaps(span) && most >= noticed {
-			more = append(more, "at "+t.Clock(o[0].From)+" for "+wording.Length(most))
+		if _, longest := o.durationRange(t.To); o.span().To != 0 && !o.span().overlaps(span) && longest >= minNotableOutage {
+			more = append(more, "at "+t.Clock(o[0].From)+" for "+wording.Length(longest))
 		}
 	}
 	if len(more) == 0 {
@@ -88,68 +100,73 @@ func (t *Timeline) others(all []outage, worst outage) string {
 	return wording.Agree(len(more), " Another outage was ", " Other outages were ") + wording.And(more) + "."
 }
 
-// sentence says which partitions did not answer, since when and for how long.
-func (t *Timeline) sentence(o outage) string {
+// describeOutage returns a sentence that states which partitions were unavailable, from when and
+// for how long.
+func (t *Timeline) describeOutage(o outage) string {
 	at, span := t.Clock(o[0].From), o.span()
-	what, lasts := wording.Sentence(o.subject(t.total))+" did not answer", wording.Sentence(o.subject(t.total))+wording.Agree(len(o), " has", " have")+" not answered"
-	if t.whole && len(o) == t.total && t.total > 1 {
-		what, lasts = "No partition answered", "No partition answers"
+	what, ongoing := wording.Sentence(o.describePartitions(t.totalPartitions))+" did not answer", wording.Sentence(o.describePartitions(t.totalPartitions))+wording.Agree(len(o), " has", " have")+" not answered"
+	if t.logsCoverStart && len(o) == t.totalPartitions && t.totalPartitions > 1 {
+		what, ongoing = "No partition answered", "No partition answers"
 	}
 	atLeast := map[bool]string{true: "at least "}
-	least, most := o.lengths(t.To)
+	shortest, longest := o.durationRange(t.To)
 	switch {
 	case !slices.ContainsFunc(o, func(s unavailability) bool { return s.To != 0 }):
-		return fmt.Sprintf("%s since %s.", lasts, at)
-	case len(o) > 8 || span.To != 0 && (most-least < 2*second || wording.Length(least) == wording.Length(most)):
-		return fmt.Sprintf("%s for %s%s, from %s on.", what, atLeast[span.AtLeast], wording.Between(least, most), at)
+		return fmt.Sprintf("%s since %s.", ongoing, at)
+	case len(o) > 8 || span.To != 0 && (longest-shortest < 2*second || wording.Length(shortest) == wording.Length(longest)):
+		return fmt.Sprintf("%s for %s%s, from %s on.", what, atLeast[span.AtLeast], wording.Between(shortest, longest), at)
 	}
 	var parts []string
-	all := groups(o, Interval.length, second)
+	all := groupOutages(o, Interval.length, second)
 	for _, group := range all {
 		how := " for " + atLeast[group[0].AtLeast] + wording.Length(group[0].length())
 		if group[0].To == 0 {
 			how = " until the end of the logs"
 		}
-		parts = append(parts, wording.And(idsOf(group))+how)
+		parts = append(parts, wording.And(partitionIDs(group))+how)
 	}
 	return fmt.Sprintf("%s from %s on: %s %s.", what, at, wording.Agree(len(all[0]), "partition", "partitions"), strings.Join(parts, ", "))
 }
 
-// cause says why an outage happened.
-func (t *Timeline) cause(o outage) string {
+// describeCause returns a sentence that states the cause of outage o.
+func (t *Timeline) describeCause(o outage) string {
 	span := o.span()
-	during := func(kind string, in Interval, least Time) int {
+	during := func(kind string, in Interval, shortest Time) int {
 		return slices.IndexFunc(t.Events, func(e Event) bool {
-			return e.Kind == kind && e.Node == 0 && e.Last-e.Time >= least && in.overlaps(Interval{From: e.Time, To: e.Last})
+			return e.Kind == kind && e.Node == 0 && e.Last-e.Time >= shortest && in.overlaps(Interval{From: e.Time, To: e.Last})
 		})
 	}
-	began := within(t.away, span.From-sameMoment, span.From+sameMoment+1)
-	failed, cut := during(notStarting, span, briefly), during(cutLink, Interval{From: span.From, To: span.From + sameMoment}, 0)
+	began := startingBetween(t.downtimes, span.From-timeTolerance, span.From+timeTolerance+1)
+	failed, cut := during(kindStartFailed, span, briefDowntime), during(kindBrokenLink,
+		Interval{From: span.From, To: span.From + timeTolerance}, 0)
 	text := wording.Sentence(span.Why)
 	switch {
-	case failed >= 0 && !slices.ContainsFunc(began, func(a Downtime) bool { return a.length() > briefly }): // their nodes were back soon
+	// the nodes were back too soon to explain the outage
+	case failed >= 0 && !slices.ContainsFunc(began, func(a Downtime) bool { return a.length() > briefDowntime }):
 		text = wording.Sentence(t.Events[failed].What)
 	case len(began) > 0:
-		text = t.leaving(began, span.From)
+		text = t.describeNodeFailures(began, span.From)
 	case cut >= 0:
 		text = t.Events[cut].What
-	case len(o) > 1 && span.Why == waits:
+	case len(o) > 1 && span.Why == whyAppendBackoff:
 		text = "One log after the other waited for its next attempt"
 	}
-	if len(within(t.NoMajority, span.From-sameMoment, span.From+sameMoment+1)) > 0 {
+	if len(startingBetween(t.NoMajority, span.From-timeTolerance, span.From+timeTolerance+1)) > 0 {
 		text += ", and the metadata store lost its majority"
-	} else if during(fewServers, Interval{From: span.From - 5*minute, To: span.From}, 0) >= 0 {
+	} else if during(kindNoSpareLogServer, Interval{From: span.From - 5*minute, To: span.From}, 0) >= 0 {
 		text += ", and no log server was in reserve"
 	}
 	return text + "."
 }
 
-// leaving says how the nodes left with which an outage began, all like the closest one: at once, or one after the other.
-func (t *Timeline) leaving(near []Downtime, at Time) string {
+// describeNodeFailures describes the downtimes that began an outage. It considers those in near
+// that have the same cause as the one closest to the given time, and states whether the nodes
+// failed together or in sequence.
+func (t *Timeline) describeNodeFailures(near []Downtime, at Time) string {
 	cause := slices.MinFunc(near, func(a, b Downtime) int { return cmp.Compare((a.From - at).Abs(), (b.From - at).Abs()) }).Cause
 	var names []string
 	var first, last Downtime
-	inTurn := false
+	sequential := false
 	for _, a := range near {
 		if a.Cause != cause || slices.Contains(names, a.name) {
 			continue
@@ -157,30 +174,31 @@ func (t *Timeline) leaving(near []Downtime, at Time) string {
 		if names == nil {
 			first = a
 		}
-		inTurn = inTurn || a.From-first.From > second && min(first.end(), last.end()) <= a.From
+		sequential = sequential || a.From-first.From > second && min(first.end(), last.end()) <= a.From
 		names, last = append(names, a.name), a
 	}
-	verb := plural(verbs[cause])
-	if len(names) > 1 && !inTurn {
+	verb := pluralizePhrase(causePhrases[cause])
+	if len(names) > 1 && !sequential {
 		slices.Sort(names)
 		return wording.And(names) + " " + verb + " at the same moment"
 	}
 	meanwhile := ""
-	for _, a := range slices.Backward(t.away[:before(t.away, first.From)]) { // somebody may have restarted others just before
-		if a.Cause != Stopped || a.To == 0 || first.From-a.From > briefly || slices.Contains(names, a.name) {
+	// the operator may have restarted other nodes just before
+	for _, a := range slices.Backward(t.downtimes[:countBefore(t.downtimes, first.From)]) {
+		if a.Cause != Stopped || a.To == 0 || first.From-a.From > briefDowntime || slices.Contains(names, a.name) {
 			continue
 		}
-		if cause == Stopped && first.From-a.To <= sameMoment {
+		if cause == Stopped && first.From-a.To <= timeTolerance {
 			names, first = slices.Insert(names, 0, a.name), a
-		} else if a.To > last.From && a.length() <= briefly {
+		} else if a.To > last.From && a.length() <= briefDowntime {
 			meanwhile = " while " + a.name + " restarted"
 		}
 	}
 	if len(names) == 1 {
-		if last.Starts > 0 { // the reason is that of its starts
+		if last.Starts > 0 { // the reason belongs to the failed starts, not to the first failure
 			last.Reason = ""
 		}
-		return last.name + " " + verbs[cause] + meanwhile + because(last.Reason)
+		return last.name + " " + causePhrases[cause] + meanwhile + reasonSuffix(last.Reason)
 	}
 	until := last.From
 	if cause == Stopped && last.To != 0 {
@@ -189,39 +207,43 @@ func (t *Timeline) leaving(near []Downtime, at Time) string {
 	return wording.And(names) + " " + verb + " one after the other within " + wording.Length(until-first.From)
 }
 
-// A unavailability is a time in which one partition did not answer.
+// An unavailability is an interval in which one partition did not serve requests.
 type unavailability struct {
 	Interval
-	id    cluster.PartitionID
-	minor bool // the partition has a longer one just before or after it
+	id           cluster.PartitionID
+	overshadowed bool // a longer interval of the same partition begins within briefDowntime
 }
 
-func silencesOf(partitions []Partition) (all []unavailability) {
+func unavailabilitiesOf(partitions []Partition) (all []unavailability) {
 	for _, p := range partitions {
 		for _, s := range p.Silent {
 			longer := func(o Interval) bool { return o.length() > s.length() }
-			all = append(all, unavailability{s, p.ID, slices.ContainsFunc(within(p.Silent, s.From-briefly, s.From+briefly+1), longer)})
+			all = append(all, unavailability{s, p.ID,
+				slices.ContainsFunc(startingBetween(p.Silent, s.From-briefDowntime, s.From+briefDowntime+1), longer)})
 		}
 	}
 	return all
 }
 
-// An outage is silences of different partitions that belong together.
+// An outage is a group of related unavailability intervals, at most one per partition.
 type outage []unavailability
 
-// groups puts silences together that are about the same by some measure, in the order of that.
-func groups(silences []unavailability, by func(Interval) Time, about Time) (all []outage) {
-	in := make(map[cluster.PartitionID]int) // the last group of each, counted from 1
-	for _, s := range slices.SortedStableFunc(slices.Values(silences), func(a, b unavailability) int { return cmp.Compare(by(a.Interval), by(b.Interval)) }) {
-		if n := len(all); n == 0 || in[s.id] == n || by(s.Interval)-by(all[n-1][0].Interval) > about {
+// groupOutages sorts intervals by key and groups those whose key is within tolerance of the first
+// in the group. A group holds at most one interval per partition.
+func groupOutages(intervals []unavailability, key func(Interval) Time, tolerance Time) (all []outage) {
+	lastGroup := make(map[cluster.PartitionID]int) // 1-based index of each partition's latest group
+	for _, s := range slices.SortedStableFunc(slices.Values(intervals), func(a, b unavailability) int {
+		return cmp.Compare(key(a.Interval), key(b.Interval))
+	}) {
+		if n := len(all); n == 0 || lastGroup[s.id] == n || key(s.Interval)-key(all[n-1][0].Interval) > tolerance {
 			all = append(all, nil)
 		}
-		all[len(all)-1], in[s.id] = append(all[len(all)-1], s), len(all)
+		all[len(all)-1], lastGroup[s.id] = append(all[len(all)-1], s), len(all)
 	}
 	return all
 }
 
-func idsOf(o outage) (ids []cluster.PartitionID) {
+func partitionIDs(o outage) (ids []cluster.PartitionID) {
 	for _, s := range o {
 		ids = append(ids, s.id)
 	}
@@ -229,99 +251,111 @@ func idsOf(o outage) (ids []cluster.PartitionID) {
 	return ids
 }
 
-// span is from the begin of the first silence to the end of the last one. AtLeast is true if any may have lasted longer.
+// span returns the interval from the start of the first unavailability to the latest end. Its
+// AtLeast is true if any of them may have lasted longer.
 func (o outage) span() Interval {
 	last := slices.MaxFunc(o, func(a, b unavailability) int { return cmp.Compare(a.end(), b.end()) })
-	return Interval{From: o[0].From, To: last.To, Why: o[0].Why, AtLeast: slices.ContainsFunc(o, func(s unavailability) bool { return s.AtLeast })}
+	return Interval{
+		From:    o[0].From,
+		To:      last.To,
+		Why:     o[0].Why,
+		AtLeast: slices.ContainsFunc(o, func(s unavailability) bool { return s.AtLeast }),
+	}
 }
 
-// lengths are those of the shortest and the longest silence. One that lasts counts up to the end of the logs.
-func (o outage) lengths(end Time) (least, most Time) {
-	least = never
+// durationRange returns the shortest and the longest duration in the outage. An ongoing interval is
+// measured up to end.
+func (o outage) durationRange(end Time) (shortest, longest Time) {
+	shortest = endOfTime
 	for _, s := range o {
-		least, most = min(least, cmp.Or(s.To, end)-s.From), max(most, cmp.Or(s.To, end)-s.From)
+		shortest, longest = min(shortest, cmp.Or(s.To, end)-s.From), max(longest, cmp.Or(s.To, end)-s.From)
 	}
-	return least, most
+	return shortest, longest
 }
 
-// subject names the partitions: "partitions 1-3", "41 of 128 partitions".
-func (o outage) subject(total int) string {
+// describePartitions names the partitions of the outage, as in "partitions 1-3" or "41 of 128
+// partitions".
+func (o outage) describePartitions(total int) string {
 	if len(o) == 2 {
-		return "partitions " + wording.And(idsOf(o))
+		return "partitions " + wording.And(partitionIDs(o))
 	}
-	if len(cluster.Ranges(idsOf(o))) <= 4 {
-		return wording.Numbered("partition", idsOf(o))
+	if len(cluster.Ranges(partitionIDs(o))) <= 4 {
+		return wording.Numbered("partition", partitionIDs(o))
 	}
 	return fmt.Sprintf("%d of %s", len(o), wording.Count(total, "partition"))
 }
 
-// effects says with each event which partitions stopped answering, or answered again.
-func (t *Timeline) effects() {
+// annotateEffects sets Effect and CausedOutage of each event, according to which partitions became
+// unavailable or recovered at that time.
+func (t *Timeline) annotateEffects() {
 	for i := range t.Events {
 		t.Events[i].Effect, t.Events[i].Harm = "", false
 	}
 	for _, lost := range t.NoMajority {
-		if e := t.closest(lost.From); e != nil && lost.length() > sameMoment {
+		if e := t.closestEvent(lost.From); e != nil && lost.length() > timeTolerance {
 			e.Effect = "no metadata majority"
 		}
 	}
-	for _, o := range groups(silencesOf(t.Partitions), Interval.begins, sameMoment) {
-		least, most := o.lengths(t.To)
-		told := most > briefly && t.answers(o)
-		what := o.subject(t.total) + " did not answer for " + wording.Between(least, most)
-		if lasts := o.span().To == 0 || told; lasts && t.whole && len(o) == t.total {
+	for _, o := range groupOutages(unavailabilitiesOf(t.Partitions), Interval.startTime, timeTolerance) {
+		shortest, longest := o.durationRange(t.To)
+		recoveryAnnotated := longest > briefDowntime && t.annotateRecovery(o)
+		what := o.describePartitions(t.totalPartitions) + " did not answer for " + wording.Between(shortest, longest)
+		if ongoing := o.span().To == 0 || recoveryAnnotated; ongoing && t.logsCoverStart && len(o) == t.totalPartitions {
 			what = "no partition answers"
-		} else if lasts {
-			what = o.subject(t.total) + " " + wording.Agree(len(o), "stops", "stop")
+		} else if ongoing {
+			what = o.describePartitions(t.totalPartitions) + " " + wording.Agree(len(o), "stops", "stop")
 		}
-		if e := t.closest(o[0].From); e != nil {
-			e.Effect, e.Harm = also(e.Effect, what), true
+		if e := t.closestEvent(o[0].From); e != nil {
+			e.Effect, e.Harm = joinEffects(e.Effect, what), true
 		}
 	}
 }
 
-// closest returns the event that a silence began with; nil if there is none.
-func (t *Timeline) closest(at Time) (best *Event) {
-	near := within(t.Events, at-sameMoment, at+sameMoment+1)
+// closestEvent returns the event closest to the given time, ignoring service outages, or nil if
+// none is within timeTolerance.
+func (t *Timeline) closestEvent(at Time) (best *Event) {
+	near := startingBetween(t.Events, at-timeTolerance, at+timeTolerance+1)
 	for i := range near {
-		if near[i].Kind != serviceDown && (best == nil || (near[i].Time-at).Abs() < (best.Time-at).Abs()) {
+		if near[i].Kind != kindServiceDown && (best == nil || (near[i].Time-at).Abs() < (best.Time-at).Abs()) {
 			best = &near[i]
 		}
 	}
 	return best
 }
 
-// answers says with the events before which partitions answer again, and when. It reports whether there are such events.
-func (t *Timeline) answers(o outage) bool {
-	again := make(map[*Event][]unavailability) // the silences that ended after an event
+// annotateRecovery adds the recovery times of the outage's partitions to the events that preceded
+// the recovery: a node start or a log that became writable. It reports whether it found such an
+// event.
+func (t *Timeline) annotateRecovery(o outage) bool {
+	recovered := make(map[*Event][]unavailability) // the intervals that ended after each event
 	for _, s := range o {
-		during := within(t.Events, s.From+1, s.To+1)
+		during := startingBetween(t.Events, s.From+1, s.To+1)
 		for i := range slices.Backward(during) {
-			if during[i].Kind == started || during[i].Kind == written {
-				again[&during[i]] = append(again[&during[i]], s)
+			if during[i].Kind == kindStarted || during[i].Kind == kindLogWritable {
+				recovered[&during[i]] = append(recovered[&during[i]], s)
 				break
 			}
 		}
 	}
-	for e, ended := range again {
+	for e, ended := range recovered {
 		var parts []string
-		all := groups(ended, Interval.end, second)
+		all := groupOutages(ended, Interval.end, second)
 		for i, group := range all {
-			who := group.subject(t.total) + " " + wording.Agree(len(group), "answers", "answer")
+			who := group.describePartitions(t.totalPartitions) + " " + wording.Agree(len(group), "answers", "answer")
 			switch {
 			case len(all) > 3 && i == len(all)-1:
 				who = "the last"
 			case len(all) > 3 && i > 1:
 				continue
 			case i > 0 && len(group) <= 4:
-				who = wording.And(idsOf(group))
+				who = wording.And(partitionIDs(group))
 			}
 			parts = append(parts, who+" at "+group[0].To.UTC().Format(time.TimeOnly))
 			if group.span().AtLeast {
 				parts[len(parts)-1] += " or soon after"
 			}
 		}
-		e.Effect = also(e.Effect, strings.Join(parts, ", "))
+		e.Effect = joinEffects(e.Effect, strings.Join(parts, ", "))
 	}
-	return len(again) > 0
+	return len(recovered) > 0
 }

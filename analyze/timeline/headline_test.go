@@ -9,8 +9,8 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-// n3 leads the only partition and stops at 39.5 s. Each node is back half a second after it was stopped.
-func TestNodesLeaveAtOnceOrOneAfterTheOther(t *testing.T) {
+// n3 leads the only partition and stops at 39.5 s. Each node restarts half a second after it stops.
+func TestCause_SimultaneousOrSequentialStops(t *testing.T) {
 	for _, test := range []struct {
 		n1, n2 float64
 		want   string
@@ -24,7 +24,7 @@ func TestNodesLeaveAtOnceOrOneAfterTheOther(t *testing.T) {
 		for i, stopped := range []float64{test.n1, test.n2, 39.5} {
 			node, lines := i+1, []string{}
 			if node == 3 {
-				lines = append(lines, leads)
+				lines = append(lines, becameLeaderLine)
 			}
 			lines = append(lines,
 				fmt.Sprintf("%f INFO restate_server::signal: Received signal, starting shutdown. signal=SIGTERM", stopped),
@@ -42,8 +42,8 @@ func TestNodesLeaveAtOnceOrOneAfterTheOther(t *testing.T) {
 	}
 }
 
-func TestNodeLeavesWhileAnotherOneRestarts(t *testing.T) {
-	logs := append(readLog(t, leads, froze, "90 INFO restate_worker: Rebalancing the memory budget"), readLogOf(t, 2,
+func TestCause_FailureDuringRestartOfPeer(t *testing.T) {
+	logs := append(readLog(t, becameLeaderLine, pauseLine, "90 INFO restate_worker: Rebalancing the memory budget"), readLogOf(t, 2,
 		"20.2 INFO restate_server::signal: Received signal, starting shutdown. signal=SIGTERM",
 		"20.9 INFO restate_server: Starting Restate Server 1.8.1 (20efb1b x86_64-unknown-linux-musl 2026-10-21) node_name=n2",
 		"21 INFO restate_node: My Node ID is N2:2 node_name=n2 cluster_name=c",
@@ -53,8 +53,9 @@ func TestNodeLeavesWhileAnotherOneRestarts(t *testing.T) {
 	}
 }
 
-// The cluster answers, and a service that it calls does not: first for some seconds, and perhaps once more.
-func TestServiceThatIsDownIsNamed(t *testing.T) {
+// The cluster is available, but a service that it calls is down for some seconds, in one case
+// twice.
+func TestHeadline_NamesUnreachableService(t *testing.T) {
 	fails := func(seconds int) string {
 		return fmt.Sprintf("%d WARN restate_invoker_impl: Invocation error, retrying in 1s. error=error when calling 'http://shop:9080/': Connection refused (os error 111)", seconds)
 	}
@@ -62,7 +63,8 @@ func TestServiceThatIsDownIsNamed(t *testing.T) {
 		"The service at shop:9080 did not answer from 07:00:20 on. The last error was at 07:00:29.":            29,
 		"The service at shop:9080 did not answer from 07:00:20 to about 07:00:29, and again from 07:01:40 on.": 100,
 	} {
-		lines := []string{leads, fails(20), fails(24), fails(29), fails(last), fails(last + 5), "200 INFO restate_worker: Rebalancing the memory budget"}
+		lines := []string{becameLeaderLine, fails(20), fails(24), fails(29), fails(last), fails(last + 5),
+			"200 INFO restate_worker: Rebalancing the memory budget"}
 		if last == 29 {
 			lines = append(lines[:4], lines[6])
 		}

@@ -15,49 +15,56 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// history tells what changed between captures, and what metadata stores remember: each change of nodes, segments and replicas in its order. A
-// change has a time if the metadata says it, or a log line that names the same version.
-func (v *view) history(captures []*snapshots.Snapshot) (changes []Event) {
-	var series []*snapshots.Snapshot // each has one document
+// metadataChanges returns the changes to nodes, segments and replica sets between captures and in
+// the history of their metadata stores, in version order. A change has a time only if the metadata
+// records one or a log line names the same version.
+func (b *builder) metadataChanges(captures []*snapshots.Snapshot) (changes []Event) {
+	var series []*snapshots.Snapshot // one single-document capture per document
 	var values []stores.Value
-	for _, capture := range slices.SortedStableFunc(slices.Values(captures), func(a, b *snapshots.Snapshot) int { return cmp.Compare(age(a), age(b)) }) {
-		series = append(series, split(capture)...)
+	for _, capture := range slices.SortedStableFunc(slices.Values(captures), func(a, b *snapshots.Snapshot) int {
+		return cmp.Compare(versionSum(a), versionSum(b))
+	}) {
+		series = append(series, splitByDocument(capture)...)
 		for _, store := range capture.Stores {
 			values = slices.Concat(values, store.History, store.Values)
 		}
 	}
-	// All members of a cluster count writes alike. Buckets do not count them.
+	// All members of a metadata cluster use the same revision numbers. Object stores have none.
 	slices.SortStableFunc(values, func(a, b stores.Value) int { return cmp.Compare(a.Revision, b.Revision) })
-	known := make(map[string]*snapshots.Snapshot) // the newest version of each document, by key
+	// latest version of each document, by metadata key
+	known := make(map[string]*snapshots.Snapshot)
 	add := func(all []*snapshots.Snapshot) {
 		for _, now := range all {
 			d, before := now.Documents[0], known[now.Documents[0].Key()]
 			if d.Complete && (before == nil || d.Version > before.Documents[0].Version) {
-				known[d.Key()], changes = now, append(changes, v.changes(cmp.Or(before, now), now)...)
+				known[d.Key()], changes = now, append(changes, b.diffDocument(cmp.Or(before, now), now)...)
 			}
 		}
 	}
-	add(slices.DeleteFunc(slices.Clone(series), func(s *snapshots.Snapshot) bool { // those that are older than the stores
+	// documents that predate the history of the stores
+	add(slices.DeleteFunc(slices.Clone(series), func(s *snapshots.Snapshot) bool {
 		d := s.Documents[0]
-		return slices.ContainsFunc(values, func(v stores.Value) bool { return v.Key == d.Key() && cluster.Version(v.Version) <= d.Version })
+		return slices.ContainsFunc(values, func(b stores.Value) bool { return b.Key == d.Key() && cluster.Version(b.Version) <= d.Version })
 	}))
 	for _, value := range values {
-		add(read(value))
+		add(decodeStoreValue(value))
 	}
 	add(series)
 	return changes
 }
 
-// age is larger for the newer one of two captures of a cluster.
-func age(s *snapshots.Snapshot) (sum cluster.Version) {
-	for _, one := range split(s) {
+// versionSum returns the sum of the document versions of s. Of two captures of one cluster, the
+// newer has the larger sum.
+func versionSum(s *snapshots.Snapshot) (sum cluster.Version) {
+	for _, one := range splitByDocument(s) {
 		sum += one.Documents[0].Version
 	}
 	return sum
 }
 
-// split returns a snapshot for each document that changes are told of.
-func split(s *snapshots.Snapshot) (list []*snapshots.Snapshot) {
+// splitByDocument returns a single-document capture for the nodes configuration, the logs metadata
+// and each partition epoch of s.
+func splitByDocument(s *snapshots.Snapshot) (list []*snapshots.Snapshot) {
 	if s.Nodes != nil {
 		list = append(list, &snapshots.Snapshot{Documents: []*documents.Document{s.Nodes.Document}, Nodes: s.Nodes})
 	}
@@ -70,8 +77,9 @@ func split(s *snapshots.Snapshot) (list []*snapshots.Snapshot) {
 	return list
 }
 
-// read returns a snapshot with a value, if changes are told of it and it can be read.
-func read(value stores.Value) []*snapshots.Snapshot {
+// decodeStoreValue returns a single-document capture for a value of a metadata store, or nil if the
+// value is undecodable or of a kind whose changes are not reported.
+func decodeStoreValue(value stores.Value) []*snapshots.Snapshot {
 	if value.Payload == nil || documents.KindOf(value.Key) == documents.SchemaRegistry {
 		return nil
 	}
@@ -79,12 +87,14 @@ func read(value stores.Value) []*snapshots.Snapshot {
 	if printed, err := valuejson.New(value.Key, value.Payload); err == nil {
 		r.Value(text.FromBytes(value.Key, printed.Text), value.Key, 0)
 	}
-	return split(r.Snapshot())
+	return splitByDocument(r.Snapshot())
 }
 
-// logged is when a line names a version of the logs, or the epoch of a partition; 0 if none does. One with a reason names the version before.
-func (v *view) logged(kind serverlog.Kind, id cluster.PartitionID, number uint64) Time {
-	for _, m := range slices.Backward(v.kinds[kind]) {
+// timeOfVersion returns the time of the last message of the given kind that names number as a logs
+// metadata version or as the epoch of partition id, or 0 if there is none. Messages with a reason
+// are skipped, because they name the previous version.
+func (b *builder) timeOfVersion(kind serverlog.Kind, id cluster.PartitionID, number uint64) Time {
+	for _, m := range slices.Backward(b.byKind[kind]) {
 		if m.Number == number && m.Reason == "" && (kind != serverlog.Led || m.ID == uint32(id)) {
 			return m.At
 		}
@@ -92,19 +102,19 @@ func (v *view) logged(kind serverlog.Kind, id cluster.PartitionID, number uint64
 	return 0
 }
 
-// changes says what a write changed, and when.
-func (v *view) changes(before, now *snapshots.Snapshot) (list []Event) {
-	var at time.Time // as the value says it
+// diffDocument returns an event for each change between two versions of one metadata document.
+func (b *builder) diffDocument(before, now *snapshots.Snapshot) (list []Event) {
+	var at time.Time // modification time recorded in the document
 	var logged Time
 	add := func(of *snapshots.Node, kind, format string, arguments ...any) {
-		n, when := new(node), logged
+		n, when := new(nodeHistory), logged
 		if !at.IsZero() {
 			when = Time(at.UnixNano())
 		}
 		if of != nil {
-			n.ID, n.called = of.ID, of.String()
+			n.ID, n.displayName = of.ID, of.String()
 		}
-		list = append(list, n.event(when, kind, format, arguments...))
+		list = append(list, n.newEvent(when, kind, format, arguments...))
 	}
 	switch {
 	case now.Nodes != nil && before.Nodes != nil:
@@ -112,29 +122,30 @@ func (v *view) changes(before, now *snapshots.Snapshot) (list []Event) {
 		for node := range now.Nodes.All() {
 			switch was := before.Nodes.Get(node.ID); {
 			case was == nil && !node.Removed:
-				add(node, joined, "joined the cluster")
+				add(node, kindJoined, "joined the cluster")
 			case was == nil || was.Removed:
 			case node.Removed:
-				add(was, removed, "was removed from the cluster")
+				add(was, kindRemoved, "was removed from the cluster")
 			case was.Storage != node.Storage:
 				add(node, "storage state", "has the storage state %v, before %v", node.Storage, was.Storage)
 			case was.Generation != node.Generation:
-				add(node, started, "started as %v", node.Generation)
+				add(node, kindStarted, "started as %v", node.Generation)
 			}
 		}
 	case len(now.Epochs) == 1 && len(before.Epochs) == 1:
 		epoch, was := now.Epochs[0], before.Epochs[0]
-		logged = v.logged(serverlog.Led, epoch.Partition, uint64(epoch.Epoch))
+		logged = b.timeOfVersion(serverlog.Led, epoch.Partition, uint64(epoch.Epoch))
 		if epoch.Current != nil && was.Current != nil && !slices.Equal(was.Current.ReplicaSet, epoch.Current.ReplicaSet) {
 			at = epoch.Current.ModifiedAt
-			add(nil, "moved", "partition %d runs on %s, before on %s", epoch.Partition, wording.And(epoch.Current.ReplicaSet), wording.And(was.Current.ReplicaSet))
+			add(nil, "moved", "partition %d runs on %s, before on %s", epoch.Partition,
+				wording.And(epoch.Current.ReplicaSet), wording.And(was.Current.ReplicaSet))
 			at = time.Time{}
 		}
 		if epoch.Leader != nil && was.Leader != nil && was.Leader.Node.ID != epoch.Leader.Node.ID {
 			add(nil, "leader", "partition %d led by %v", epoch.Partition, epoch.Leader.Node.ID)
 		}
 	case now.Logs != nil && before.Logs != nil:
-		logged = v.logged(serverlog.Extended, 0, uint64(now.Documents[0].Version))
+		logged = b.timeOfVersion(serverlog.Extended, 0, uint64(now.Documents[0].Version))
 		for log := range now.Logs.All() {
 			was, tail := before.Logs.Get(log.ID), log.Tail()
 			if was != nil && was.Tail() != nil && tail != nil && tail.Index > was.Tail().Index && tail.Placement != nil {

@@ -15,98 +15,107 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// New judges by logs, and adds what the metadata stores of captures remember.
+// New reconstructs the timeline of one cluster from its server logs. The optional captures supply
+// node names and the history of metadata changes.
 func New(logs []*serverlog.Log, captures ...*snapshots.Snapshot) *Timeline {
 	logs = serverlog.Merge(logs)
-	t := &Timeline{Nodes: []Node{}, Partitions: []Partition{}, alone: serverlog.UnjoinedServers(logs)}
-	v := newView(t, logs, captures)
-	v.findAbsences()
-	v.findGaps()
-	t.NoMajority, t.Changes = v.lostMajority(), v.history(captures)
-	for _, id := range slices.Sorted(maps.Keys(v.about)) {
-		t.Partitions = append(t.Partitions, v.partition(id))
+	t := &Timeline{Nodes: []Node{}, Partitions: []Partition{}, unjoinedServers: serverlog.UnjoinedServers(logs)}
+	b := newBuilder(t, logs, captures)
+	b.findDowntimes()
+	b.findLogGaps()
+	t.NoMajority, t.Changes = b.findMetadataQuorumLosses(), b.metadataChanges(captures)
+	for _, id := range slices.Sorted(maps.Keys(b.byPartition)) {
+		t.Partitions = append(t.Partitions, b.analyzePartition(id))
 	}
-	t.total, t.Holes = len(t.Partitions), v.holes(logs)
-	t.Events = v.events()
-	slices.SortStableFunc(t.Events, byBegin)
-	t.effects()
-	t.conclude()
+	t.totalPartitions, t.Holes = len(t.Partitions), b.collectCaveats(logs)
+	t.Events = b.collectEvents()
+	slices.SortStableFunc(t.Events, compareStartTimes)
+	t.annotateEffects()
+	t.summarize()
 	return t
 }
 
-// holes says what is missing in the logs.
-func (v *view) holes(logs []*serverlog.Log) []string {
-	holes, clock := []string{}, v.Clock
-	say := func(applies bool, parts ...string) {
+// collectCaveats returns a sentence for each way in which the logs are incomplete.
+func (b *builder) collectCaveats(logs []*serverlog.Log) []string {
+	caveats, clock := []string{}, b.Clock
+	addIf := func(applies bool, parts ...string) {
 		if applies {
-			holes = append(holes, strings.Join(parts, ""))
+			caveats = append(caveats, strings.Join(parts, ""))
 		}
 	}
-	var missing, late, gaps, early, quiet, rough []string
-	for _, n := range v.all {
+	var missing, late, gaps, early, withoutWarnings, wholeSeconds []string
+	for _, n := range b.sortedNodes {
 		if !n.Log {
-			missing = append(missing, n.called)
-		} else if !n.processes[0].Begins || n.speaks() > v.From+sameMoment {
-			late = append(late, clock(n.speaks())+" ("+n.called+")")
+			missing = append(missing, n.displayName)
+		} else if !n.processes[0].Begins || n.logCoverageStart() > b.From+timeTolerance {
+			late = append(late, clock(n.logCoverageStart())+" ("+n.displayName+")")
 		}
-		for _, gap := range n.gaps {
+		for _, gap := range n.logGaps {
 			if gap.To == 0 {
-				early = append(early, clock(gap.From)+" ("+n.called+")")
+				early = append(early, clock(gap.From)+" ("+n.displayName+")")
 			} else {
-				gaps = append(gaps, clock(gap.From)+" and "+clock(gap.To)+" ("+n.called+")")
+				gaps = append(gaps, clock(gap.From)+" and "+clock(gap.To)+" ("+n.displayName+")")
 			}
 		}
-		if n.warnings == 0 && n.lines >= linesWithWarning {
-			quiet = append(quiet, n.called)
+		if n.warnings == 0 && n.lines >= minLinesToExpectWarning {
+			withoutWarnings = append(withoutWarnings, n.displayName)
 		}
-		if !n.exact && n.lines >= linesWithWarning {
-			rough = append(rough, n.called)
+		if !n.hasSubsecondTimes && n.lines >= minLinesToExpectWarning {
+			wholeSeconds = append(wholeSeconds, n.displayName)
 		}
 	}
 	const mayMiss = ": outages may be missing."
 	mixed := slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Mixed })
-	say(len(gaps) > 0, "Lines are missing between ", wording.And(gaps), mayMiss)
-	say(len(early) > 0, wording.Agree(len(early), "A log ends", "Logs end"), " early, at ", wording.And(early), mayMiss)
-	say(len(late) > 0, wording.Agree(len(late), "A log begins", "Logs begin"), " late, at ", wording.And(late), mayMiss)
-	say(mixed, "Several servers wrote into one log, and nothing tells their lines apart", mayMiss, " Save a file for each server.")
-	say(v.strangers > 0 && !mixed, wording.Counted(v.strangers, "log", "does not say which node wrote it", "do not say which nodes wrote them"), mayMiss, " More lines may tell it.")
-	say(v.strangers == 0 && len(missing) > 0, wording.Say(missing, "has no log here: what it led is not known.", "have no log here: what they led is not known."))
-	say(v.since != 0, "There are too many events: those before ", v.since.UTC().Format(time.DateTime), " are left out. Cut the logs to see them.")
-	say(len(v.all) == mostNodes, "The logs name ", wording.Count(mostNodes, "node"), " or more: any others are left out.")
-	say(len(rough) > 0, "The ", wording.Agree(len(rough), "log of ", "logs of "), wording.Say(rough, "has", "have"), " times in whole seconds: outages under 3 s may be missing.")
-	calm := len(v.away) == 0 && slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Warnings > 0 }) // a server has no reason to warn then
-	say(!calm && len(quiet) > 0, "The ", wording.Agree(len(quiet), "log", "logs"), " of ", wording.Say(quiet, "has", "have"), " no warning at all. The levels were lost, or standard error is missing", mayMiss)
-	if i := slices.IndexFunc(v.Partitions, func(p Partition) bool { return len(p.Unknown) > 0 }); i >= 0 {
-		say(len(holes) == 0, "No line says who led partition ", fmt.Sprint(v.Partitions[i].ID), " after ", clock(v.Partitions[i].Unknown[0].From), mayMiss)
+	addIf(len(gaps) > 0, "Lines are missing between ", wording.And(gaps), mayMiss)
+	addIf(len(early) > 0, wording.Agree(len(early), "A log ends", "Logs end"), " early, at ", wording.And(early), mayMiss)
+	addIf(len(late) > 0, wording.Agree(len(late), "A log begins", "Logs begin"), " late, at ", wording.And(late), mayMiss)
+	addIf(mixed, "Several servers wrote into one log, and nothing tells their lines apart", mayMiss, " Save a file for each server.")
+	addIf(b.unidentifiedLogs > 0 && !mixed,
+		wording.Counted(b.unidentifiedLogs, "log", "does not say which node wrote it", "do not say which nodes wrote them"), mayMiss, " More lines may tell it.")
+	addIf(b.unidentifiedLogs == 0 && len(missing) > 0,
+		wording.Say(missing, "has no log here: what it led is not known.", "have no log here: what they led is not known."))
+	addIf(b.droppedBefore != 0, "There are too many events: those before ",
+		b.droppedBefore.UTC().Format(time.DateTime), " are left out. Cut the logs to see them.")
+	addIf(len(b.sortedNodes) == maxNodes, "The logs name ", wording.Count(maxNodes, "node"), " or more: any others are left out.")
+	addIf(len(wholeSeconds) > 0, "The ", wording.Agree(len(wholeSeconds), "log of ", "logs of "),
+		wording.Say(wholeSeconds, "has", "have"), " times in whole seconds: outages under 3 s may be missing.")
+	// without downtimes, a server may have had nothing to warn about
+	calm := len(b.downtimes) == 0 && slices.ContainsFunc(logs, func(log *serverlog.Log) bool { return log.Warnings > 0 })
+	addIf(!calm && len(withoutWarnings) > 0, "The ", wording.Agree(len(withoutWarnings), "log", "logs"), " of ",
+		wording.Say(withoutWarnings, "has", "have"), " no warning at all. The levels were lost, or standard error is missing", mayMiss)
+	if i := slices.IndexFunc(b.Partitions, func(p Partition) bool { return len(p.Unknown) > 0 }); i >= 0 {
+		addIf(len(caveats) == 0, "No line says who led partition ", fmt.Sprint(b.Partitions[i].ID), " after ",
+			clock(b.Partitions[i].Unknown[0].From), mayMiss)
 	}
-	return holes
+	return caveats
 }
 
-// linesWithWarning is how long a log is that has a warning, unless somebody left them out.
-const linesWithWarning = 50
+// minLinesToExpectWarning is the length from which a log normally contains a warning, unless
+// warnings were filtered out.
+const minLinesToExpectWarning = 50
 
-// Each makes a timeline for each cluster that logs and captures are of, in the order of their names. Captures of one that
-// tell of no change have none.
+// NewPerCluster groups logs and captures by cluster fingerprint and returns a timeline for each
+// cluster, sorted by cluster name. A cluster with neither logs nor metadata changes is omitted.
 func Each(logs []*serverlog.Log, captures ...*snapshots.Snapshot) (timelines []*Timeline) {
-	known := make(folders)
+	known := make(dirFingerprints)
 	for _, log := range logs {
-		known.add(folderOf(log), log.Fingerprint)
+		known.add(logDir(log), log.Fingerprint)
 	}
 	for _, capture := range captures {
 		known.add("/", capture.Fingerprint())
 	}
 	logsOf, capturesOf := make(map[cluster.Fingerprint][]*serverlog.Log), make(map[cluster.Fingerprint][]*snapshots.Snapshot)
 	for _, log := range logs {
-		of := cmp.Or(log.Fingerprint, known.cluster(folderOf(log)))
-		logsOf[of] = append(logsOf[of], log)
+		fingerprint := cmp.Or(log.Fingerprint, known.lookup(logDir(log)))
+		logsOf[fingerprint] = append(logsOf[fingerprint], log)
 	}
 	for _, capture := range captures {
-		of := cmp.Or(capture.Fingerprint(), known.cluster("/"))
-		capturesOf[of] = append(capturesOf[of], capture)
+		fingerprint := cmp.Or(capture.Fingerprint(), known.lookup("/"))
+		capturesOf[fingerprint] = append(capturesOf[fingerprint], capture)
 	}
 	all := slices.AppendSeq(slices.Collect(maps.Keys(logsOf)), maps.Keys(capturesOf))
-	for _, of := range slices.Compact(slices.Sorted(slices.Values(all))) {
-		if t := New(logsOf[of], capturesOf[of]...); len(logsOf[of]) > 0 || len(t.Changes) > 0 {
+	for _, fingerprint := range slices.Compact(slices.Sorted(slices.Values(all))) {
+		if t := New(logsOf[fingerprint], capturesOf[fingerprint]...); len(logsOf[fingerprint]) > 0 || len(t.Changes) > 0 {
 			timelines = append(timelines, t)
 		}
 	}
@@ -116,139 +125,151 @@ func Each(logs []*serverlog.Log, captures ...*snapshots.Snapshot) (timelines []*
 	return timelines
 }
 
-func folderOf(log *serverlog.Log) string {
+func logDir(log *serverlog.Log) string {
 	return path.Join("/", log.Folder, path.Dir(string(log.Source.Name)))
 }
 
-// Folders have the cluster that everything in them and below is of; 0 if there are several.
-type folders map[string]cluster.Fingerprint
+// dirFingerprints maps a directory to the cluster that all files in and below it belong to, or to 0
+// if they belong to several.
+type dirFingerprints map[string]cluster.Fingerprint
 
-func (f folders) add(dir string, of cluster.Fingerprint) {
-	for below := ""; of != 0 && dir != below; below, dir = dir, path.Dir(dir) {
-		if known, found := f[dir]; found && known != of {
+func (f dirFingerprints) add(dir string, fingerprint cluster.Fingerprint) {
+	for below := ""; fingerprint != 0 && dir != below; below, dir = dir, path.Dir(dir) {
+		if known, found := f[dir]; found && known != fingerprint {
 			f[dir] = 0
 		} else {
-			f[dir] = of
+			f[dir] = fingerprint
 		}
 	}
 }
 
-// cluster is that of the closest folder that has one.
-func (f folders) cluster(dir string) cluster.Fingerprint {
+// lookup returns the fingerprint of dir or of its closest ancestor that has one, or 0 if none has.
+func (f dirFingerprints) lookup(dir string) cluster.Fingerprint {
 	for f[dir] == 0 && dir != path.Dir(dir) {
 		dir = path.Dir(dir)
 	}
 	return f[dir]
 }
 
-// mostNames is how many nodes an event has by their names.
-const mostNames = 8
+// maxListedNames is the most node names that a merged event lists in full.
+const maxListedNames = 8
 
-// Told are the events as people want them: what happened to several nodes at once is one, and there are at most so many. If there are
-// more, events of the same kind are told together, with their count and span: routine first, and last what harmed somebody. All are told if most
-// is 0.
-func (t *Timeline) Told(most int) (told []Event) {
-	kinds := slices.Clone(routine)
-	for _, same := range runs(t.Events, second, func(e Event) (string, Interval) { return e.Kind + e.What, Interval{From: e.Time, To: e.Time} }) {
+// CondensedEvents returns the events for display, with simultaneous identical events of several
+// nodes merged. While there are more than limit events, it also merges events of the same kind,
+// routine ones first and those that caused an outage last. The result can still exceed limit. A
+// limit of 0 disables this second step.
+func (t *Timeline) Told(limit int) (events []Event) {
+	kinds := slices.Clone(routineKinds)
+	for _, same := range groupConsecutive(t.Events, second, func(e Event) (string, Interval) {
+		return e.Kind + e.What, Interval{From: e.Time, To: e.Time}
+	}) {
 		e := same[0]
-		e.names = []string{e.Name}
+		e.nodeNames = []string{e.Name}
 		for _, other := range same[1:] {
-			e.names = append(e.names, other.Name)
-			e.Effect, e.Harm = also(e.Effect, other.Effect), e.Harm || other.Harm
+			e.nodeNames = append(e.nodeNames, other.Name)
+			e.Effect, e.Harm = joinEffects(e.Effect, other.Effect), e.Harm || other.Harm
 		}
-		e.names = slices.Compact(slices.Sorted(slices.Values(e.names)))
-		told = append(told, e)
+		e.nodeNames = slices.Compact(slices.Sorted(slices.Values(e.nodeNames)))
+		events = append(events, e)
 		if !slices.Contains(kinds, e.Kind) {
 			kinds = append(kinds, e.Kind)
 		}
 	}
-	for _, harm := range []bool{false, true} {
+	for _, causedOutage := range []bool{false, true} {
 		for _, kind := range kinds {
-			for _, within := range []Time{minute, 5 * minute, hour, never} {
-				if most > 0 && len(told) > most {
-					told = folded(told, kind, harm, within)
+			for _, window := range []Time{minute, 5 * minute, hour, endOfTime} {
+				if limit > 0 && len(events) > limit {
+					events = mergeEvents(events, kind, causedOutage, window)
 				}
 			}
 		}
 	}
-	for i := range told {
-		e := &told[i]
-		if e.Last > e.Time+briefly && e.Count > 1 {
+	for i := range events {
+		e := &events[i]
+		if e.Last > e.Time+briefDowntime && e.Count > 1 {
 			e.What += fmt.Sprintf(", %s until %s", wording.Count(e.Count, "time"), t.Clock(e.Last))
 		}
-		if kind := Cause(e.Kind); len(e.names) > 1 && (kind == removed || kind == CutOff || kind == Slow) {
-			e.What = plural(e.What)
+		if kind := Cause(e.Kind); len(e.nodeNames) > 1 && (kind == kindRemoved || kind == CutOff || kind == Slow) {
+			e.What = pluralizePhrase(e.What)
 		}
-		e.Name, e.Title = strings.Join(e.names, ", "), strings.TrimSpace(wording.And(e.names)+" "+e.What)
-		if len(e.names) > mostNames {
-			e.Name = wording.And(e.names)
+		e.Name, e.Title = strings.Join(e.nodeNames, ", "), strings.TrimSpace(wording.And(e.nodeNames)+" "+e.What)
+		if len(e.nodeNames) > maxListedNames {
+			e.Name = wording.And(e.nodeNames)
 		}
 	}
-	return told
+	return events
 }
 
-// Routine reports whether an event is of a kind that happens every day, and harmed nobody.
-func (e *Event) Routine() bool { return !e.Harm && slices.Contains(routine, e.Kind) }
+// IsRoutine reports whether the event is of a kind that occurs in normal operation and caused no
+// outage.
+func (e *Event) Routine() bool { return !e.Harm && slices.Contains(routineKinds, e.Kind) }
 
-// folded tells events of a kind together that happened within some time of each other, and either harmed somebody or not.
-func folded(events []Event, kind string, harm bool, within Time) (list []Event) {
+// mergeEvents merges the events of the given kind whose CausedOutage equals causedOutage and that
+// follow each other within window.
+func mergeEvents(events []Event, kind string, causedOutage bool, window Time) (list []Event) {
 	last := -1
 	for _, e := range events {
 		switch {
-		case e.Kind != kind || e.Harm != harm:
+		case e.Kind != kind || e.Harm != causedOutage:
 			list = append(list, e)
-		case last < 0 || e.Time-list[last].Last > within:
+		case last < 0 || e.Time-list[last].Last > window:
 			last, list = len(list), append(list, e)
 		default:
 			first := &list[last]
 			first.Count, first.Last = first.Count+e.Count, e.Last
-			first.Effect = map[bool]string{true: "each time, partitions did not answer"}[harm]
-			first.names = append(first.names, slices.DeleteFunc(e.names, func(name string) bool { return slices.Contains(first.names, name) })...)
-			if e.What != first.What { // nodes were away for different times
-				first.What = cmp.Or(verbs[Cause(kind)], first.What)
+			first.Effect = map[bool]string{true: "each time, partitions did not answer"}[causedOutage]
+			first.nodeNames = append(first.nodeNames,
+				slices.DeleteFunc(e.nodeNames, func(name string) bool { return slices.Contains(first.nodeNames, name) })...)
+			if e.What != first.What { // the texts differ in the length of the downtime
+				first.What = cmp.Or(causePhrases[Cause(kind)], first.What)
 			}
 		}
 	}
 	return list
 }
 
-// A Selection says what somebody wants to see. Its zero value leaves out nothing.
+// A Selection restricts a timeline to a time window, partitions and nodes. The zero value selects
+// everything.
 type Selection struct {
 	Since, Until Time
 	Partitions   []cluster.PartitionID
-	Nodes        []string // N3, or a name
+	Nodes        []string // node ids such as "N3", or node names
 }
 
-// Select leaves out what nobody asked for, and draws the conclusion again.
+// Select removes everything outside s from the timeline, and recomputes the headline and the
+// effects of events.
 func (t *Timeline) Select(s Selection) {
 	window := Interval{From: s.Since, To: s.Until}
-	out := func(i Interval) bool { return !i.overlaps(window) }
+	isOutside := func(i Interval) bool { return !i.overlaps(window) }
 	chosen := func(id cluster.PartitionID) bool { return len(s.Partitions) == 0 || slices.Contains(s.Partitions, id) }
 	t.Partitions = slices.DeleteFunc(t.Partitions, func(p Partition) bool { return !chosen(p.ID) })
 	for i := range t.Partitions {
-		t.Partitions[i].Silent = slices.DeleteFunc(t.Partitions[i].Silent, out)
-		t.Partitions[i].Unknown = slices.DeleteFunc(t.Partitions[i].Unknown, out)
+		t.Partitions[i].Silent = slices.DeleteFunc(t.Partitions[i].Silent, isOutside)
+		t.Partitions[i].Unknown = slices.DeleteFunc(t.Partitions[i].Unknown, isOutside)
 	}
-	t.NoMajority = slices.DeleteFunc(t.NoMajority, out)
-	read := Interval{From: t.From, To: t.To}
-	if !out(read) && s.Since != 0 && s.Since < t.From {
+	t.NoMajority = slices.DeleteFunc(t.NoMajority, isOutside)
+	covered := Interval{From: t.From, To: t.To}
+	if !isOutside(covered) && s.Since != 0 && s.Since < t.From {
 		t.Holes = append(t.Holes, "The logs begin at "+t.Clock(t.From)+": what happened before is missing.")
 	}
-	unread := "Not known. The logs have nothing from that time: they go from " + t.Clock(t.From) + " to " + t.Clock(t.To) + "."
+	notCoveredHeadline := "Not known. The logs have nothing from that time: they go from " + t.Clock(t.From) + " to " + t.Clock(t.To) + "."
 	t.From, t.To = max(t.From, s.Since), min(t.To, window.end())
-	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool { return len(e.Partitions) > 0 && !slices.ContainsFunc(e.Partitions, chosen) })
-	t.effects()
-	t.conclude()
-	if out(read) {
-		t.Headline, t.Cause = unread, ""
+	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool {
+		return len(e.Partitions) > 0 && !slices.ContainsFunc(e.Partitions, chosen)
+	})
+	t.annotateEffects()
+	t.summarize()
+	if isOutside(covered) {
+		t.Headline, t.Cause = notCoveredHeadline, ""
 	}
 	t.Events = slices.DeleteFunc(t.Events, func(e Event) bool {
-		isIt := func(given string) bool { return slices.Contains(t.Called(given), cluster.NodeID(e.Node)) }
-		return out(Interval{From: e.Time, To: e.Last}) || len(s.Nodes) > 0 && !slices.ContainsFunc(s.Nodes, isIt)
+		matchesNode := func(given string) bool { return slices.Contains(t.Called(given), cluster.NodeID(e.Node)) }
+		return isOutside(Interval{From: e.Time, To: e.Last}) || len(s.Nodes) > 0 && !slices.ContainsFunc(s.Nodes, matchesNode)
 	})
 }
 
-// Called are the ids of the nodes with an id or a name.
+// LookupNodes returns the ids of the nodes that have name as their name or as their id, such as
+// "N3".
 func (t *Timeline) Called(name string) (ids []cluster.NodeID) {
 	for _, n := range t.Nodes {
 		if strings.EqualFold(n.ID.String(), name) || n.Name == name {

@@ -8,65 +8,71 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-// By default, nodes notice after a second that they hear nothing of another one. One that takes longer was slow itself, or stood still.
-const late, overdue = 1600 * millisecond, 2500 * millisecond
+// With default settings, a node declares a peer dead after one second without gossip. A delay
+// beyond slowDetection means that the observer itself was slow, and beyond pausedDetection that it
+// was paused.
+const slowDetection, pausedDetection = 1600 * millisecond, 2500 * millisecond
 
-// findAbsences finds out when nodes did not work. A node says best itself when it stops and starts; the others say when it died.
-func (v *view) findAbsences() {
+// findDowntimes determines when each node was down. Shutdowns and starts are taken from the node's
+// own log, and crashes from the logs of its peers.
+func (b *builder) findDowntimes() {
 	ending := make(map[*serverlog.Process]bool)
-	for _, m := range v.messages {
-		by, peer := v.node(m.By.Node.ID), v.node(m.Peer.ID)
+	for _, m := range b.messages {
+		by, peer := b.node(m.By.Node.ID), b.node(m.Peer.ID)
 		switch m.Kind {
 		case serverlog.Stopping, serverlog.PeerStopping:
-			v.node(cmp.Or(m.Peer.ID, by.ID)).leaves(m.At, Stopped)
+			b.node(cmp.Or(m.Peer.ID, by.ID)).beginDowntime(m.At, Stopped)
 		case serverlog.Ending, serverlog.Failed:
 			ending[m.By] = ending[m.By] || m.Kind == serverlog.Ending
-			away := by.leaves(m.At, Ended)
-			away.Reason = cmp.Or(away.Reason, m.Reason)
-			if m.Reason == serverlog.Replaced && away.To == 0 { // the second process runs already
-				away.To = min(m.By.Last, m.At+sameMoment) + 1
-				away.Up = away.To
+			downtime := by.beginDowntime(m.At, Ended)
+			downtime.Reason = cmp.Or(downtime.Reason, m.Reason)
+			// the replacing process is already running
+			if m.Reason == serverlog.Replaced && downtime.To == 0 {
+				downtime.To = min(m.By.Last, m.At+timeTolerance) + 1
+				downtime.Up = downtime.To
 			}
 		case serverlog.Lagged:
-			by.froze(m)
+			by.recordPause(m)
 		case serverlog.Died:
 			switch {
-			case m.At-by.woke < sameMoment || ending[m.By]: // it stood still, or stops: the others live
-			case m.Wait > overdue:
-				by.froze(m)
+			// the observer was paused or is shutting down; the peer is alive
+			case m.At-by.lastResumed < timeTolerance || ending[m.By]:
+			case m.Wait > pausedDetection:
+				by.recordPause(m)
 			default:
-				v.died(m, by, peer)
-				by.wasSlow(m, m.Wait > late)
-				peer.wasSlow(m, false)
+				b.handlePeerDead(m, by, peer)
+				by.reclassifyAsSlow(m, m.Wait > slowDetection)
+				peer.reclassifyAsSlow(m, false)
 			}
 		case serverlog.Starting:
-			v.starts(by, m.At)
+			b.recordStart(by, m.At)
 		case serverlog.Up:
-			if away := by.lastAway(never); away != nil && away.To != 0 {
-				away.Up = cmp.Or(away.Up, m.At)
+			if downtime := by.lastDowntime(endOfTime); downtime != nil && downtime.To != 0 {
+				downtime.Up = cmp.Or(downtime.Up, m.At)
 			}
-		case serverlog.Returned: // for a node without a log of its start
-			if away := peer.lastAway(never); away != nil && away.From <= m.At-m.Wait+sameMoment {
-				away.To = cmp.Or(away.To, max(m.At-m.Wait, away.From+1))
-				away.Up = cmp.Or(away.Up, away.To)
+		case serverlog.Returned: // ends the downtime of a node whose own log lacks the start
+			if downtime := peer.lastDowntime(endOfTime); downtime != nil && downtime.From <= m.At-m.Wait+timeTolerance {
+				downtime.To = cmp.Or(downtime.To, max(m.At-m.Wait, downtime.From+1))
+				downtime.Up = cmp.Or(downtime.Up, downtime.To)
 			}
 		}
 	}
-	for _, n := range v.all {
-		for _, away := range n.Away {
-			away.node, away.name = n.ID, n.called
-			v.away = append(v.away, away)
+	for _, n := range b.sortedNodes {
+		for _, downtime := range n.Away {
+			downtime.node, downtime.name = n.ID, n.displayName
+			b.downtimes = append(b.downtimes, downtime)
 		}
-		v.Nodes = append(v.Nodes, n.Node)
+		b.Nodes = append(b.Nodes, n.Node)
 	}
-	slices.SortStableFunc(v.away, byBegin)
+	slices.SortStableFunc(b.downtimes, compareStartTimes)
 }
 
-// leaves begins an absence, unless the node is away already, and returns it. One that never did its work again is still away.
-func (n *node) leaves(at Time, cause Cause) *Downtime {
-	last := n.lastAway(never)
+// beginDowntime starts a downtime of n, unless one is in progress, and returns the current
+// downtime. A node that restarted but never started all its roles counts as still down.
+func (n *nodeHistory) beginDowntime(at Time, cause Cause) *Downtime {
+	last := n.lastDowntime(endOfTime)
 	switch {
-	case last == nil || last.Up != 0 && at >= last.Up || cause == Stopped && at > last.end()+briefly:
+	case last == nil || last.Up != 0 && at >= last.Up || cause == Stopped && at > last.end()+briefDowntime:
 		n.Away = append(n.Away, Downtime{Interval: Interval{From: at}, Cause: cause})
 	case at >= last.end():
 		last.To, last.Failed = 0, cmp.Or(last.Failed, at)
@@ -77,58 +83,65 @@ func (n *node) leaves(at Time, cause Cause) *Downtime {
 	return &n.Away[len(n.Away)-1]
 }
 
-// froze is an absence that the node noticed itself.
-func (n *node) froze(m message) {
-	away := Downtime{Interval: Interval{From: m.At - m.Wait, To: m.At}, Up: m.At, Cause: Frozen}
-	if last := n.lastAway(never); last != nil && last.end() > away.From { // the others noticed it before
+// recordPause records a process pause that n detected itself and reported in m.
+func (n *nodeHistory) recordPause(m message) {
+	downtime := Downtime{Interval: Interval{From: m.At - m.Wait, To: m.At}, Up: m.At, Cause: Frozen}
+	// peers noticed the pause first
+	if last := n.lastDowntime(endOfTime); last != nil && last.end() > downtime.From {
 		n.Away = n.Away[:len(n.Away)-1]
 		if last.To != 0 && last.Cause == Frozen {
-			away.From = min(away.From, last.From)
+			downtime.From = min(downtime.From, last.From)
 		}
 	}
-	n.Away, n.woke = append(n.Away, away), m.At
+	n.Away, n.lastResumed = append(n.Away, downtime), m.At
 }
 
-// wasSlow finds out that a node was not cut off: it is late itself, or was heard of in between. At first that proves nothing, since others pass on
-// what they heard of it last.
-func (n *node) wasSlow(died message, isLate bool) {
-	away := n.lastAway(died.At)
-	if n.isAway(died.At, 0) && (away.Cause == CutOff || away.Cause == Unreached) && (isLate || died.Number > 0 && died.At > away.From+overdue) {
-		away.Cause = Slow
+// reclassifyAsSlow changes the cause of n's downtime from Isolated or Unreachable to Slow if n
+// detected a failure late itself, or if peers received gossip from n in the meantime. Early gossip
+// does not count, because peers keep forwarding n's last message for a while.
+func (n *nodeHistory) reclassifyAsSlow(died message, isLate bool) {
+	downtime := n.lastDowntime(died.At)
+	if n.isDown(died.At, 0) && (downtime.Cause == CutOff || downtime.Cause == Unreached) &&
+		(isLate || died.Number > 0 && died.At > downtime.From+pausedDetection) {
+		downtime.Cause = Slow
 	}
 }
 
-// starts ends an absence. Where nothing tells of its begin, the node crashed after its last message.
-func (v *view) starts(n *node, at Time) {
-	if last := n.lastAway(never); last != nil && last.To == 0 {
+// recordStart ends the current downtime of n. If no downtime is in progress, it records an
+// unobserved crash before this start.
+func (b *builder) recordStart(n *nodeHistory, at Time) {
+	if last := n.lastDowntime(endOfTime); last != nil && last.To == 0 {
 		last.To = at
 		return
 	}
-	i := before(n.processes, at)
-	if i == 0 || slices.ContainsFunc(within(n.messages, at, at+minute), func(m message) bool { return m.Reason == serverlog.Replaced }) {
-		return // the first start, or a second process while the first one runs
+	i := countBefore(n.processes, at)
+	if i == 0 || slices.ContainsFunc(startingBetween(n.messages, at, at+minute), func(m message) bool {
+		return m.Reason == serverlog.Replaced
+	}) {
+		return // the first start, or a second process next to a running one
 	}
-	away, p := Downtime{Interval: Interval{From: at, To: at, AtLeast: true}, Cause: Crashed}, n.processes[i-1].Process
-	// If all crashed at almost the same time, the last thing that they wrote is that they lost each other.
-	for _, m := range some(v.kinds[serverlog.Disconnected], p.Last-second, at) {
-		if away.AtLeast && (m.By == p || m.Peer.ID == n.ID) && m.By.Last < m.At+second {
-			away.From, away.AtLeast = m.At, false
+	downtime, p := Downtime{Interval: Interval{From: at, To: at, AtLeast: true}, Cause: Crashed}, n.processes[i-1].Process
+	// If all nodes crashed at nearly the same time, their last messages are about lost connections.
+	for _, m := range firstMessagesBetween(b.byKind[serverlog.Disconnected], p.Last-second, at) {
+		if downtime.AtLeast && (m.By == p || m.Peer.ID == n.ID) && m.By.Last < m.At+second {
+			downtime.From, downtime.AtLeast = m.At, false
 		}
 	}
-	n.Away = append(n.Away, away)
+	n.Away = append(n.Away, downtime)
 }
 
-// mostWitnesses is how many messages are asked about one thing.
-const mostWitnesses = 64
+// maxMessagesPerQuery limits how many messages are examined as evidence for one event.
+const maxMessagesPerQuery = 64
 
-// some are the first messages within a time.
-func some(messages []message, from, to Time) []message {
-	messages = within(messages, from, to)
-	return messages[:min(len(messages), mostWitnesses)]
+// firstMessagesBetween returns at most maxMessagesPerQuery messages from the start of the interval
+// [from, to).
+func firstMessagesBetween(messages []message, from, to Time) []message {
+	messages = startingBetween(messages, from, to)
+	return messages[:min(len(messages), maxMessagesPerQuery)]
 }
 
-// pairs counts how many different nodes wrote messages about one node, or the other way round.
-func pairs(messages []message) int {
+// countNodePairs returns the number of distinct pairs of writer and peer in messages.
+func countNodePairs(messages []message) int {
 	seen := make(map[[2]cluster.NodeID]bool)
 	for _, m := range messages {
 		seen[[2]cluster.NodeID{m.By.Node.ID, m.Peer.ID}] = true
@@ -136,162 +149,181 @@ func pairs(messages []message) int {
 	return len(seen)
 }
 
-// lost counts the nodes that one takes for dead at about the same time. Of two that do not reach each other, the one that is cut off lost more.
-func (n *node) lost(at Time) int {
-	return pairs(some(n.wrote[serverlog.Died], at-sameMoment, at+sameMoment))
+// countPeersDeclaredDead returns how many peers n declared dead around the given time. Of two nodes
+// that cannot reach each other, the isolated one has the higher count.
+func (n *nodeHistory) countPeersDeclaredDead(at Time) int {
+	return countNodePairs(firstMessagesBetween(n.ownMessages[serverlog.Died], at-timeTolerance, at+timeTolerance))
 }
 
-// witnesses counts the nodes that would notice that one died, and reports whether there are more whose logs do not have that time.
-func (v *view) witnesses(dead *node, at Time) (count int, more bool) {
-	for _, n := range v.all {
+// countObservers returns how many nodes would have noticed the death of node dead at the given
+// time, and whether there are further nodes whose logs do not cover that time.
+func (b *builder) countObservers(dead *nodeHistory, at Time) (count int, more bool) {
+	for _, n := range b.sortedNodes {
 		switch p := n.processAt(at); {
-		case p != nil && n == dead, n.isAway(at, 0):
+		case p != nil && n == dead, n.isDown(at, 0):
 		case p == nil:
 			more = true
-		case !p.Begins || at-p.First >= briefly/2: // else it has not heard of everybody yet
+		// a process that just started does not know all peers yet
+		case !p.Begins || at-p.First >= briefDowntime/2:
 			count++
 		}
 	}
-	return min(count, mostWitnesses), more
+	return min(count, maxMessagesPerQuery), more
 }
 
-// died takes over that a node is dead for another one, if most of those agree that can tell.
-func (v *view) died(m message, by, peer *node) {
-	if last := peer.lastAway(never); peer.ID == 0 || last != nil && last.To == 0 && last.Up == 0 && !last.AtLeast {
-		return // it is away already
+// handlePeerDead processes the message m in which observer declares peer dead. It records a
+// downtime if a majority of the possible observers agree, or if peer came back with a new
+// generation.
+func (b *builder) handlePeerDead(m message, observer, peer *nodeHistory) {
+	if last := peer.lastDowntime(endOfTime); peer.ID == 0 || last != nil && last.To == 0 && last.Up == 0 && !last.AtLeast {
+		return // the peer is already down
 	}
-	returns := some(peer.heard[serverlog.Returned], m.At, never)
+	returns := firstMessagesBetween(peer.peerMessages[serverlog.Returned], m.At, endOfTime)
 	restarted := len(returns) > 0 && returns[0].Peer.Generation > m.Peer.Generation
 	runs := peer.processAt(m.At) != nil
-	complains := len(some(peer.wrote[serverlog.Died], m.At-sameMoment, m.At+minute))+len(some(peer.wrote[serverlog.Lagged], m.At-sameMoment, m.At+minute)) > 0
-	witnesses, unheard := v.witnesses(peer, m.At)
-	// It needs no witnesses that a node is back as another process, whether its log has that start or lacks it.
-	crashed := restarted && peer.Log && (!runs || !complains && peer.processAt(m.At) == peer.processAt(returns[0].At))
-	if !crashed && 2*max(pairs(some(peer.heard[serverlog.Died], m.At, m.At+sameMoment)), 1) <= witnesses {
+	peerSawFailures := len(firstMessagesBetween(peer.ownMessages[serverlog.Died], m.At-timeTolerance, m.At+minute))+
+		len(firstMessagesBetween(peer.ownMessages[serverlog.Lagged], m.At-timeTolerance, m.At+minute)) > 0
+	observers, hasUnloggedObservers := b.countObservers(peer, m.At)
+	// A new generation proves a crash without other observers, even if the peer's log lacks the
+	// start.
+	crashed := restarted && peer.Log && (!runs || !peerSawFailures && peer.processAt(m.At) == peer.processAt(returns[0].At))
+	if !crashed && 2*max(countNodePairs(firstMessagesBetween(peer.peerMessages[serverlog.Died], m.At, m.At+timeTolerance)), 1) <= observers {
 		return
 	}
-	knows := func(own message) bool {
-		return own.At < m.At+sameMoment || own.At-own.Wait < m.At && own.Kind <= serverlog.Lagged
+	coversTime := func(own message) bool {
+		return own.At < m.At+timeTolerance || own.At-own.Wait < m.At && own.Kind <= serverlog.Lagged
 	}
 	cause, at := Crashed, m.At-m.Wait
-	switch more := by.lost(m.At) - peer.lost(m.At); {
+	switch more := observer.countPeersDeclaredDead(m.At) - peer.countPeersDeclaredDead(m.At); {
 	case !peer.Log && !restarted:
 		cause = Unreached
 	case !runs || crashed:
-	case !slices.ContainsFunc(some(peer.messages, m.At-sameMoment, never), knows):
-		peer.lacks(m.At) // it says nothing of that time
+	case !slices.ContainsFunc(firstMessagesBetween(peer.messages, m.At-timeTolerance, endOfTime), coversTime):
+		peer.recordLogGap(m.At) // the peer's log has nothing from that time
 		return
-	case !complains || more > 0 || more == 0 && unheard: // the writer stood still, or was cut off itself
+	// the observer itself was paused or isolated
+	case !peerSawFailures || more > 0 || more == 0 && hasUnloggedObservers:
 		return
-	default: // others pass on for a while what they heard of it last
+	default: // peers keep forwarding its last gossip for a while
 		cause, at = CutOff, at-200*millisecond
 	}
-	if broke := within(peer.heard[serverlog.Disconnected], at-second, at); len(broke) > 0 { // a connection that breaks tells it more exactly
+	// a broken connection gives a more precise time
+	if broke := startingBetween(peer.peerMessages[serverlog.Disconnected], at-second, at); len(broke) > 0 {
 		at = broke[0].At
 	}
-	back := slices.IndexFunc(returns, func(r message) bool { return r.By == m.By }) // when the writer heard of it again
-	if 2*by.lost(m.At) <= len(v.all) || back < 0 || returns[back].Peer != m.Peer {
-		peer.leaves(at, cause)
-	} else if away := by.leaves(at, CutOff); away.To == 0 { // it lost most, and they had never stopped
-		away.To = returns[back].At - returns[back].Wait
-		away.Up = away.To
+	// when the observer saw the peer alive again
+	back := slices.IndexFunc(returns, func(r message) bool { return r.By == m.By })
+	if 2*observer.countPeersDeclaredDead(m.At) <= len(b.sortedNodes) || back < 0 || returns[back].Peer != m.Peer {
+		peer.beginDowntime(at, cause)
+		// the observer lost most peers, which never restarted: it was the isolated one
+	} else if downtime := observer.beginDowntime(at, CutOff); downtime.To == 0 {
+		downtime.To = returns[back].At - returns[back].Wait
+		downtime.Up = downtime.To
 	}
 }
 
-// lacks notes a gap in the log of a node, around a time at which it must have written something.
-func (n *node) lacks(at Time) {
-	if !n.Log || at < n.processes[0].First+sameMoment {
+// recordLogGap records a gap in the log of n around a time at which n must have logged something.
+func (n *nodeHistory) recordLogGap(at Time) {
+	if !n.Log || at < n.processes[0].First+timeTolerance {
 		return
 	}
 	gap, last := Interval{From: n.processes[0].First}, n.processes[len(n.processes)-1].Last
-	if i := before(n.messages, at-sameMoment); i > 0 {
+	if i := countBefore(n.messages, at-timeTolerance); i > 0 {
 		gap.From = n.messages[i-1].At
 	}
-	if next := within(n.messages, at+sameMoment, never); len(next) > 0 {
+	if next := startingBetween(n.messages, at+timeTolerance, endOfTime); len(next) > 0 {
 		gap.To = next[0].At
-	} else if last > at+2*sameMoment {
+	} else if last > at+2*timeTolerance {
 		gap.To = last
 	} else {
 		gap.From = last
 	}
-	// It wrote nothing if it had crashed unseen.
-	if away := n.lastAway(gap.To); away == nil || !away.AtLeast || away.From != gap.To {
-		n.gaps = append(n.gaps, gap)
+	// An unobserved crash explains the missing lines.
+	if downtime := n.lastDowntime(gap.To); downtime == nil || !downtime.AtLeast || downtime.From != gap.To {
+		n.logGaps = append(n.logGaps, gap)
 	}
 }
 
-// findGaps finds out where logs lack lines, in the middle or at their end. For each process, another node is alive, dead, and alive again:
-// it skips no step, and it sees those that others see.
-func (v *view) findGaps() {
+// findLogGaps finds periods in which a log lacks lines, in its middle or at its end. Each process
+// must log the transitions of a peer between alive and dead in alternation, and must log the
+// transitions that other nodes log.
+func (b *builder) findLogGaps() {
 	last := make(map[[2]any]serverlog.Message)
-	for _, m := range v.messages {
+	for _, m := range b.messages {
 		if m.Kind < serverlog.Died || m.Kind > serverlog.Disconnected {
 			continue
 		}
 		was, dies := last[[2]any{m.By, m.Peer.ID}], m.Kind == serverlog.Died && m.Number == 0
-		if p := v.node(m.Peer.ID).processAt(m.By.First + second); was.Kind == 0 && m.By.Begins && p != nil && p.Node.Generation != 0 && p.Node.Generation < m.Peer.Generation {
-			was = serverlog.Message{Kind: serverlog.Returned, At: m.By.First, Peer: p.Node} // it ran beside an earlier process
+		if p := b.node(m.Peer.ID).processAt(m.By.First + second); was.Kind == 0 && m.By.Begins && p != nil &&
+			p.Node.Generation != 0 && p.Node.Generation < m.Peer.Generation {
+			// the writer ran at the same time as an earlier generation of the peer
+			was = serverlog.Message{Kind: serverlog.Returned, At: m.By.First, Peer: p.Node}
 		}
 		twice := was.Kind == m.Kind && (dies || m.Kind == serverlog.Returned) || dies && was.Kind == serverlog.Left
-		if by := v.node(m.By.Node.ID); (twice || dies && was.Kind == serverlog.Returned && was.Peer != m.Peer) && m.At > was.At+sameMoment {
-			by.gaps = append(by.gaps, Interval{From: was.At, To: m.At})
+		if by := b.node(m.By.Node.ID); (twice || dies && was.Kind == serverlog.Returned && was.Peer != m.Peer) &&
+			m.At > was.At+timeTolerance {
+			by.logGaps = append(by.logGaps, Interval{From: was.At, To: m.At})
 		}
 		last[[2]any{m.By, m.Peer.ID}] = *m.Message
 	}
-	for _, a := range v.away {
-		n := v.node(a.node)
-		if a.To != 0 && !a.Cause.Paused() && a.Reason != serverlog.Replaced && len(within(n.wrote[serverlog.Starting], a.From, a.To+sameMoment)) == 0 {
-			n.lacks(a.To) // only others tell of its start
+	for _, a := range b.downtimes {
+		n := b.node(a.node)
+		if a.To != 0 && !a.Cause.Paused() && a.Reason != serverlog.Replaced &&
+			len(startingBetween(n.ownMessages[serverlog.Starting], a.From, a.To+timeTolerance)) == 0 {
+			n.recordLogGap(a.To) // only peers logged the node's start
 		}
-		gone, back := a.From+2*sameMoment, max(a.end(), a.Up)+briefly
+		gone, back := a.From+2*timeTolerance, max(a.end(), a.Up)+briefDowntime
 		for kind, until := range map[serverlog.Kind]Time{serverlog.Died: gone, serverlog.Left: gone, serverlog.Returned: back} {
-			if heard := within(n.heard[kind], a.From, until); len(heard) > 0 && a.Cause != Slow && a.Cause != CutOff {
-				v.expect(heard[0])
+			if heard := startingBetween(n.peerMessages[kind], a.From, until); len(heard) > 0 && a.Cause != Slow && a.Cause != CutOff {
+				b.requireInAllLogs(heard[0])
 			}
 		}
 	}
-	for _, n := range v.all {
-		n.gaps = merged(n.gaps)
-		v.gaps = append(v.gaps, n.gaps...)
+	for _, n := range b.sortedNodes {
+		n.logGaps = mergeOverlapping(n.logGaps)
+		b.logGaps = append(b.logGaps, n.logGaps...)
 	}
-	v.gaps = merged(v.gaps)
+	b.logGaps = mergeOverlapping(b.logGaps)
 }
 
-// expect looks for what one node says of another in the logs of all that ran.
-func (v *view) expect(said message) {
-	same := func(m message) bool { return m.Peer.ID == said.Peer.ID && m.Kind != serverlog.Disconnected }
-	for _, n := range v.all {
-		runs := n.Log && n.ID != said.Peer.ID && !n.isAway(said.At+2*sameMoment, briefly) && said.At+sameMoment < v.To
-		if runs && !slices.ContainsFunc(within(n.messages, said.At-sameMoment, said.At+2*sameMoment), same) {
-			n.lacks(said.At)
+// requireInAllLogs records a gap in the log of each running node that lacks a message about the
+// same peer near the time of reported.
+func (b *builder) requireInAllLogs(reported message) {
+	same := func(m message) bool { return m.Peer.ID == reported.Peer.ID && m.Kind != serverlog.Disconnected }
+	for _, n := range b.sortedNodes {
+		runs := n.Log && n.ID != reported.Peer.ID && !n.isDown(reported.At+2*timeTolerance, briefDowntime) &&
+			reported.At+timeTolerance < b.To
+		if runs && !slices.ContainsFunc(startingBetween(n.messages, reported.At-timeTolerance, reported.At+2*timeTolerance), same) {
+			n.recordLogGap(reported.At)
 		}
 	}
 }
 
-// lostMajority finds out when too few metadata servers ran to change anything.
-func (v *view) lostMajority() []Interval {
+// findMetadataQuorumLosses returns the intervals in which fewer than a majority of the metadata
+// servers were running.
+func (b *builder) findMetadataQuorumLosses() []Interval {
 	var lost []Interval
-	changed := v.kinds[serverlog.MembersChanged]
-	for _, a := range v.away {
-		i := before(changed, a.From+1)
+	changed := b.byKind[serverlog.MembersChanged]
+	for _, a := range b.downtimes {
+		i := countBefore(changed, a.From+1)
 		if i == 0 || len(changed[i-1].Nodes) == 0 {
 			continue
 		}
 		members := changed[i-1].Nodes
-		var returns []Time // of those that are away
+		var returns []Time // when each member that is down returns
 		for _, id := range members {
-			if n := v.node(id); n.isAway(a.From, 0) {
-				returns = append(returns, n.lastAway(a.From).end())
+			if n := b.node(id); n.isDown(a.From, 0) {
+				returns = append(returns, n.lastDowntime(a.From).end())
 			}
 		}
 		slices.Sort(returns)
 		if lacking := cluster.Majority(len(members)) - (len(members) - len(returns)); lacking > 0 {
 			back := returns[lacking-1]
-			if won := within(v.kinds[serverlog.MajorityWon], back, back+briefly); len(won) > 0 {
+			if won := startingBetween(b.byKind[serverlog.MajorityWon], back, back+briefDowntime); len(won) > 0 {
 				back = won[0].At
 			}
-			lost = append(lost, Interval{From: a.From, To: back % never})
+			lost = append(lost, Interval{From: a.From, To: back % endOfTime})
 		}
 	}
-	return merged(lost)
+	return mergeOverlapping(lost)
 }

@@ -9,209 +9,239 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-// waits is why a partition is silent whose leader lives: its records have too few copies.
-const waits = "its log waited for its next attempt"
+// whyAppendBackoff is the explanation for a partition that is unavailable although its leader runs,
+// because its log has no write quorum.
+const whyAppendBackoff = "its log waited for its next attempt"
 
 const (
-	// shortest is the shortest silence that logs can show: in a shorter one, most requests only wait.
-	shortest = 1100 * millisecond
-	// firstWave is how long records have waited for their copies when a server first says so.
-	firstWave = 4300 * millisecond
-	// slowExtension is how long a new segment may take without being noticed.
-	slowExtension = 500 * millisecond
+	// minOutage is the shortest outage that is reported. In a shorter one, most requests are merely
+	// delayed.
+	minOutage = 1100 * millisecond
+	// firstAppendWaveTimeout is how long an append has already been waiting when the server logs
+	// the first failed append wave.
+	firstAppendWaveTimeout = 4300 * millisecond
+	// slowReconfiguration is the longest that a log reconfiguration can take without counting as an
+	// outage.
+	slowReconfiguration = 500 * millisecond
 )
 
-// A leadership is the time in which one node leads a partition. It begins at From at the latest, unless the node says it itself.
+// A leadership is the interval in which one node leads a partition. Unless the leader logged its
+// own election, From is only the latest possible start.
 type leadership struct {
 	Interval
-	*node
-	epoch uint64 // 0 where servers do not name leaders
-	heard bool   // only from the leader before, or from what it did later
+	*nodeHistory
+	epoch    uint64 // 0 for releases that do not log their leaders
+	indirect bool   // known only from the previous leader or from the leader's later activity
 }
 
-// follows reports whether nobody led between two reigns.
-func (r leadership) follows(before leadership) bool {
-	return before.epoch != 0 && r.epoch == before.epoch+1
+// directlyFollows reports whether l has the epoch after previous, so that no other node led in
+// between.
+func (l leadership) directlyFollows(previous leadership) bool {
+	return previous.epoch != 0 && l.epoch == previous.epoch+1
 }
 
-// partition finds out when a partition did not answer.
-func (v *view) partition(id uint32) Partition {
+// analyzePartition determines when partition id was unavailable, and when its state is unknown.
+func (b *builder) analyzePartition(id uint32) Partition {
 	p := Partition{ID: cluster.PartitionID(id)}
-	about := v.about[id]
-	reigns := v.namedReigns(about)
-	failed := slices.IndexFunc(about, func(m message) bool { return m.Kind == serverlog.ProcessorFailed && m.Reason != serverlog.Continues })
+	messages := b.byPartition[id]
+	leaderships := b.loggedLeaderships(messages)
+	failed := slices.IndexFunc(messages, func(m message) bool {
+		return m.Kind == serverlog.ProcessorFailed && m.Reason != serverlog.Continues
+	})
 	switch {
-	case len(reigns) > 0 && v.whole && before(v.away, reigns[0].From) > 0 && reigns[0].epoch > 2: // a node left before any is known to lead
-		p.Unknown = []Interval{{From: v.From, To: reigns[0].From}}
-	case len(reigns) > 0:
-	case failed >= 0 && v.whole && len(v.gaps) == 0 && !v.nameless:
-		p.Silent = []Interval{{From: about[failed].At, Why: "it does not start" + because(about[failed].Reason)}}
+	// a node went down before the first known leader
+	case len(leaderships) > 0 && b.logsCoverStart && countBefore(b.downtimes, leaderships[0].From) > 0 && leaderships[0].epoch > 2:
+		p.Unknown = []Interval{{From: b.From, To: leaderships[0].From}}
+	case len(leaderships) > 0:
+	case failed >= 0 && b.logsCoverStart && len(b.logGaps) == 0 && !b.mayOmitLeaders:
+		p.Silent = []Interval{{From: messages[failed].At, Why: "it does not start" + reasonSuffix(messages[failed].Reason)}}
 		return p
-	default: // as with releases up to 1.7.2
-		if !v.whole {
-			p.Unknown = []Interval{{From: v.From, To: v.complete % never}}
+	default: // no leader is logged, as with releases up to 1.7.2
+		if !b.logsCoverStart {
+			p.Unknown = []Interval{{From: b.From, To: b.allLogsSince % endOfTime}}
 		}
-		reigns = v.shownReigns(within(about, v.complete, never))
+		leaderships = b.inferLeaderships(startingBetween(messages, b.allLogsSince, endOfTime))
 	}
-	withEnd := append(slices.Clone(reigns), leadership{})
-	for i, r := range reigns {
+	withEnd := append(slices.Clone(leaderships), leadership{})
+	for i, l := range leaderships {
 		next := withEnd[i+1]
-		r.To, p.Since = next.From, reigns[0].From
-		known := v.certain(r, next, about)
+		l.To, p.Since = next.From, leaderships[0].From
+		known := b.leaderCertainUntil(l, next, messages)
 		add := func(s Interval, sure bool) {
 			if sure {
 				p.Silent = append(p.Silent, s)
-			} else if s.length() >= shortest {
+			} else if s.length() >= minOutage {
 				p.Unknown = append(p.Unknown, Interval{From: s.From, To: s.To})
 			}
 		}
-		add(Interval{From: known, To: r.To}, false) // it has no length if there is no doubt
-		for _, s := range v.leaderless(r, about) {
-			add(s, !(s.To == r.To && next.heard) && (next.follows(r) || s.From < known && !v.mayHide(s, r.node) && v.explains(s, r, next, about)))
+		add(Interval{From: known, To: l.To}, false) // empty if the leadership is certain
+		for _, s := range b.leaderlessIntervals(l, messages) {
+			add(s, !(s.To == l.To && next.indirect) &&
+				(next.directlyFollows(l) ||
+					s.From < known && !b.mayHideLeader(s, l.nodeHistory) && b.isOutageExplained(s, l, next, messages)))
 		}
-		for _, m := range within(about, r.From, r.end()) {
+		for _, m := range startingBetween(messages, l.From, l.end()) {
 			switch {
-			case r.ID == 0 || r.ID != m.By.Node.ID || r.isAway(m.At, 0): // others replace a node that is cut off
+			// an isolated leader is replaced by another node
+			case l.ID == 0 || l.ID != m.By.Node.ID || l.isDown(m.At, 0):
 			case m.Kind == serverlog.WriteFailed:
-				s := v.unwritten(m, reigns)
-				add(s, (s.To != 0 || s.From >= v.complete) && !v.mayHide(s, r.node) && (!v.whole || next.epoch <= r.epoch+2))
-			case (m.Kind == serverlog.Extended || m.Kind == serverlog.NotExtended) && m.Wait > slowExtension:
+				s := b.appendBackoffInterval(m, leaderships)
+				add(s, (s.To != 0 || s.From >= b.allLogsSince) && !b.mayHideLeader(s, l.nodeHistory) &&
+					(!b.logsCoverStart || next.epoch <= l.epoch+2))
+			case (m.Kind == serverlog.Extended || m.Kind == serverlog.NotExtended) && m.Wait > slowReconfiguration:
 				add(Interval{From: m.Last - m.Wait, To: m.Last, Why: "its log got no new segment"}, true)
 			}
 		}
 	}
-	p.Silent = slices.DeleteFunc(merged(p.Silent), func(s Interval) bool { return s.length() < shortest })
-	p.Unknown = merged(p.Unknown)
+	p.Silent = slices.DeleteFunc(mergeOverlapping(p.Silent), func(s Interval) bool { return s.length() < minOutage })
+	p.Unknown = mergeOverlapping(p.Unknown)
 	return p
 }
 
-// certain is until when a node is known to lead; never if there is no doubt.
-func (v *view) certain(r, next leadership, about []message) Time {
-	during := within(about, r.From+sameMoment, r.end())
+// leaderCertainUntil returns the time up to which the node of l is known to have led, or endOfTime
+// if it led until next.
+func (b *builder) leaderCertainUntil(l, next leadership, messages []message) Time {
+	during := startingBetween(messages, l.From+timeTolerance, l.end())
 	ofOther := func(m message) bool {
-		return m.Kind == serverlog.Improving && (m.By.Node.ID != r.ID || m.By.First > r.From)
+		return m.Kind == serverlog.Improving && (m.By.Node.ID != l.ID || m.By.First > l.From)
 	}
-	// An election that fails uses up an epoch. Else somebody led unseen, and may have been the one that left.
-	skips := next.epoch > r.epoch+2 || next.epoch != 0 && len(within(r.Away, r.From, r.end())) == 0 && len(within(v.away, r.From, r.end())) > 0
-	leads := func(m message) bool { return m.fails() || m.Kind == serverlog.WriteFailed && m.By.Node.ID == r.ID }
-	switch gap := firstOverlap(v.gaps, r.Interval); {
-	case next.follows(r):
-	case r.From < v.complete || skips && !slices.ContainsFunc(during, leads) || slices.ContainsFunc(during, ofOther):
-		return r.From
+	// A failed election consumes one epoch. Otherwise, a skipped epoch means an unlogged leader,
+	// which may be the node that went down.
+	skips := next.epoch > l.epoch+2 || next.epoch != 0 && len(startingBetween(l.Away, l.From, l.end())) == 0 &&
+		len(startingBetween(b.downtimes, l.From, l.end())) > 0
+	leads := func(m message) bool {
+		return m.isPartitionFailure() || m.Kind == serverlog.WriteFailed && m.By.Node.ID == l.ID
+	}
+	switch gap := firstOverlap(b.logGaps, l.Interval); {
+	case next.directlyFollows(l):
+	case l.From < b.allLogsSince || skips && !slices.ContainsFunc(during, leads) || slices.ContainsFunc(during, ofOther):
+		return l.From
 	case gap != nil:
-		return max(r.From, gap.From)
+		return max(l.From, gap.From)
 	}
-	return never
+	return endOfTime
 }
 
-func (m message) fails() bool {
+func (m message) isPartitionFailure() bool {
 	return m.Kind == serverlog.ProcessorFailed || m.Kind == serverlog.NotExtended
 }
 
-// explains reports whether the logs show why all of a silence took so long. Else the line that ends it may be missing.
-func (v *view) explains(s Interval, r, next leadership, about []message) bool {
-	end := cmp.Or(s.To, v.To)
-	soon := briefly      // replacing a leader takes no longer
-	if next.epoch != 0 { // but an epoch is missing
-		soon = shortest
+// isOutageExplained reports whether the logs account for the whole duration of s. If they do not,
+// the line that ends the outage may be missing.
+func (b *builder) isOutageExplained(s Interval, l, next leadership, messages []message) bool {
+	end := cmp.Or(s.To, b.To)
+	failoverTime := briefDowntime // upper bound for replacing a leader
+	if next.epoch != 0 {          // an epoch is missing from the logs
+		failoverTime = minOutage
 	}
-	why := []Interval{{From: s.From, To: s.From + soon}}
-	for _, n := range v.all {
-		if away := n.lastAway(end); away != nil && away.end() > s.From && (away.To != 0 || away.Cause != CutOff) && (n != r.node || len(v.all) < 3) {
-			why = append(why, Interval{From: away.From, To: away.end() + soon})
+	explained := []Interval{{From: s.From, To: s.From + failoverTime}}
+	for _, n := range b.sortedNodes {
+		if downtime := n.lastDowntime(end); downtime != nil && downtime.end() > s.From &&
+			(downtime.To != 0 || downtime.Cause != CutOff) && (n != l.nodeHistory || len(b.sortedNodes) < 3) {
+			explained = append(explained, Interval{From: downtime.From, To: downtime.end() + failoverTime})
 		}
 	}
-	for _, m := range within(about, s.From, end+1) {
-		if m.fails() {
-			why = append(why, Interval{From: m.At - briefly, To: m.Last + 2*briefly})
+	for _, m := range startingBetween(messages, s.From, end+1) {
+		if m.isPartitionFailure() {
+			explained = append(explained, Interval{From: m.At - briefDowntime, To: m.Last + 2*briefDowntime})
 		} else if m.Kind == serverlog.NotLed || m.Kind == serverlog.Extended || m.Kind == serverlog.CaughtUp && m.At == end {
-			why = append(why, Interval{From: m.At - max(m.Wait, briefly), To: m.Last + soon})
+			explained = append(explained, Interval{From: m.At - max(m.Wait, briefDowntime), To: m.Last + failoverTime})
 		}
 	}
-	return merged(why)[0].To >= end && (v.whole || s.From >= v.complete+sameMoment)
+	return mergeOverlapping(explained)[0].To >= end && (b.logsCoverStart || s.From >= b.allLogsSince+timeTolerance)
 }
 
-// namedReigns are the leaders that logs name, each epoch once.
-func (v *view) namedReigns(about []message) (reigns []leadership) {
-	for _, m := range about {
+// loggedLeaderships returns the leaderships that the messages name explicitly, one per epoch, in
+// epoch order.
+func (b *builder) loggedLeaderships(messages []message) (leaderships []leadership) {
+	for _, m := range messages {
 		if m.Kind == serverlog.Led {
-			reigns = append(reigns, leadership{Interval{From: m.At}, v.node(m.By.Node.ID), m.Number, false})
+			leaderships = append(leaderships, leadership{Interval{From: m.At}, b.node(m.By.Node.ID), m.Number, false})
 		} else if m.Kind == serverlog.Conceded && m.Number != 0 && m.Peer.ID != 0 {
-			reigns = append(reigns, leadership{Interval{From: m.At}, v.node(m.Peer.ID), m.Number, true})
+			leaderships = append(leaderships, leadership{Interval{From: m.At}, b.node(m.Peer.ID), m.Number, true})
 		}
 	}
-	slices.SortStableFunc(reigns, func(a, b leadership) int { return cmp.Compare(a.epoch, b.epoch) })
-	reigns = slices.CompactFunc(reigns, func(a, b leadership) bool { return a.epoch == b.epoch })
-	for i := len(reigns) - 2; i >= 0; i-- { // a node that stood still hears late of the one behind it
-		reigns[i].From = min(reigns[i].From, reigns[i+1].From)
+	slices.SortStableFunc(leaderships, func(a, b leadership) int { return cmp.Compare(a.epoch, b.epoch) })
+	leaderships = slices.CompactFunc(leaderships, func(a, b leadership) bool { return a.epoch == b.epoch })
+	for i := len(leaderships) - 2; i >= 0; i-- { // a paused node learns of its successor late
+		leaderships[i].From = min(leaderships[i].From, leaderships[i+1].From)
 	}
-	return reigns
+	return leaderships
 }
 
-// shownReigns are the leaders that the log of a partition shows: only a leader writes about it. Whoever gives the log a new segment leads from
+// inferLeaderships infers the leaders of a partition for releases that do not log them. Only the
+// leader writes messages about the partition's log, and a node that reconfigures the log leads from
 // then on.
-func (v *view) shownReigns(about []message) (reigns []leadership) {
-	add := func(from Time, n *node) {
-		reigns = append(reigns, leadership{Interval: Interval{From: max(from, v.complete)}, node: n})
+func (b *builder) inferLeaderships(messages []message) (leaderships []leadership) {
+	add := func(from Time, n *nodeHistory) {
+		leaderships = append(leaderships, leadership{Interval: Interval{From: max(from, b.allLogsSince)}, nodeHistory: n})
 	}
-	replicas := slices.Collect(maps.Keys(v.nodes)) // those that may have run the partition before any log says that it moved
-	if i := slices.IndexFunc(about, func(m message) bool { return m.Kind == serverlog.Moved }); i >= 0 {
-		replicas = about[i].Nodes
+	// any node may be a replica until a message names the replica set
+	replicas := slices.Collect(maps.Keys(b.nodes))
+	if i := slices.IndexFunc(messages, func(m message) bool { return m.Kind == serverlog.Moved }); i >= 0 {
+		replicas = messages[i].Nodes
 	}
-	since := v.From // it runs on these replicas
-	for _, m := range about {
+	since := b.From // when the current replica set took effect
+	for _, m := range messages {
 		if m.Kind == serverlog.Moved {
-			leader := v.node(preferred(m))
-			if away := leader.lastAway(m.At); reigns == nil && leader.isAway(m.At, briefly) && away.From >= max(v.complete, since) { // it moved because its leader left
+			leader := b.node(preferredLeader(m))
+			// the replica set changed because the leader went down
+			if downtime := leader.lastDowntime(m.At); leaderships == nil && leader.isDown(m.At, briefDowntime) &&
+				downtime.From >= max(b.allLogsSince, since) {
 				add(since, leader)
 			}
 			since = m.At
 		}
-		by := v.node(m.By.Node.ID)
-		if by.isAway(m.At, 0) {
-			continue // it is cut off, and knows nothing of the others
+		by := b.node(m.By.Node.ID)
+		if by.isDown(m.At, 0) {
+			continue // an isolated node's messages do not reflect the cluster
 		}
-		var leader *node
-		for i := len(reigns) - 1; i >= 0 && leader == nil; i-- {
-			if reigns[i].From <= m.At {
-				leader = reigns[i].node
+		var leader *nodeHistory
+		for i := len(leaderships) - 1; i >= 0 && leader == nil; i-- {
+			if leaderships[i].From <= m.At {
+				leader = leaderships[i].nodeHistory
 			}
 		}
 		replaces := m.Kind == serverlog.AppendFailed || m.Kind == serverlog.NotLed
 		if m.Kind == serverlog.Extended && leader == nil {
-			if away := v.lastToLeave(replicas, m.At-m.Wait); away != nil {
-				add(away.From, v.node(away.node))
+			if downtime := b.lastDowntimeOfAll(replicas, m.At-m.Wait); downtime != nil {
+				add(downtime.From, b.node(downtime.node))
 			} else {
 				replaces = m.Wait > 0
 			}
 		}
-		for _, away := range within(v.away, m.At-briefly, m.At+1) { // the writer replaces the one that just left; behind a cut, that takes longer
-			n := v.node(away.node)
-			if just := m.At-away.From <= sameMoment || leader == nil && away.Cause == CutOff; replaces && just && (leader == nil || !leader.isAway(m.At, 0)) && n != by && n != leader {
-				add(away.From, n)
+		// the writer replaces a leader that just went down; after a network partition this takes
+		// longer
+		for _, downtime := range startingBetween(b.downtimes, m.At-briefDowntime, m.At+1) {
+			n := b.node(downtime.node)
+			if just := m.At-downtime.From <= timeTolerance || leader == nil && downtime.Cause == CutOff; replaces &&
+				just && (leader == nil || !leader.isDown(m.At, 0)) && n != by && n != leader {
+				add(downtime.From, n)
 			}
 		}
 		switch {
 		case m.Kind == serverlog.Extended:
-			add(caughtUp(about, m), by)
+			add(caughtUpTime(messages, m), by)
 		case m.Kind != serverlog.WriteFailed && m.Kind != serverlog.Improving:
-		case leader == nil && by.lastAway(m.At) != nil: // it may have led since it is there
-			add(max(m.By.First, by.lastAway(m.At).To), by)
+		// the writer may have led since its last start
+		case leader == nil && by.lastDowntime(m.At) != nil:
+			add(max(m.By.First, by.lastDowntime(m.At).To), by)
 		case leader == nil:
-			add(max(m.By.First, v.From), by)
-		case leader.ID != by.ID && !leader.isAway(m.At, 0):
-			reigns = append(reigns, leadership{Interval: Interval{From: m.At}, node: by, heard: true})
+			add(max(m.By.First, b.From), by)
+		case leader.ID != by.ID && !leader.isDown(m.At, 0):
+			leaderships = append(leaderships, leadership{Interval: Interval{From: m.At}, nodeHistory: by, indirect: true})
 		}
 	}
-	if away := v.lastToLeave(replicas, v.To); away != nil && reigns == nil {
-		add(away.From, v.node(away.node))
+	if downtime := b.lastDowntimeOfAll(replicas, b.To); downtime != nil && leaderships == nil {
+		add(downtime.From, b.node(downtime.node))
 	}
-	return reigns
+	return leaderships
 }
 
-// caughtUp is when a node serves that just gave a log a new segment: it may still have to read the log.
-func caughtUp(about []message, extended message) Time {
-	for _, m := range some(about, extended.At, never) {
+// caughtUpTime returns when the node that logged a reconfiguration began to serve: after catching
+// up with the log if it had to, and otherwise at once.
+func caughtUpTime(messages []message, extended message) Time {
+	for _, m := range firstMessagesBetween(messages, extended.At, endOfTime) {
 		if m.Kind == serverlog.CaughtUp && m.By == extended.By && m.At-m.Wait <= extended.At {
 			return m.At
 		}
@@ -219,9 +249,10 @@ func caughtUp(about []message, extended message) Time {
 	return extended.At
 }
 
-// preferred is the replica that leads a partition while all of them run: up to Restate 1.6 the first one, then the last one. It is 0 if the
-// message does not tell it: servers newer than 1.7.2 write replicas in the order of their ids.
-func preferred(moved message) cluster.NodeID {
+// preferredLeader returns the replica that leads while all replicas in a ReplicaSetChanged message
+// run: the first one up to Restate 1.6, and the last one in 1.7.0 to 1.7.2. It returns 0 for
+// unknown releases and for later ones, which log replicas sorted by id.
+func preferredLeader(moved message) cluster.NodeID {
 	if release := moved.By.Release; len(moved.Nodes) == 0 || release.IsZero() || release.AtLeast(1, 7, 3) {
 		return 0
 	} else if release.AtLeast(1, 7, 0) {
@@ -230,72 +261,78 @@ func preferred(moved message) cluster.NodeID {
 	return moved.Nodes[0]
 }
 
-// lastToLeave returns which of some nodes left last before all of them were away, up to shortly before a time; nil if one of them ran.
-func (v *view) lastToLeave(nodes []cluster.NodeID, at Time) *Downtime {
-	for _, away := range slices.Backward(v.away[:before(v.away, at+1)]) {
+// lastDowntimeOfAll returns the downtime of the last of nodes to go down, provided that all of them
+// were down until shortly before the given time. Otherwise it returns nil.
+func (b *builder) lastDowntimeOfAll(nodes []cluster.NodeID, at Time) *Downtime {
+	for _, downtime := range slices.Backward(b.downtimes[:countBefore(b.downtimes, at+1)]) {
 		ran := func(id cluster.NodeID) bool {
-			return !v.node(id).isAway(away.From, 0) || !v.node(id).isAway(at, briefly)
+			return !b.node(id).isDown(downtime.From, 0) || !b.node(id).isDown(at, briefDowntime)
 		}
-		if slices.Contains(nodes, away.node) && slices.ContainsFunc(nodes, ran) {
+		if slices.Contains(nodes, downtime.node) && slices.ContainsFunc(nodes, ran) {
 			break
-		} else if slices.Contains(nodes, away.node) {
-			return &away
+		} else if slices.Contains(nodes, downtime.node) {
+			return &downtime
 		}
 	}
 	return nil
 }
 
-// leaderless finds the silences of a reign. It ends with one if its node went away, or does not run the partition any more. A node that only
-// stood still goes on leading, unless it was replaced. One that stops leads until it ends its processor.
-func (v *view) leaderless(r leadership, about []message) (silences []Interval) {
+// leaderlessIntervals returns the intervals of l in which its node was down or no longer ran the
+// partition. A paused leader resumes unless it was replaced. A leader that shuts down serves until
+// its processor stops.
+func (b *builder) leaderlessIntervals(l leadership, messages []message) (intervals []Interval) {
 	stopped := func(messages []message) int {
-		return slices.IndexFunc(messages, func(m message) bool { return m.Kind == serverlog.ProcessorStopped && m.By.Node.ID == r.ID })
+		return slices.IndexFunc(messages, func(m message) bool { return m.Kind == serverlog.ProcessorStopped && m.By.Node.ID == l.ID })
 	}
-	for _, away := range within(r.Away, r.From, r.end()) {
-		if away.To == r.From {
+	for _, downtime := range startingBetween(l.Away, l.From, l.end()) {
+		if downtime.To == l.From {
 			continue
 		}
-		s := Interval{From: away.From, To: r.To, Why: r.called + " " + verbs[away.Cause], AtLeast: away.AtLeast}
-		if soon := within(about, s.From, s.From+briefly); away.Cause == Stopped && stopped(soon) >= 0 {
+		s := Interval{From: downtime.From, To: l.To, Why: l.displayName + " " + causePhrases[downtime.Cause], AtLeast: downtime.AtLeast}
+		if soon := startingBetween(messages, s.From, s.From+briefDowntime); downtime.Cause == Stopped && stopped(soon) >= 0 {
 			s.From = soon[stopped(soon)].At
 		}
-		if away.Cause.Paused() && away.end()+sameMoment < r.end() {
-			s.To = away.To
+		if downtime.Cause.Paused() && downtime.end()+timeTolerance < l.end() {
+			s.To = downtime.To
 		}
-		silences = append(silences, s)
-		if s.To == r.To {
+		intervals = append(intervals, s)
+		if s.To == l.To {
 			break
 		}
 	}
-	// Where servers do not name leaders, it may have followed by then.
-	if during := within(about, r.From+1, cmp.Or(r.To, v.To-briefly)); r.ID != 0 && r.epoch != 0 && stopped(during) >= 0 {
-		silences = append(silences, Interval{From: during[stopped(during)].At, To: r.To, Why: r.called + " gave it up"})
+	// With an inferred leadership, the node may already have been a follower when its processor
+	// stopped.
+	if during := startingBetween(messages, l.From+1, cmp.Or(l.To, b.To-briefDowntime)); l.ID != 0 && l.epoch != 0 && stopped(during) >= 0 {
+		intervals = append(intervals, Interval{From: during[stopped(during)].At, To: l.To, Why: l.displayName + " gave it up"})
 	}
-	return silences
+	return intervals
 }
 
-// unwritten is the silence of a log whose records have too few copies. It ends with a new leader or the next attempt, which no message tells of.
-func (v *view) unwritten(m message, reigns []leadership) Interval {
-	s := Interval{To: m.Last + m.Wait, Why: waits, AtLeast: true}
-	if s.To > v.To {
-		s.To, s.AtLeast = 0, false // it may fail again
+// appendBackoffInterval returns the outage that the AppendWaveFailed message m implies. The outage
+// ends with a new leader or with the next retry, whose success is not logged.
+func (b *builder) appendBackoffInterval(m message, leaderships []leadership) Interval {
+	s := Interval{To: m.Last + m.Wait, Why: whyAppendBackoff, AtLeast: true}
+	if s.To > b.To {
+		s.To, s.AtLeast = 0, false // the retry is after the end of the logs and may fail too
 	}
 	for _, id := range m.Nodes {
-		if n := v.node(id); n.isAway(m.At, 0) {
-			s.From = max(s.From, n.lastAway(m.At).From)
+		if n := b.node(id); n.isDown(m.At, 0) {
+			s.From = max(s.From, n.lastDowntime(m.At).From)
 		}
 	}
-	s.From = cmp.Or(s.From, m.At-firstWave)
-	if others := within(reigns, s.From+1, s.end()); len(others) > 0 {
+	s.From = cmp.Or(s.From, m.At-firstAppendWaveTimeout)
+	if others := startingBetween(leaderships, s.From+1, s.end()); len(others) > 0 {
 		s.To, s.AtLeast = others[0].From, false
 	}
 	return s
 }
 
-// mayHide reports whether another node could have led a partition unseen in a silence: it ran, and its log has a gap or ends before.
-func (v *view) mayHide(s Interval, leader *node) bool {
-	s.To = cmp.Or(s.To, s.From+2*sameMoment) // if it lasts, the others noticed its beginning
-	return firstOverlap(v.gaps, s) != nil || slices.ContainsFunc(v.all, func(n *node) bool {
-		return n != leader && n.Log && n.processes[len(n.processes)-1].Last < s.To-sameMoment && !n.isAway(s.To, 0)
+// mayHideLeader reports whether another node could have led the partition during s without a trace,
+// because a log has a gap there or the log of a running node ends earlier.
+func (b *builder) mayHideLeader(s Interval, leader *nodeHistory) bool {
+	// for an ongoing outage, it suffices that the logs cover its start
+	s.To = cmp.Or(s.To, s.From+2*timeTolerance)
+	return firstOverlap(b.logGaps, s) != nil || slices.ContainsFunc(b.sortedNodes, func(n *nodeHistory) bool {
+		return n != leader && n.Log && n.processes[len(n.processes)-1].Last < s.To-timeTolerance && !n.isDown(s.To, 0)
 	})
 }

@@ -12,7 +12,7 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// readLog reads the lines of n1, each with the seconds at which it was written.
+// readLog parses lines as the log of n1. Each line starts with its time in seconds.
 func readLog(t *testing.T, lines ...string) []*serverlog.Log {
 	t.Helper()
 	return readLogOf(t, 1, lines...)
@@ -38,32 +38,33 @@ func readLogOf(t *testing.T, node int, lines ...string) []*serverlog.Log {
 }
 
 const (
-	leads = "10 INFO restate_worker::partition::leadership: Processor became leader of epoch e2 partition_id=0"
-	froze = "40 WARN restate_node::failure_detector: Severe lag (19.5s) was detected in failure detector internal timer"
+	becameLeaderLine = "10 INFO restate_worker::partition::leadership: Processor became leader of epoch e2 partition_id=0"
+	pauseLine        = "40 WARN restate_node::failure_detector: Severe lag (19.5s) was detected in failure detector internal timer"
 )
 
-// A node that stood still leads again at once if nobody replaced it.
-func TestFrozenLeaderGoesOnLeading(t *testing.T) {
-	p := timeline.New(readLog(t, leads, froze, "90 INFO restate_worker: Rebalancing the memory budget")).Partitions[0]
+// A paused leader resumes at once if no other node replaced it.
+func TestNew_PausedLeaderResumes(t *testing.T) {
+	p := timeline.New(readLog(t, becameLeaderLine, pauseLine, "90 INFO restate_worker: Rebalancing the memory budget")).Partitions[0]
 	if len(p.Silent) != 1 || p.Silent[0].To-p.Silent[0].From != 19500*serverlog.Millisecond {
 		t.Errorf("got %+v", p.Silent)
 	}
 }
 
-// Without the log of the new leader nobody knows when it began.
-func TestLeaderThatIsOnlyHeardOf(t *testing.T) {
-	p := timeline.New(readLog(t, leads, froze,
+// Without the new leader's log, the time at which it took over is unknown.
+func TestNew_LeaderWithoutLogIsUnknown(t *testing.T) {
+	p := timeline.New(readLog(t, becameLeaderLine, pauseLine,
 		"41 INFO restate_worker::partition::leadership: Every reign must end. Spent 31s as leader. Conceding to N3:1 at epoch e3 partition_id=0")).Partitions[0]
 	if len(p.Silent) != 0 || len(p.Unknown) == 0 || p.Unknown[0].From.UTC().Second() != 20 {
-		t.Errorf("silent: %+v, unknown: %+v", p.Silent, p.Unknown)
+		t.Errorf("outages: %+v, unknown: %+v", p.Silent, p.Unknown)
 	}
 }
 
-// Servers up to 1.7.2 do not say who leads, but the order of the replicas does.
-func TestReplicasTellTheLeader(t *testing.T) {
+// Releases up to 1.7.2 do not log the leader, but the order of the replica set implies it.
+func TestNew_InfersLeaderFromReplicaOrder(t *testing.T) {
 	for release, leads := range map[string]string{"1.6.2": "[N1, N2]", "1.7.2": "[N2, N1]", "1.7.12": "neither"} {
 		for _, replicas := range []string{"[N1, N2]", "[N2, N1]"} {
-			logs := readLog(t, froze, "45 INFO restate_admin: Transitioned from partition configuration v1 to v2 partition_id=0 old_replica_set="+replicas+" new_replica_set=[N2, N3]")
+			logs := readLog(t, pauseLine,
+				"45 INFO restate_admin: Transitioned from partition configuration v1 to v2 partition_id=0 old_replica_set="+replicas+" new_replica_set=[N2, N3]")
 			logs[0].Processes[0].Release, _ = cluster.ParseRelease(release)
 			if silent := timeline.New(logs).Partitions[0].Silent; len(silent) == 1 != (replicas == leads) {
 				t.Errorf("%s, %s: %+v", release, replicas, silent)
@@ -72,8 +73,8 @@ func TestReplicasTellTheLeader(t *testing.T) {
 	}
 }
 
-// It does not matter who led a partition if no node runs.
-func TestNothingAnswersWhenTheOnlyServerHasStopped(t *testing.T) {
+// If no node runs, a partition is unavailable regardless of its last leader.
+func TestNew_OutageWhenOnlyServerStops(t *testing.T) {
 	got := timeline.New(readLog(t, "20 INFO restate_server::signal: Received signal, starting shutdown. signal=SIGTERM",
 		"20.1 INFO restate_worker: Partition processor stopped partition_id=0"))
 	if got.Headline != "Partition 0 has not answered since 07:00:20." {

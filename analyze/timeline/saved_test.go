@@ -13,8 +13,9 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// Tools put times, names or JSON around lines, turn them round, cut them up or take them apart. The story stays the same.
-func TestSavedLogsTellTheSameStory(t *testing.T) {
+// Log collectors wrap lines in timestamps, names or JSON, and reverse, split or parse them. None of
+// this may change the outages.
+func TestNew_CollectorOutputMatchesGroundTruth(t *testing.T) {
 	const saved = "../../snapshots/testdata/saved-logs/"
 	content, err := os.ReadFile(saved + "truth.json")
 	var truths map[string]testincident.Truth
@@ -25,8 +26,10 @@ func TestSavedLogsTellTheSameStory(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, how := range []string{
-		"journalctl-export/pretty", "journalctl-one-host/compact", "logrotate/json", "otel-file/json", "podman-logs-names/pretty", "rsyslog/pretty",
-		"rsyslog-imfile/json", "pm2-json/pretty", "stern-json/pretty", "svlogd/compact", "victorialogs-jsonline/json", "victorialogs-syslog/pretty",
+		"journalctl-export/pretty", "journalctl-one-host/compact", "logrotate/json", "otel-file/json",
+		"podman-logs-names/pretty", "rsyslog/pretty",
+		"rsyslog-imfile/json", "pm2-json/pretty", "stern-json/pretty", "svlogd/compact", "victorialogs-jsonline/json",
+		"victorialogs-syslog/pretty",
 	} {
 		t.Run(how, func(t *testing.T) {
 			logs, _, err := load.ReadAll(nil, saved+"logs.tar.zst/"+how)
@@ -34,7 +37,7 @@ func TestSavedLogsTellTheSameStory(t *testing.T) {
 				t.Fatal(err)
 			}
 			truth, got := truths[filepath.Base(how)], timeline.New(logs)
-			for i := range got.Partitions { // the servers were stopped soon after
+			for i := range got.Partitions { // ignore the shutdown at the end of the recording
 				got.Partitions[i].Silent = slices.DeleteFunc(got.Partitions[i].Silent, func(s timeline.Interval) bool { return s.To == 0 })
 			}
 			truth.Check(t, got, true, 1500*time.Millisecond)

@@ -15,9 +15,9 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-const stories = "../../snapshots/testdata/stories/"
+const storiesDir = "../../snapshots/testdata/stories/"
 
-func timelineOf(t *testing.T, path string) *timeline.Timeline {
+func loadTimeline(t *testing.T, path string) *timeline.Timeline {
 	t.Helper()
 	logs, _, err := load.ReadAll(nil, path)
 	if err != nil {
@@ -26,108 +26,123 @@ func timelineOf(t *testing.T, path string) *timeline.Timeline {
 	return timeline.New(logs)
 }
 
-func TestIncidentsAreToldToThreeSeconds(t *testing.T) {
+func TestNew_OutagesAccurateToThreeSeconds(t *testing.T) {
 	const off = 3 * time.Second
 	var truths map[string]testincident.Truth
-	content, err := os.ReadFile(stories + "truth.json")
+	content, err := os.ReadFile(storiesDir + "truth.json")
 	if err != nil || json.Unmarshal(content, &truths) != nil || len(truths) != 4 {
 		t.Fatal(len(truths), err)
 	}
 	for name, truth := range truths {
-		got := timelineOf(t, stories+name+".tar.gz")
+		got := loadTimeline(t, storiesDir+name+".tar.gz")
 		if len(got.Partitions) != len(truth) || len(got.Holes) > 0 {
 			t.Errorf("%s: %d partitions, %q", name, len(got.Partitions), got.Holes)
 		}
 		for _, p := range got.Partitions {
-			told := p.Silent
+			reported := p.Silent
 			for _, real := range truth[p.ID] {
 				same := func(s timeline.Interval) bool {
 					return s.From.UTC().Sub(real.From).Abs() < off && s.To.UTC().Sub(real.To).Abs() < off
 				}
-				if real.To.Sub(real.From) > off && !slices.ContainsFunc(told, same) {
-					t.Errorf("%s: partition %d did not answer from %v on", name, p.ID, real.From)
+				if real.To.Sub(real.From) > off && !slices.ContainsFunc(reported, same) {
+					t.Errorf("%s: the outage of partition %d from %v is not reported", name, p.ID, real.From)
 				}
-				told = slices.DeleteFunc(told, same)
+				reported = slices.DeleteFunc(reported, same)
 			}
-			if len(told) > 0 {
-				t.Errorf("%s: partition %d answered: %+v", name, p.ID, told)
+			if len(reported) > 0 {
+				t.Errorf("%s: partition %d has invented outages: %+v", name, p.ID, reported)
 			}
 		}
 	}
 }
 
-func TestTheRightCulprit(t *testing.T) {
-	for path, words := range map[string]struct{ says, never []string }{
-		stories + "crash-while-restarting.tar.gz": {[]string{"restate-0 crashed while restate-1 restarted", "restate-1 crashed"}, []string{"by hand"}},
-		stories + "restart-in-a-hurry.tar.gz":     {[]string{"a, b and c were restarted one after the other"}, []string{"by hand", "crashed"}},
-		stories + "one-server-1.6.2.tar.gz":       {[]string{"No partition answered for 21 s", "solo stopped on purpose"}, nil},
-		stories + "slow-start-1.6.2.tar.gz":       {[]string{"No partition answered for 2 min", "n1, n2 and n3 crashed at the same moment"}, []string{"by hand"}},
-		stories + "endpoint-down.tar.gz":          {[]string{"The service at 127.0.0.1:25239 did not answer", "That is not the cluster"}, nil},
-		stories + "links-cut.tar.gz":              {[]string{"e1 and e2 did not reach each other", "e2 and e3 did not reach each other"}, []string{"by hand", "crashed"}},
-		stories + "disk-full.tar.gz":              {[]string{"Not known", "The server takes no records until somebody restarts it: the disk is full"}, nil},
-		incidents + "cut-off-1.8.1/logs.tar.gz":   {[]string{"n1 was cut off", "n2 was cut off"}, []string{"slow", "by hand"}},
-		incidents + "cut-off-1.6.2/logs.tar.gz":   {[]string{"n1 was cut off"}, []string{"slow", "by hand"}},
-		incidents + "freezes-1.8.1/logs.tar.gz":   {[]string{"n1 froze for 15 s", "n2 froze for 24 s"}, []string{"crashed", "cut off", "by hand"}},
-		incidents + "outages-1.7.12/logs.tar.gz":  {[]string{"n1 froze for 7 s"}, []string{"cut off", "by hand"}},
-		incidents + "faults/logs.tar.gz":          {[]string{"was too slow for the others", "ended at its start: its log server lost its data"}, []string{"cut off"}},
+func TestNew_NamesRootCause(t *testing.T) {
+	for path, words := range map[string]struct{ want, forbidden []string }{
+		storiesDir + "crash-while-restarting.tar.gz": {[]string{"restate-0 crashed while restate-1 restarted",
+			"restate-1 crashed"}, []string{"by hand"}},
+		storiesDir + "restart-in-a-hurry.tar.gz": {[]string{"a, b and c were restarted one after the other"},
+			[]string{"by hand", "crashed"}},
+		storiesDir + "one-server-1.6.2.tar.gz": {[]string{"No partition answered for 21 s", "solo stopped on purpose"}, nil},
+		storiesDir + "slow-start-1.6.2.tar.gz": {[]string{"No partition answered for 2 min",
+			"n1, n2 and n3 crashed at the same moment"}, []string{"by hand"}},
+		storiesDir + "endpoint-down.tar.gz": {[]string{"The service at 127.0.0.1:25239 did not answer",
+			"That is not the cluster"}, nil},
+		storiesDir + "links-cut.tar.gz": {[]string{"e1 and e2 did not reach each other",
+			"e2 and e3 did not reach each other"}, []string{"by hand", "crashed"}},
+		storiesDir + "disk-full.tar.gz": {[]string{"Not known",
+			"The server takes no records until somebody restarts it: the disk is full"}, nil},
+		incidentsDir + "cut-off-1.8.1/logs.tar.gz": {[]string{"n1 was cut off", "n2 was cut off"}, []string{"slow", "by hand"}},
+		incidentsDir + "cut-off-1.6.2/logs.tar.gz": {[]string{"n1 was cut off"}, []string{"slow", "by hand"}},
+		incidentsDir + "freezes-1.8.1/logs.tar.gz": {[]string{"n1 froze for 15 s", "n2 froze for 24 s"},
+			[]string{"crashed", "cut off", "by hand"}},
+		incidentsDir + "outages-1.7.12/logs.tar.gz": {[]string{"n1 froze for 7 s"}, []string{"cut off", "by hand"}},
+		incidentsDir + "faults/logs.tar.gz": {[]string{"was too slow for the others",
+			"ended at its start: its log server lost its data"}, []string{"cut off"}},
 	} {
-		got := story(timelineOf(t, path))
+		got := renderTimeline(loadTimeline(t, path))
 		lacks := func(word string) bool { return !strings.Contains(got, word) }
-		if slices.ContainsFunc(words.says, lacks) || slices.ContainsFunc(words.never, func(word string) bool { return !lacks(word) }) {
+		if slices.ContainsFunc(words.want, lacks) || slices.ContainsFunc(words.forbidden, func(word string) bool { return !lacks(word) }) {
 			t.Errorf("%s: want %q:\n%s", path, words, got)
 		}
 	}
 }
 
-const starts = " INFO restate_server: Starting Restate Server 1.8.1 (20efb1b x86_64-unknown-linux-musl 2026-10-21) node_name=n1"
+const startLine = " INFO restate_server: Starting Restate Server 1.8.1 (20efb1b x86_64-unknown-linux-musl 2026-10-21) node_name=n1"
 
-func TestASecondProcessOfANodeIsNamed(t *testing.T) {
-	first := readLog(t, leads, "31 ERROR restate_core::task_center: Shutting down: task 6 failed with: node has been preempted by another instance")
-	second := testincident.File{Name: "again.log", Content: []byte("2026-12-22T07:00:30.0Z" + starts + "\n" +
+func TestNew_ReportsDuplicateProcess(t *testing.T) {
+	first := readLog(t, becameLeaderLine,
+		"31 ERROR restate_core::task_center: Shutting down: task 6 failed with: node has been preempted by another instance")
+	second := testincident.File{Name: "again.log", Content: []byte("2026-12-22T07:00:30.0Z" + startLine + "\n" +
 		"2026-12-22T07:00:30.5Z INFO restate_node: My Node ID is N1:2 node_name=n1\n" +
 		"2026-12-22T07:00:32.0Z INFO restate_node: Restate node roles [worker] were started\n" +
 		"2026-12-22T07:00:35.0Z INFO restate_worker: Processor became leader of epoch e3 partition_id=0\n" +
 		"2026-12-22T07:05:00.0Z INFO restate_worker: Rebalancing the memory budget\n")}.Read(t)
-	got := story(timeline.New(append(first, second...)))
-	if !strings.Contains(got, "n1 ended: a second process was started as the same node") || strings.Contains(got, "crash") || strings.Contains(got, "did not come back") {
+	got := renderTimeline(timeline.New(append(first, second...)))
+	if !strings.Contains(got, "n1 ended: a second process was started as the same node") ||
+		strings.Contains(got, "crash") || strings.Contains(got, "did not come back") {
 		t.Error(got)
 	}
 }
 
-func TestStartsThatFailSayWhy(t *testing.T) {
+func TestHeadline_GivesReasonForFailedStarts(t *testing.T) {
 	var log string
 	for second := range 3 {
 		at := fmt.Sprintf("2026-12-22T07:00:0%d", second)
-		log += at + ".1Z" + starts + "\n" + at + ".2Z ERROR restate_server: Restate application failed error=building worker failed: Unsupported protocol: file:///secret\n"
+		log += at + ".1Z" + startLine + "\n" + at +
+			".2Z ERROR restate_server: Restate application failed error=building worker failed: Unsupported protocol: file:///secret\n"
 	}
 	if got := timeline.New(testincident.File{Name: "n1.log", Content: []byte(log)}.Read(t)); got.Headline != "n1 ended at each start: Unsupported protocol: file://…." {
-		t.Error(story(got))
+		t.Error(renderTimeline(got))
 	}
 }
 
-// The same link may break twice. It worked in between.
-func TestTwoCutsOfALinkAreTwo(t *testing.T) {
+// A link that breaks twice, and works in between, yields two events.
+func TestNew_SeparatesRepeatedLinkFailures(t *testing.T) {
 	var logs []*serverlog.Log
 	for node := 1; node <= 2; node++ {
 		fails := fmt.Sprintf(" WARN restate_bifrost: Append wave failed, retrying with a new wave after 1s. Status is [N%d(ERROR(attempts=5))] log_id=%d", 3-node, node)
 		logs = append(logs, readLogOf(t, node, "20"+fails, "30"+fails, "3000"+fails, "3010"+fails)...)
 	}
-	if got := story(timeline.New(logs)); strings.Count(got, "n1 and n2 did not reach each other for 14 s:") != 2 {
+	if got := renderTimeline(timeline.New(logs)); strings.Count(got, "n1 and n2 did not reach each other for 14 s:") != 2 {
 		t.Error(got)
 	}
 }
 
-// No line that a server could write, with any node or number in it, ends the program.
-func TestAnyLineIsSurvived(t *testing.T) {
+// Log lines with invalid or extreme node ids and numbers must not cause a panic.
+func TestNew_ToleratesInvalidNodeIDs(t *testing.T) {
 	for _, node := range []string{"N0:1", "N0", "N", "N1:1", "N4294967296:0", "N99999999999999999999999:1"} {
 		for _, rest := range []string{
-			"%s transitioned from Alive to Dead", "%s transitioned from Alive to Dead (gossip-age=99999999999999999999)", "%s transitioned from Suspect(since 99999999h) to Alive",
+			"%s transitioned from Alive to Dead",
+			"%s transitioned from Alive to Dead (gossip-age=99999999999999999999)",
+			"%s transitioned from Suspect(since 99999999h) to Alive",
 			"My Node ID is %s", "Peer shutdown notification received peer=%s", "Every reign must end. Conceding to %s at epoch e3",
-			"Applied new configuration new_configuration=v2; [%s]", "Append wave failed, Status is [%s(ERROR", "Node '%s' has registered before with a different storage id",
+			"Applied new configuration new_configuration=v2; [%s]", "Append wave failed, Status is [%s(ERROR",
+			"Node '%s' has registered before with a different storage id",
 		} {
 			line := " INFO restate_node: " + fmt.Sprintf(rest, node)
-			if got := timeline.New(readLog(t, leads, "20"+line, "21"+line)); got.Headline == "" || strings.Contains(story(got), "N0") {
-				t.Errorf("%s: %s", line, story(got))
+			if got := timeline.New(readLog(t, becameLeaderLine, "20"+line, "21"+line)); got.Headline == "" ||
+				strings.Contains(renderTimeline(got), "N0") {
+				t.Errorf("%s: %s", line, renderTimeline(got))
 			}
 		}
 	}

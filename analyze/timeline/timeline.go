@@ -1,4 +1,14 @@
-// Package timeline says what happened to a cluster: when its partitions did not answer, and why. It judges by the logs of the servers.
+// Package timeline reconstructs the history of a cluster from its server logs: when nodes were
+// down, when partitions were unavailable, and why.
+//
+// [New] takes the messages that package serverlog parsed. It derives the downtimes of nodes, the
+// gaps in the logs and the leaders of each partition, and from these the outages, the events and a
+// headline. Package format renders the result.
+//
+// Outages are inferred, not measured, and those shorter than about a second are not reported.
+// Incomplete logs are listed in [Timeline.Caveats], but not every gap can be detected. An
+// undetected gap can hide an outage or distort its length, especially before Restate 1.7.4, which
+// was the first release to log its leaders by default.
 package timeline
 
 import (
@@ -12,33 +22,35 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-// A Timeline is what happened to one cluster.
+// A Timeline is the reconstructed history of one cluster between From and To.
 type Timeline struct {
 	Cluster string `json:"cluster"`
 	From    Time   `json:"from"`
 	To      Time   `json:"to"`
-	// Headline is the worst outage, and Cause why it happened. Both are sentences.
+	// Headline describes the worst outage and Cause explains it, both in complete sentences.
 	Headline string `json:"headline"`
 	Cause    string `json:"cause,omitempty"`
-	// Nodes are in the order of their ids, and Partitions as well.
+	// Nodes and Partitions are sorted by id.
 	Nodes      []Node      `json:"nodes"`
 	Partitions []Partition `json:"partitions"`
-	// NoMajority is when the metadata store could change nothing.
+	// MetadataQuorumLosses are the intervals in which the metadata store had no quorum.
 	NoMajority []Interval `json:"no_majority"`
-	// Events are in the order of time.
+	// Events are in chronological order.
 	Events []Event `json:"events"`
-	// Changes are what the metadata stores remember, in their order. Their time is null where nothing tells it.
+	// MetadataChanges are the changes found in captured metadata, in version order. Their time is 0
+	// (null in JSON) if it is not known.
 	Changes []Event `json:"changes,omitempty"`
-	// Holes say what the logs do not show, in sentences.
+	// Caveats are sentences that describe where the logs are incomplete.
 	Holes []string `json:"holes"`
 
-	total int        // of partitions, also of those that are left out
-	whole bool       // the logs have everything from their beginning on
-	alone []string   // servers that have not joined a cluster
-	away  []Downtime // of all nodes, in the order of time
+	totalPartitions int        // includes the partitions that Select removed
+	logsCoverStart  bool       // the logs of all nodes cover the timeline from its start
+	unjoinedServers []string   // names of the servers that have not joined a cluster
+	downtimes       []Downtime // of all nodes, in chronological order
 }
 
-// Clock is a time of the day in UTC, with the date if the timeline is long.
+// FormatTime formats a time of day in UTC, preceded by the date if the timeline spans more than 20
+// hours.
 func (t *Timeline) Clock(at Time) string {
 	if t.To-t.From > 20*hour {
 		return at.UTC().Format("2 Jan 15:04:05")
@@ -46,58 +58,65 @@ func (t *Timeline) Clock(at Time) string {
 	return at.UTC().Format(time.TimeOnly)
 }
 
-// A Node is what happened to a node.
+// A Node is the history of one node of the cluster.
 type Node struct {
 	ID   cluster.NodeID `json:"node"`
 	Name string         `json:"name"`
-	// Since is when the logs have it first.
+	// Since is the node's first start if its log contains that, and otherwise the start of the
+	// timeline.
 	Since Time `json:"since"`
-	// Log is true if there is a log of the node.
+	// HasLog is true if the input includes a log of this node.
 	Log bool `json:"log"`
-	// Away are the times in which it did not work.
+	// Downtimes are the intervals in which the node was down, paused or isolated, in chronological
+	// order.
 	Away []Downtime `json:"away"`
 }
 
-// An Event is something that happened.
+// An Event is one entry of the timeline, such as a crash or a log reconfiguration.
 type Event struct {
 	Time Time `json:"time"`
-	// Node is that to which it happened, and Name what people call it. The cluster, its logs and partitions have neither.
+	// Node is the affected node and Name its display name. Both are empty for events of the
+	// cluster, a log or a partition.
 	Node cluster.OptionalNodeID `json:"node"`
 	Name string                 `json:"name,omitempty"`
 	Kind string                 `json:"event"`
-	// Title says it in a sentence without a full stop, and What without the node.
+	// Title is a sentence without a final period. Description is the same text without the node
+	// name.
 	Title string `json:"title"`
 	What  string `json:"what"`
-	// Partitions are those that it happened to, or whose logs; empty if it happened to a node.
+	// Partitions lists the affected partitions or logs. It is empty for events of a node.
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
-	// Effect is what it did to partitions; Harm is true if some stopped answering.
+	// Effect describes the impact on partitions. CausedOutage is true if some became unavailable.
 	Effect string `json:"effect,omitempty"`
 	Harm   bool   `json:"harm,omitempty"`
-	// Count is how often it happened until Last.
+	// Count is the number of occurrences between Time and LastTime.
 	Count int  `json:"count"`
 	Last  Time `json:"last"`
 
-	names []string // of all nodes, where several events are told as one
+	nodeNames []string // node names of all events merged into this one
 }
 
-func (e Event) begins() Time { return e.Time }
+func (e Event) startTime() Time { return e.Time }
 
-// Kinds of events. Partitions answer again after the first two.
+// Values of Event.Kind. Partitions can recover after the first two.
 const (
-	started, written          = "started", "written again"
-	joined                    = "joined"
-	left                      = "left"
-	removed                   = "removed"
-	fewServers                = "few servers"
-	notStarting               = "not starting"
-	cutLink, serviceDown      = "link cut", "service down"
-	reconfigured, savedByHand = "reconfigured", "snapshot"
+	kindStarted, kindLogWritable            = "started", "written again"
+	kindJoined                              = "joined"
+	kindLeftMetadataStore                   = "left"
+	kindRemoved                             = "removed"
+	kindNoSpareLogServer                    = "few servers"
+	kindStartFailed                         = "not starting"
+	kindBrokenLink, kindServiceDown         = "link cut", "service down"
+	kindLogReconfigured, kindManualSnapshot = "reconfigured", "snapshot"
 )
 
-// routine are the kinds of events that may be told together, the least important first.
-var routine = []string{savedByHand, reconfigured, fewServers, written, started, left, joined, string(Stopped)}
+// routineKinds are the event kinds that occur in normal operation, in the order in which they are
+// merged for display.
+var routineKinds = []string{kindManualSnapshot, kindLogReconfigured, kindNoSpareLogServer, kindLogWritable,
+	kindStarted, kindLeftMetadataStore, kindJoined, string(Stopped)}
 
-// A Time is a moment, or the distance between two.
+// A Time is an instant in Unix nanoseconds, or a duration. The instant 0 means unknown or not yet
+// reached.
 type Time = serverlog.Time
 
 const (
@@ -105,32 +124,36 @@ const (
 	second      = serverlog.Second
 	minute      = serverlog.Minute
 	hour        = serverlog.Hour
-	// sameMoment is how far apart the clocks and the lines of two nodes may be about one thing.
-	sameMoment = 3 * second
-	// briefly is up to how long an absence is one event with the return.
-	briefly = 15 * second
-	// never is behind the end of all logs.
-	never Time = 1 << 62
+	// timeTolerance is the largest difference between the timestamps that two nodes log for the
+	// same event.
+	timeTolerance = 3 * second
+	// briefDowntime is the longest downtime that is shown as one event together with the node's
+	// return.
+	briefDowntime = 15 * second
+	// endOfTime is later than any timestamp in a log.
+	endOfTime Time = 1 << 62
 )
 
-// An Interval is a time in which something did not work. To is 0 while it lasts.
+// An Interval is a period in which something was unavailable. To is 0 if the period is ongoing at
+// the end of the logs.
 type Interval struct {
 	From Time   `json:"from"`
 	To   Time   `json:"to"`
 	Why  string `json:"why,omitempty"`
-	// AtLeast is true if it may have lasted longer.
+	// AtLeast is true if the length is a lower bound.
 	AtLeast bool `json:"at_least,omitempty"`
 }
 
-func (i Interval) end() Time                { return cmp.Or(i.To, never) }
+func (i Interval) end() Time                { return cmp.Or(i.To, endOfTime) }
 func (i Interval) length() Time             { return i.end() - i.From }
 func (i Interval) overlaps(o Interval) bool { return i.From <= o.end() && o.From <= i.end() }
 
-// merged puts intervals together that overlap.
-func merged(all []Interval) []Interval {
-	slices.SortStableFunc(all, func(a, b Interval) int { return cmp.Compare(a.From, b.From) })
+// mergeOverlapping sorts intervals in place and returns a list in which overlapping ones are
+// joined.
+func mergeOverlapping(intervals []Interval) []Interval {
+	slices.SortStableFunc(intervals, func(a, b Interval) int { return cmp.Compare(a.From, b.From) })
 	list := []Interval{}
-	for _, i := range all {
+	for _, i := range intervals {
 		if last := len(list) - 1; last < 0 || !list[last].overlaps(i) {
 			list = append(list, i)
 		} else if i.end() > list[last].end() {
@@ -140,100 +163,112 @@ func merged(all []Interval) []Interval {
 	return list
 }
 
-func (i Interval) begins() Time { return i.From }
+func (i Interval) startTime() Time { return i.From }
 
-// before counts the things that begin before a time. They are in the order of time.
-func before[T interface{ begins() Time }](things []T, at Time) int {
-	return sort.Search(len(things), func(i int) bool { return things[i].begins() >= at })
+// countBefore returns how many of the chronologically sorted items start before the given time.
+func countBefore[T interface{ startTime() Time }](items []T, at Time) int {
+	return sort.Search(len(items), func(i int) bool { return items[i].startTime() >= at })
 }
 
-// within are the things that begin from a time on, up to another.
-func within[T interface{ begins() Time }](things []T, from, to Time) []T {
-	things = things[before(things, from):]
-	return things[:before(things, to)]
+// startingBetween returns the subslice of the chronologically sorted items that start in [from,
+// to).
+func startingBetween[T interface{ startTime() Time }](items []T, from, to Time) []T {
+	items = items[countBefore(items, from):]
+	return items[:countBefore(items, to)]
 }
 
-func byBegin[T interface{ begins() Time }](a, b T) int { return cmp.Compare(a.begins(), b.begins()) }
+func compareStartTimes[T interface{ startTime() Time }](a, b T) int {
+	return cmp.Compare(a.startTime(), b.startTime())
+}
 
-// firstOverlap returns the first of some merged intervals that overlaps with another one; nil if there is none.
-func firstOverlap(all []Interval, with Interval) *Interval {
-	if i := sort.Search(len(all), func(i int) bool { return all[i].end() >= with.From }); i < len(all) && all[i].overlaps(with) {
-		return &all[i]
+// firstOverlap returns the first of the sorted, disjoint intervals that overlaps target, or nil if
+// none does.
+func firstOverlap(intervals []Interval, target Interval) *Interval {
+	if i := sort.Search(len(intervals), func(i int) bool {
+		return intervals[i].end() >= target.From
+	}); i < len(intervals) && intervals[i].overlaps(target) {
+		return &intervals[i]
 	}
 	return nil
 }
 
-// runs puts things together that have the same key, and follow each other within some time.
-func runs[T any, K comparable](things []T, apart Time, of func(T) (K, Interval)) (all [][]T) {
+// groupConsecutive groups the items that have the same key and follow each other with pauses of at
+// most maxGap.
+func groupConsecutive[T any, K comparable](items []T, maxGap Time, keyAndSpan func(T) (K, Interval)) (all [][]T) {
 	open, until := make(map[K]int), make(map[K]Time)
-	for _, thing := range things {
-		key, span := of(thing)
-		if until[key] == 0 || span.From-until[key] > apart {
+	for _, item := range items {
+		key, span := keyAndSpan(item)
+		if until[key] == 0 || span.From-until[key] > maxGap {
 			open[key], all = len(all), append(all, nil)
 		}
-		all[open[key]], until[key] = append(all[open[key]], thing), max(until[key], span.To)
+		all[open[key]], until[key] = append(all[open[key]], item), max(until[key], span.To)
 	}
 	return all
 }
 
-// An Downtime is a time in which a node did not work, until it started again. AtLeast is true if it may have begun earlier.
+// A Downtime is an interval in which a node was not working. It ends when the node starts or
+// responds again. AtLeast is true if the downtime may have begun earlier.
 type Downtime struct {
 	Interval
-	Up    Time  `json:"up"` // when it did all its work again
+	Up    Time  `json:"up"` // when all of the node's roles had started again
 	Cause Cause `json:"cause"`
-	// Failed is when a start failed first, and Starts how many did before To.
+	// FirstFailedStart is the time of the first failed start, and FailedStarts counts those before
+	// To.
 	Failed Time             `json:"failed,omitzero"`
 	Starts int              `json:"failed_starts,omitempty"`
 	Reason serverlog.Reason `json:"reason,omitempty"`
 
-	name string // of the node
+	name string // display name of the node
 	node cluster.NodeID
 }
 
-// because is a reason behind a message; empty if it is not known.
-func because(reason serverlog.Reason) string {
+// reasonSuffix returns reason preceded by a colon, or "" if reason is empty.
+func reasonSuffix(reason serverlog.Reason) string {
 	if reason == "" {
 		return ""
 	}
 	return ": " + string(reason)
 }
 
-// A Cause is how an absence began.
+// A Cause classifies how a node's downtime began.
 type Cause string
 
-// The causes.
+// The causes of a downtime.
 const (
-	Stopped Cause = "stopped" // somebody stopped it
+	Stopped Cause = "stopped" // the operator stopped the node
 	Crashed Cause = "crashed"
-	Ended   Cause = "ended" // it ended by itself, and said why
+	Ended   Cause = "ended" // the process exited by itself and logged why
 	Frozen  Cause = "frozen"
-	CutOff  Cause = "cut off" // it ran, and the others did not reach it
-	Slow    Cause = "slow"    // it ran, and the others heard too little of it
-	// Unreached is for a node without a log that the others did not reach: it froze, was cut off, or did not come back.
+	CutOff  Cause = "cut off" // the node ran, but its peers could not reach it
+	Slow    Cause = "slow"    // the node ran, but its gossip arrived too late
+	// Unreachable is a node without a log that its peers could not reach. It may have been paused,
+	// isolated or down.
 	Unreached Cause = "unreached"
 )
 
-// verbs say how an absence began.
-var verbs = map[Cause]string{
+// causePhrases maps each cause to the phrase that follows the node's name in an event.
+var causePhrases = map[Cause]string{
 	Stopped: "stopped on purpose", Crashed: "crashed", Ended: "ended", Frozen: "froze",
 	CutOff: "was cut off from the others", Slow: "was too slow for the others", Unreached: "could not be reached",
 }
 
-// plural says of several nodes what was done to one.
-func plural(what string) string { return strings.Replace(what, "was", "were", 1) }
+// pluralizePhrase adapts a phrase about one node to several nodes.
+func pluralizePhrase(what string) string { return strings.Replace(what, "was", "were", 1) }
 
-// also puts two effects together. Either may be empty.
-func also(effect, other string) string { return strings.Trim(effect+"; "+other, "; ") }
+// joinEffects joins two effect descriptions with a semicolon. Either may be empty.
+func joinEffects(effect, other string) string { return strings.Trim(effect+"; "+other, "; ") }
 
-// Paused reports whether a process may have gone on with its work afterwards.
+// ProcessSurvives reports whether the node's process may have continued after a downtime with this
+// cause, without a restart.
 func (c Cause) Paused() bool { return c == Frozen || c == CutOff || c == Slow || c == Unreached }
 
-// A Partition is when a partition answered.
+// A Partition is the availability history of one partition.
 type Partition struct {
 	ID cluster.PartitionID `json:"partition"`
-	// Since is when the logs have its first leader.
+	// Since is when the partition's first known leader took over, or 0 if no leader is known.
 	Since Time `json:"since"`
-	// Silent is when it did not answer, and Unknown when no log says who led it.
+	// Outages are the intervals in which the partition was unavailable. Unknown are those in which
+	// the logs do not identify its leader.
 	Silent  []Interval `json:"silent"`
 	Unknown []Interval `json:"unknown,omitempty"`
 }

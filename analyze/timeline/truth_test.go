@@ -22,11 +22,11 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-const incidents = "../../snapshots/testdata/incidents/"
+const incidentsDir = "../../snapshots/testdata/incidents/"
 
-func truthOf(t *testing.T, incident string) (truth testincident.Truth) {
+func readGroundTruth(t *testing.T, incident string) (truth testincident.Truth) {
 	t.Helper()
-	content, err := os.ReadFile(incidents + incident + "/truth.json")
+	content, err := os.ReadFile(incidentsDir + incident + "/truth.json")
 	if err == nil {
 		err = json.Unmarshal(content, &truth)
 	}
@@ -36,15 +36,15 @@ func truthOf(t *testing.T, incident string) (truth testincident.Truth) {
 	return truth
 }
 
-func logsOf(t *testing.T, incident string) [][]*serverlog.Log {
+func parseIncidentLogs(t *testing.T, incident string) [][]*serverlog.Log {
 	t.Helper()
-	return testincident.Logs(t, incidents+incident+"/logs.tar.gz")
+	return testincident.Logs(t, incidentsDir+incident+"/logs.tar.gz")
 }
 
-// eachIncident runs a test with each incident of which it is known when partitions answered.
-func eachIncident(t *testing.T, test func(t *testing.T, incident string)) {
+// forEachIncident runs test as a subtest for each recorded incident that has a ground truth.
+func forEachIncident(t *testing.T, test func(t *testing.T, incident string)) {
 	t.Helper()
-	all, err := filepath.Glob(incidents + "*/truth.json")
+	all, err := filepath.Glob(incidentsDir + "*/truth.json")
 	if err != nil || len(all) < 2 {
 		t.Fatalf("%d incidents: %v", len(all), err)
 	}
@@ -54,37 +54,39 @@ func eachIncident(t *testing.T, test func(t *testing.T, incident string)) {
 	}
 }
 
-// mustFind is the shortest silence that a timeline has to find. Incidents end with the release.
-func mustFind(incident string) time.Duration {
+// minDetectableOutage returns the shortest outage that a timeline must find in an incident. The
+// release is the suffix of the incident's name.
+func minDetectableOutage(incident string) time.Duration {
 	return testincident.MustFind(incident[strings.LastIndexByte(incident, '-')+1:])
 }
 
-func TestSilencesAreThoseThatClientsSaw(t *testing.T) {
-	eachIncident(t, func(t *testing.T, incident string) {
-		truthOf(t, incident).Compare(t, logsOf(t, incident), mustFind(incident))
+func TestNew_OutagesMatchGroundTruth(t *testing.T) {
+	forEachIncident(t, func(t *testing.T, incident string) {
+		readGroundTruth(t, incident).Compare(t, parseIncidentLogs(t, incident), minDetectableOutage(incident))
 	})
 }
 
-// Servers up to 1.7.2 do not say who leads a partition. Logs of newer ones without these messages are like theirs.
-func TestSilencesAreFoundWithoutLeaders(t *testing.T) {
-	eachIncident(t, func(t *testing.T, incident string) {
-		files := logsOf(t, incident)
+// Releases up to 1.7.2 do not log partition leaders. Removing those messages from newer logs
+// simulates such a release.
+func TestNew_FindsOutagesWithoutLeaderMessages(t *testing.T) {
+	forEachIncident(t, func(t *testing.T, incident string) {
+		files := parseIncidentLogs(t, incident)
 		for _, log := range slices.Concat(files...) {
 			log.Messages = slices.DeleteFunc(log.Messages, func(m serverlog.Message) bool {
 				return m.Kind == serverlog.Led || m.Kind == serverlog.Conceded
 			})
 		}
-		truthOf(t, incident).Compare(t, files, mustFind(incident))
+		readGroundTruth(t, incident).Compare(t, files, minDetectableOutage(incident))
 	})
 }
 
-// stamp is when a message was written. Later ones have larger texts.
-var stamp = regexp.MustCompile(`\d{4}-\d\d-\d\dT[0-9:.]+Z`)
+// timestampPattern matches the timestamp of a message. Timestamps sort chronologically as strings.
+var timestampPattern = regexp.MustCompile(`\d{4}-\d\d-\d\dT[0-9:.]+Z`)
 
-// People cut logs at some line, or all of them at some time.
-func TestNoSilenceIsInventedInCutLogs(t *testing.T) {
-	eachIncident(t, func(t *testing.T, incident string) {
-		truth, files := truthOf(t, incident), testincident.Files(t, incidents+incident+"/logs.tar.gz")
+// Operators truncate each log at some line, or all logs at the same time.
+func TestNew_InventsNoOutageInTruncatedLogs(t *testing.T) {
+	forEachIncident(t, func(t *testing.T, incident string) {
+		truth, files := readGroundTruth(t, incident), testincident.Files(t, incidentsDir+incident+"/logs.tar.gz")
 		var lines [][]string
 		for _, f := range files {
 			lines = append(lines, slices.Collect(strings.Lines(string(f.Content))))
@@ -92,11 +94,11 @@ func TestNoSilenceIsInventedInCutLogs(t *testing.T) {
 		rapid.Check(t, func(r *rapid.T) {
 			since := ""
 			if rapid.Bool().Draw(r, "by time") {
-				since = stamp.FindString(rapid.SampledFrom(slices.Concat(lines...)).Draw(r, "since"))
+				since = timestampPattern.FindString(rapid.SampledFrom(slices.Concat(lines...)).Draw(r, "since"))
 			}
-			until := "" // when they were collected
+			until := "" // when the logs were collected
 			if rapid.Bool().Draw(r, "early") {
-				until = stamp.FindString(rapid.SampledFrom(slices.Concat(lines...)).Draw(r, "until"))
+				until = timestampPattern.FindString(rapid.SampledFrom(slices.Concat(lines...)).Draw(r, "until"))
 			}
 			var logs []*serverlog.Log
 			for i, f := range files {
@@ -105,32 +107,34 @@ func TestNoSilenceIsInventedInCutLogs(t *testing.T) {
 					first = rapid.IntRange(0, len(lines[i])-1).Draw(r, f.Name)
 				}
 				for last := ""; until != "" && end > first+1 && (last == "" || last > until); end-- {
-					last = stamp.FindString(lines[i][end-1])
+					last = timestampPattern.FindString(lines[i][end-1])
 				}
-				for first < end && stamp.FindString(lines[i][first]) < since {
+				for first < end && timestampPattern.FindString(lines[i][first]) < since {
 					first++
 				}
-				if until != "" && stamp.FindString(strings.Join(lines[i][first:end], "")) > until {
-					continue // it was empty then
+				if until != "" && timestampPattern.FindString(strings.Join(lines[i][first:end], "")) > until {
+					continue // the log was still empty at that time
 				}
 				f.Content = []byte(strings.Join(lines[i][first:end], ""))
 				logs = append(logs, f.Read(t)...)
 			}
 			got := timeline.New(logs)
-			got.Holes = append(got.Holes, "what was cut")
-			for k := range got.Partitions { // a change of leaders looks longer if not all that was written about it is there
+			got.Holes = append(got.Holes, "the logs were truncated")
+			// a leader change appears longer if some of its messages are missing
+			for k := range got.Partitions {
 				got.Partitions[k].Silent = slices.DeleteFunc(got.Partitions[k].Silent, func(s timeline.Interval) bool {
-					return s.To != 0 && (s.To-s.From < timeline.Time(3*time.Second) || until != "" && s.To > got.To-timeline.Time(30*time.Second))
+					return s.To != 0 &&
+						(s.To-s.From < timeline.Time(3*time.Second) || until != "" && s.To > got.To-timeline.Time(30*time.Second))
 				})
 			}
-			truth.Check(r, got, false, mustFind(incident))
+			truth.Check(r, got, false, minDetectableOutage(incident))
 		})
 	})
 }
 
-// A log that ends while its node runs hides what the node led.
-func TestALogThatEndsEarlyIsNamed(t *testing.T) {
-	files := testincident.Files(t, incidents+"orders/logs.tar.gz")
+// A log that ends while its node is running hides which partitions the node led.
+func TestNew_ReportsLogThatEndsEarly(t *testing.T) {
+	files := testincident.Files(t, incidentsDir+"orders/logs.tar.gz")
 	var logs []*serverlog.Log
 	for _, f := range files {
 		if strings.HasSuffix(f.Name, "n1.log") {
@@ -140,34 +144,34 @@ func TestALogThatEndsEarlyIsNamed(t *testing.T) {
 		logs = append(logs, f.Read(t)...)
 	}
 	got := timeline.New(logs)
-	truthOf(t, "orders").Check(t, got, false, mustFind("orders"))
+	readGroundTruth(t, "orders").Check(t, got, false, minDetectableOutage("orders"))
 	if len(got.Holes) != 1 || !strings.Contains(got.Holes[0], "A log ends early") || !strings.Contains(got.Holes[0], "n1") {
 		t.Errorf("%q", got.Holes)
 	}
 }
 
-// header is the first line of a message in the format pretty.
-var header = regexp.MustCompile(`^(?:\x1b\[[0-9;]*m)*\d{4}-\d\d-\d\dT\S+ (?:\x1b\[[0-9;]*m)*(WARN|ERROR)?`)
+// prettyHeaderPattern matches the first line of a message in the "pretty" log format.
+var prettyHeaderPattern = regexp.MustCompile(`^(?:\x1b\[[0-9;]*m)*\d{4}-\d\d-\d\dT\S+ (?:\x1b\[[0-9;]*m)*(WARN|ERROR)?`)
 
-// A server may write standard error elsewhere, and rotate its log at any line.
-func TestSilencesAreFoundInSeveralFilesOfOneServer(t *testing.T) {
-	tree := archives.NewTree(os.DirFS(incidents+"orders"), new(archives.Cache))
+// A server may write standard error to a separate file, and may rotate its log at any message.
+func TestNew_MergesFilesOfOneServer(t *testing.T) {
+	tree := archives.NewTree(os.DirFS(incidentsDir+"orders"), new(archives.Cache))
 	content, err := fs.ReadFile(tree, "logs.tar.gz/n1.log")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var apart [2]strings.Builder
-	var starts []int // of messages
+	var starts []int // byte offsets of the messages
 	to, at := 0, 0
 	for line := range strings.Lines(string(content)) {
-		if match := header.FindStringSubmatch(line); match != nil {
+		if match := prettyHeaderPattern.FindStringSubmatch(line); match != nil {
 			to = min(len(match[1]), 1)
 			starts = append(starts, at)
 		}
 		apart[to].WriteString(line)
 		at += len(line)
 	}
-	others := slices.Concat(logsOf(t, "orders")[1:]...)
+	others := slices.Concat(parseIncidentLogs(t, "orders")[1:]...)
 	check := func(t *testing.T, complete bool, parts map[string]string) {
 		logs := slices.Clone(others)
 		for _, name := range slices.Sorted(maps.Keys(parts)) {
@@ -177,7 +181,7 @@ func TestSilencesAreFoundInSeveralFilesOfOneServer(t *testing.T) {
 			}
 			logs = append(logs, read...)
 		}
-		truthOf(t, "orders").Check(t, timeline.New(logs), complete, mustFind("orders"))
+		readGroundTruth(t, "orders").Check(t, timeline.New(logs), complete, minDetectableOutage("orders"))
 	}
 	t.Run("both streams", func(t *testing.T) {
 		check(t, true, map[string]string{"n1.out": apart[0].String(), "n1.err": apart[1].String()})
@@ -190,15 +194,17 @@ func TestSilencesAreFoundInSeveralFilesOfOneServer(t *testing.T) {
 	})
 }
 
-// Some tools cut times off. What lasts long enough is still told.
-func TestTimesInWholeSecondsAreSaid(t *testing.T) {
+// Some collectors truncate timestamps to seconds. Long outages must still be reported, with a
+// caveat.
+func TestNew_ReportsWholeSecondTimestamps(t *testing.T) {
 	var logs []*serverlog.Log
-	for _, f := range testincident.Files(t, incidents+"orders/logs.tar.gz") {
+	for _, f := range testincident.Files(t, incidentsDir+"orders/logs.tar.gz") {
 		f.Content = regexp.MustCompile(`(T[0-9:]+)\.\d+Z`).ReplaceAll(f.Content, []byte("${1}Z"))
 		logs = append(logs, f.Read(t)...)
 	}
 	got := timeline.New(logs)
-	if !strings.HasPrefix(got.Headline, "No partition answered from 07:22:2") || !strings.Contains(strings.Join(got.Holes, " "), "whole seconds") {
+	if !strings.HasPrefix(got.Headline, "No partition answered from 07:22:2") ||
+		!strings.Contains(strings.Join(got.Holes, " "), "whole seconds") {
 		t.Errorf("%s %q", got.Headline, got.Holes)
 	}
 }

@@ -11,188 +11,205 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-// A view is the logs of all nodes side by side.
-type view struct {
-	*Timeline                      // as far as it is found
-	since     Time                 // 0 if all messages were kept: else the rest begins there
-	messages  []message            // in the order of time, each once
-	kinds     byKind               // the same
-	about     map[uint32][]message // those of each partition and its log
-	nodes     map[cluster.NodeID]*node
-	all       []*node    // in the order of their ids
-	complete  Time       // from then on there is a log of every node
-	gaps      []Interval // of all logs, merged
-	nameless  bool       // some server may not write who leads a partition
-	strangers int        // logs that do not say which node wrote them
+// A builder indexes the messages of all nodes' logs and fills in a Timeline from them.
+type builder struct {
+	*Timeline                             // the result under construction
+	droppedBefore    Time                 // older messages were dropped; 0 if all were kept
+	messages         []message            // in chronological order, without duplicates
+	byKind           messagesByKind       // the same messages, by kind
+	byPartition      map[uint32][]message // messages about each partition and its log
+	nodes            map[cluster.NodeID]*nodeHistory
+	sortedNodes      []*nodeHistory // sorted by id
+	allLogsSince     Time           // from this time on, every node has a log
+	logGaps          []Interval     // gaps of all logs, merged
+	mayOmitLeaders   bool           // some server runs a release that may not log its leaders
+	unidentifiedLogs int            // number of logs whose node is not known
 }
 
 type (
-	message struct{ *serverlog.Message }
-	process struct{ *serverlog.Process }
-	byKind  map[serverlog.Kind][]message
+	message        struct{ *serverlog.Message }
+	process        struct{ *serverlog.Process }
+	messagesByKind map[serverlog.Kind][]message
 )
 
-func (m message) begins() Time { return m.At }
-func (p process) begins() Time { return p.First }
+func (m message) startTime() Time { return m.At }
+func (p process) startTime() Time { return p.First }
 
-// A node is what the logs say of one.
-type node struct {
+// A nodeHistory holds the messages from and about one node, and what is inferred from them.
+type nodeHistory struct {
 	Node
-	called          string    // its name, with the id if that does not tell it apart
-	processes       []process // nil if there is no log
-	messages        []message
-	wrote, heard    byKind     // its messages, and those of others about it
-	gaps            []Interval // when it ran, and its log lacks what it must have written
-	ahead           Time       // how far its clock was ahead of the others
-	woke            Time       // when it noticed last that it had stood still
-	lines, warnings int
-	exact           bool // its times have fractions of a second
+	displayName               string    // the name, followed by the id if the name is ambiguous
+	processes                 []process // nil if the node has no log
+	messages                  []message
+	ownMessages, peerMessages messagesByKind // messages written by this node, and by peers about it
+	// periods in which the node ran but its log lacks lines
+	logGaps           []Interval
+	clockLead         Time // how far the node's clock was ahead of its peers
+	lastResumed       Time // when the node last detected that it had been paused
+	lines, warnings   int
+	hasSubsecondTimes bool // timestamps have fractions of a second
 }
 
-// mostNodes is how many nodes a timeline has at most, those with a log first. Each message may be compared with each of them.
-const mostNodes = 1 << 10
+// maxNodes limits the nodes of a timeline, because each message may be compared with each node.
+// Nodes that have a log take precedence.
+const maxNodes = 1 << 10
 
-func newView(t *Timeline, logs []*serverlog.Log, captures []*snapshots.Snapshot) *view {
-	v := &view{Timeline: t, nodes: make(map[cluster.NodeID]*node), kinds: make(byKind), about: make(map[uint32][]message)}
-	for _, log := range logs {
-		v.since, v.To = max(v.since, log.Since), max(v.To, log.Last)
+func newBuilder(t *Timeline, logs []*serverlog.Log, captures []*snapshots.Snapshot) *builder {
+	b := &builder{
+		Timeline:    t,
+		nodes:       make(map[cluster.NodeID]*nodeHistory),
+		byKind:      make(messagesByKind),
+		byPartition: make(map[uint32][]message),
 	}
 	for _, log := range logs {
-		v.addLog(log)
+		b.droppedBefore, b.To = max(b.droppedBefore, log.Since), max(b.To, log.Last)
 	}
-	for _, log := range logs { // one that has not joined a cluster says so
-		if first := log.Processes[0]; !v.node(log.Node()).Log && log.Last >= v.since && (!first.Begins || first.Last < v.To-minute) {
-			v.strangers, v.complete = v.strangers+1, never
+	for _, log := range logs {
+		b.addLog(log)
+	}
+	for _, log := range logs { // a server that has not joined a cluster has no node id
+		if first := log.Processes[0]; !b.node(log.Node()).Log && log.Last >= b.droppedBefore &&
+			(!first.Begins || first.Last < b.To-minute) {
+			b.unidentifiedLogs, b.allLogsSince = b.unidentifiedLogs+1, endOfTime
 		}
 	}
-	slices.SortStableFunc(v.messages, byBegin)
-	// Captures that were taken one after another have the same messages.
-	v.messages = slices.CompactFunc(v.messages, func(a, b message) bool {
+	slices.SortStableFunc(b.messages, compareStartTimes)
+	// Logs that were collected one after another contain the same messages.
+	b.messages = slices.CompactFunc(b.messages, func(a, b message) bool {
 		return a.At == b.At && a.Kind == b.Kind && a.ID == b.ID && a.Peer == b.Peer && a.By.Node.ID == b.By.Node.ID
 	})
-	for _, m := range v.messages {
-		v.index(m)
+	for _, m := range b.messages {
+		b.indexMessage(m)
 	}
 	for _, capture := range captures {
-		v.Cluster = cmp.Or(v.Cluster, capture.ClusterName().String())
-		for id, n := range v.nodes {
+		b.Cluster = cmp.Or(b.Cluster, capture.ClusterName().String())
+		for id, n := range b.nodes {
 			if n.Name == "" && capture.Nodes != nil && capture.Nodes.Get(id) != nil {
 				n.Name = capture.Nodes.Get(id).Name.String()
 			}
 		}
 	}
 	named := make(map[string]int)
-	for _, id := range slices.Sorted(maps.Keys(v.nodes)) {
-		n := v.nodes[id]
-		slices.SortFunc(n.processes, byBegin)
+	for _, id := range slices.Sorted(maps.Keys(b.nodes)) {
+		n := b.nodes[id]
+		slices.SortFunc(n.processes, compareStartTimes)
 		named[n.Name]++
-		v.all, v.complete = append(v.all, n), max(v.complete, n.speaks())
+		b.sortedNodes, b.allLogsSince = append(b.sortedNodes, n), max(b.allLogsSince, n.logCoverageStart())
 	}
-	for _, n := range v.all {
-		n.Since = v.From
+	for _, n := range b.sortedNodes {
+		n.Since = b.From
 		if n.Log && n.processes[0].Begins {
 			n.Since = n.processes[0].First
 		}
-		n.called = cmp.Or(n.Name, n.ID.String())
+		n.displayName = cmp.Or(n.Name, n.ID.String())
 		if n.Name != "" && named[n.Name] > 1 {
-			n.called = fmt.Sprintf("%s (%s)", n.Name, n.ID)
+			n.displayName = fmt.Sprintf("%s (%s)", n.Name, n.ID)
 		}
 	}
-	v.whole = v.complete <= v.From+sameMoment
-	return v
+	b.logsCoverStart = b.allLogsSince <= b.From+timeTolerance
+	return b
 }
 
-func (v *view) addLog(log *serverlog.Log) {
+func (b *builder) addLog(log *serverlog.Log) {
 	for i := range log.Messages {
-		if log.Messages[i].At >= v.since {
-			v.messages = append(v.messages, message{&log.Messages[i]})
+		if log.Messages[i].At >= b.droppedBefore {
+			b.messages = append(b.messages, message{&log.Messages[i]})
 		}
 	}
 	for _, p := range log.Processes {
-		if p.Last < v.since {
+		if p.Last < b.droppedBefore {
 			continue
 		}
-		v.From = min(cmp.Or(v.From, never), max(p.First, v.since))
-		n := v.add(p.Node.ID)
-		n.Name, v.Cluster = cmp.Or(p.Name, n.Name), cmp.Or(v.Cluster, p.Cluster)
+		b.From = min(cmp.Or(b.From, endOfTime), max(p.First, b.droppedBefore))
+		n := b.getOrAddNode(p.Node.ID)
+		n.Name, b.Cluster = cmp.Or(p.Name, n.Name), cmp.Or(b.Cluster, p.Cluster)
 		if !log.OnlyWarns() {
 			n.processes, n.Log = append(n.processes, process{p}), true
-			v.nameless = v.nameless || !p.Release.AtLeast(1, 7, 4)
+			b.mayOmitLeaders = b.mayOmitLeaders || !p.Release.AtLeast(1, 7, 4)
 		}
 	}
-	n := v.node(log.Node())
+	n := b.node(log.Node())
 	n.lines, n.warnings = n.lines+log.Lines, n.warnings+log.Warnings
-	n.ahead, n.exact = cmp.Or(n.ahead, log.Ahead), n.exact || log.Exact
+	n.clockLead, n.hasSubsecondTimes = cmp.Or(n.clockLead, log.Ahead), n.hasSubsecondTimes || log.Exact
 }
 
-func (v *view) index(m message) {
-	by, peer := v.add(m.By.Node.ID), v.add(m.Peer.ID)
+func (b *builder) indexMessage(m message) {
+	by, peer := b.getOrAddNode(m.By.Node.ID), b.getOrAddNode(m.Peer.ID)
 	if by.ID != 0 {
-		by.messages, by.wrote[m.Kind] = append(by.messages, m), append(by.wrote[m.Kind], m)
+		by.messages, by.ownMessages[m.Kind] = append(by.messages, m), append(by.ownMessages[m.Kind], m)
 	}
 	if peer.ID != 0 {
-		peer.heard[m.Kind] = append(peer.heard[m.Kind], m)
+		peer.peerMessages[m.Kind] = append(peer.peerMessages[m.Kind], m)
 	}
-	v.kinds[m.Kind] = append(v.kinds[m.Kind], m)
+	b.byKind[m.Kind] = append(b.byKind[m.Kind], m)
 	switch m.Kind {
 	case serverlog.MembersChanged:
 		for _, id := range m.Nodes {
-			v.add(id)
+			b.getOrAddNode(id)
 		}
-	case serverlog.Led, serverlog.Conceded, serverlog.ProcessorStopped, serverlog.ProcessorFailed, serverlog.WriteFailed, serverlog.Extended,
+	case serverlog.Led, serverlog.Conceded, serverlog.ProcessorStopped, serverlog.ProcessorFailed,
+		serverlog.WriteFailed, serverlog.Extended,
 		serverlog.NotExtended, serverlog.Improving, serverlog.AppendFailed, serverlog.NotLed, serverlog.Moved, serverlog.CaughtUp:
-		v.about[m.ID] = append(v.about[m.ID], m)
+		b.byPartition[m.ID] = append(b.byPartition[m.ID], m)
 	}
 }
 
-// add returns a node, and adds it if it is new and there is room.
-func (v *view) add(id cluster.NodeID) *node {
-	if id != 0 && v.nodes[id] == nil && len(v.nodes) < mostNodes {
-		v.nodes[id] = &node{Node: Node{ID: id, Away: []Downtime{}}, wrote: make(byKind), heard: make(byKind)}
+// getOrAddNode returns the node with the given id, and adds it if it is new and maxNodes allows.
+func (b *builder) getOrAddNode(id cluster.NodeID) *nodeHistory {
+	if id != 0 && b.nodes[id] == nil && len(b.nodes) < maxNodes {
+		b.nodes[id] = &nodeHistory{
+			Node:         Node{ID: id, Away: []Downtime{}},
+			ownMessages:  make(messagesByKind),
+			peerMessages: make(messagesByKind),
+		}
 	}
-	return v.node(id)
+	return b.node(id)
 }
 
-// node returns a node. For one that is not known, it returns one with the id 0 that remembers nothing.
-func (v *view) node(id cluster.NodeID) *node {
-	if n := v.nodes[id]; n != nil {
+// node returns the node with the given id. For an unknown id it returns a throwaway value with the
+// id 0.
+func (b *builder) node(id cluster.NodeID) *nodeHistory {
+	if n := b.nodes[id]; n != nil {
 		return n
 	}
-	return new(node)
+	return new(nodeHistory)
 }
 
-// speaks is since when the log of a node says what it leads: 0 if it has the node from its first start on, and never if there is no log.
-func (n *node) speaks() Time {
+// logCoverageStart returns the time from which the node's log shows which partitions it leads: 0 if
+// the log begins with the node's first start, and endOfTime if there is no log.
+func (n *nodeHistory) logCoverageStart() Time {
 	if !n.Log {
-		return never
+		return endOfTime
 	} else if n.processes[0].Begins && n.processes[0].Node.Generation == 1 {
 		return 0
 	}
 	return n.processes[0].First
 }
 
-// processAt returns the process of a node at a time, if its log goes on behind that; else nil.
-func (n *node) processAt(at Time) *serverlog.Process {
-	for _, p := range slices.Backward(n.processes[:before(n.processes, at+1)]) {
+// processAt returns the node's process at the given time, or nil if no process has logged both
+// before and after that time.
+func (n *nodeHistory) processAt(at Time) *serverlog.Process {
+	for _, p := range slices.Backward(n.processes[:countBefore(n.processes, at+1)]) {
 		if at < p.Last {
 			return p.Process
-		} else if p.Begins { // those before had ended
+		} else if p.Begins { // earlier processes had exited before this one started
 			break
 		}
 	}
 	return nil
 }
 
-// lastAway returns the last absence of a node that began before a time or at it; nil if there is none.
-func (n *node) lastAway(at Time) *Downtime {
-	if i := before(n.Away, at+1); i > 0 {
+// lastDowntime returns the latest downtime of n that began at or before the given time, or nil if
+// there is none.
+func (n *nodeHistory) lastDowntime(at Time) *Downtime {
+	if i := countBefore(n.Away, at+1); i > 0 {
 		return &n.Away[i-1]
 	}
 	return nil
 }
 
-// isAway reports whether a node is away at a time, or came back less than some time before.
-func (n *node) isAway(at, ago Time) bool {
-	away := n.lastAway(at)
-	return away != nil && away.end()+ago > at
+// isDown reports whether n is down at the given time, or returned less than grace before it.
+func (n *nodeHistory) isDown(at, grace Time) bool {
+	downtime := n.lastDowntime(at)
+	return downtime != nil && downtime.end()+grace > at
 }

@@ -20,25 +20,34 @@ import (
 	"restate-lint/snapshots/serverlog"
 )
 
-// noise is what a server with many services writes all day: a level, a module, a text and two fields. One in four is a known message.
-var noise = [][]any{
-	{"INFO", "restate_partition_store::memory", "Rebalancing the memory budget over 3 open partitions. Budget per partition changed from 26.7 MiB -> 35.5 MiB", "db", "data", "partition_id", "2"},
-	{"INFO", "restate_partition_store::snapshots", "Uploaded the files of a snapshot", "path", "/var/lib/restate/pp-snapshots/snap_122oOZ7iVd20ucNXPzyyM9z", "partition_id", "3"},
-	{"WARN", "restate_invoker_impl", "Invocation error, retrying in 1s 200ms", "restate.invocation.id", "inv_1b8YcN0uP2Jh", "error", "[500] the service failed"},
-	{"DEBUG", "restate_bifrost::providers::replicated_loglet::sequencer", "Appended a batch of records", "loglet_id", "7_31", "first_offset", "182734"},
+// noiseMessages are routine messages of a busy server, each with a level, a module, a text and two
+// fields. One of the four is a known message.
+var noiseMessages = [][]any{
+	{"INFO", "restate_partition_store::memory",
+		"Rebalancing the memory budget over 3 open partitions. Budget per partition changed from 26.7 MiB -> 35.5 MiB",
+		"db", "data", "partition_id", "2"},
+	{"INFO", "restate_partition_store::snapshots", "Uploaded the files of a snapshot", "path",
+		"/var/lib/restate/pp-snapshots/snap_122oOZ7iVd20ucNXPzyyM9z", "partition_id", "3"},
+	{"WARN", "restate_invoker_impl", "Invocation error, retrying in 1s 200ms", "restate.invocation.id",
+		"inv_1b8YcN0uP2Jh", "error", "[500] the service failed"},
+	{"DEBUG", "restate_bifrost::providers::replicated_loglet::sequencer", "Appended a batch of records", "loglet_id",
+		"7_31", "first_offset", "182734"},
 }
 
-// formats have the log of an incident in that format, and say how it writes a time and noise.
-var formats = map[string]struct{ incident, noise string }{
+// logFormats maps each log format to the incident log that uses it, and to a format string for
+// noise messages.
+var logFormats = map[string]struct{ incident, noise string }{
 	"pretty": {"n1.log", "\x1b[2m%s\x1b[0m \x1b[32m%s\x1b[0m \x1b[1;3;32m%s\x1b[0m\x1b[32m\x1b[32m\n  \x1b[1;32m%s\x1b[0m\x1b[32m\n" +
 		"    %s: %s\n    %s: %s\x1b[0m\x1b[32m\x1b[0m\n\x1b[2;3mon\x1b[0m rs:worker-0\n"},
 	"json":    {"n2.log", `{"timestamp":"%s","level":"%s","fields":{"message":"%[4]s","%s":"%s","%s":"%s"},"target":"%[3]s"}` + "\n"},
 	"compact": {"n3.log", "%s %5s %s: %s %s=%s %s=%s\n"},
 }
 
-var epochs = regexp.MustCompile(`epoch e\d+`)
+var epochPattern = regexp.MustCompile(`epoch e\d+`)
 
-// writeLogs makes so many bytes of logs in so many files. Each hour has so many messages of noise, and an incident. A tool may wrap each line.
+// writeLogs writes size bytes of logs into the given number of files in dir, and returns their
+// names. Each simulated hour has perHour noise messages and one incident. If tool is not empty,
+// each line is wrapped as that tool would.
 func writeLogs(b *testing.B, dir, format, tool string, perHour, size, files int) (names []string) {
 	b.Helper()
 	wrapped := func(text string) []byte {
@@ -47,7 +56,7 @@ func writeLogs(b *testing.B, dir, format, tool string, perHour, size, files int)
 		}
 		var all []byte
 		for line := range strings.Lines(text) {
-			all = append(all, serverlog.Wraps[tool](1, strings.TrimSuffix(line, "\n"))+"\n"...)
+			all = append(all, serverlog.LineWrappers[tool](1, strings.TrimSuffix(line, "\n"))+"\n"...)
 		}
 		return all
 	}
@@ -55,20 +64,21 @@ func writeLogs(b *testing.B, dir, format, tool string, perHour, size, files int)
 	random, start := rand.New(rand.NewPCG(1, 2)), time.Date(2026, 12, 22, 7, 0, 0, 0, time.UTC)
 	for i := range perHour {
 		at := start.Add(time.Duration(i) * 51 * time.Millisecond).Format("2006-01-02T15:04:05.000000Z")
-		fmt.Fprintf(&quiet, formats[format].noise, append([]any{at}, noise[random.IntN(len(noise))]...)...)
+		fmt.Fprintf(&quiet, logFormats[format].noise, append([]any{at}, noiseMessages[random.IntN(len(noiseMessages))]...)...)
 	}
-	before, incident := wrapped(quiet.String()), wrapped(string(serverlog.LogsOf(b, "orders")[formats[format].incident]))
+	before, incident := wrapped(quiet.String()), wrapped(string(serverlog.ReadIncidentLogs(b, "orders")[logFormats[format].incident]))
 	var hour []byte
 	for round := 0; len(names) < files; {
 		names = append(names, filepath.Join(dir, fmt.Sprintf("server.log.%d", files-len(names))))
 		f, err := os.Create(names[len(names)-1])
 		for left := size / files; err == nil && left > 0; {
 			if len(hour) == 0 {
-				hour = append(bytes.Clone(before), epochs.ReplaceAllFunc(incident, func(epoch []byte) []byte {
+				hour = append(bytes.Clone(before), epochPattern.ReplaceAllFunc(incident, func(epoch []byte) []byte {
 					n, _ := strconv.Atoi(string(epoch[len("epoch e"):]))
 					return fmt.Append(nil, "epoch e", n+100*round)
 				})...)
-				hour = bytes.ReplaceAll(hour, []byte("2026-12-22T07"), []byte(start.Add(time.Duration(round)*time.Hour).Format("2006-01-02T15")))
+				hour = bytes.ReplaceAll(hour, []byte("2026-12-22T07"),
+					[]byte(start.Add(time.Duration(round)*time.Hour).Format("2006-01-02T15")))
 				round++
 			}
 			end := min(left, len(hour)) - 1
@@ -83,8 +93,9 @@ func writeLogs(b *testing.B, dir, format, tool string, perHour, size, files int)
 	return names
 }
 
-// BenchmarkTimeline tells the story of 1 GB of logs, or of 100 MB with -short, and compares with grep, which only finds the same messages.
-// Logs of nothing but incidents take longer than that: every line has to be taken apart, while grep leaves a line at its first match.
+// BenchmarkTimeline builds the timeline of 1 GB of logs (100 MB with -short), and compares the time
+// with that of grep searching for the same messages. Logs that consist only of incidents get a
+// higher limit, because every line must be parsed while grep stops at a line's first match.
 func BenchmarkTimeline(b *testing.B) {
 	grep, err := exec.LookPath("grep")
 	if err != nil {
@@ -94,7 +105,7 @@ func BenchmarkTimeline(b *testing.B) {
 		b.Skip("the bounds are those for GNU grep")
 	}
 	list := filepath.Join(b.TempDir(), "messages")
-	if err := os.WriteFile(list, []byte(strings.Join(serverlog.Known(), "\n")+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(list, []byte(strings.Join(serverlog.KnownTexts(), "\n")+"\n"), 0o600); err != nil {
 		b.Fatal(err)
 	}
 	size := map[bool]int{false: 1e9, true: 1e8}[testing.Short()]
@@ -102,7 +113,7 @@ func BenchmarkTimeline(b *testing.B) {
 	for _, logs := range []struct {
 		name, format, tool string
 		perHour, files     int
-		most               [2]float64 // on one core and on two
+		maxRatios          [2]float64 // highest allowed ratio to grep, on one core and on two
 	}{
 		{"pretty", "pretty", "", usual, 1, [2]float64{2, 1.2}},
 		{"json", "json", "", usual, 1, [2]float64{2, 1.2}},
@@ -116,20 +127,21 @@ func BenchmarkTimeline(b *testing.B) {
 		b.Run(logs.name, func(b *testing.B) {
 			dir := b.TempDir()
 			files := writeLogs(b, dir, logs.format, logs.tool, logs.perHour, size, logs.files)
-			searched, peak := time.Hour, 0.0
+			grepTime, peak := time.Hour, 0.0
 			for b.Loop() {
-				for i, most := range logs.most {
-					// Whatever else runs only ever adds to a time: the fastest runs count, and there are more where the bound is not met.
-					told := time.Hour
-					for round := 0; round < 2 || round < 10 && float64(told) > most*float64(searched); round++ {
-						took, _ := run(b, 1, grep, append([]string{"-c", "-F", "-f", list}, files...)...)
-						searched = min(searched, took)
-						took, memory := run(b, i+1, os.Args[0], dir)
-						told, peak = min(told, took), max(peak, memory)
+				for i, maxRatio := range logs.maxRatios {
+					// Background load only ever slows a run, so the fastest run counts. Runs are
+					// repeated while the limit is exceeded.
+					timelineTime := time.Hour
+					for round := 0; round < 2 || round < 10 && float64(timelineTime) > maxRatio*float64(grepTime); round++ {
+						took, _ := measureProgram(b, 1, grep, append([]string{"-c", "-F", "-f", list}, files...)...)
+						grepTime = min(grepTime, took)
+						took, memory := measureProgram(b, i+1, os.Args[0], dir)
+						timelineTime, peak = min(timelineTime, took), max(peak, memory)
 					}
-					ratio := float64(told) / float64(searched)
+					ratio := float64(timelineTime) / float64(grepTime)
 					b.ReportMetric(ratio, fmt.Sprintf("x-grep-%d-cores", i+1))
-					if ratio > most || peak > 100 {
+					if ratio > maxRatio || peak > 100 {
 						b.Errorf("on %d cores it takes %.2f times as long as grep, and %.0f MB", i+1, ratio, peak)
 					}
 				}
@@ -139,26 +151,27 @@ func BenchmarkTimeline(b *testing.B) {
 	}
 }
 
-const fileToRead = "RESTATE_LINT_READS"
+const inputPathEnv = "RESTATE_LINT_READS"
 
-// run runs a program on so many cores. It returns how long that takes, and the MB at which its memory peaks if it says so. On a busy machine
-// the clock says too much. The processor time counts then: a program that waits for nothing cannot take longer.
-func run(b *testing.B, cores int, program string, arguments ...string) (took time.Duration, peak float64) {
+// measureProgram runs program on the given number of cores. It returns the duration and, if the
+// program prints it, the peak memory in MB. The duration is the smaller of wall time and CPU time,
+// because wall time is inflated on a busy machine.
+func measureProgram(b *testing.B, cores int, program string, arguments ...string) (took time.Duration, peak float64) {
 	b.Helper()
 	process := exec.Command(program, arguments...)
-	process.Env = append(os.Environ(), "LC_ALL=C", fmt.Sprint("GOMAXPROCS=", cores), fileToRead+"="+arguments[len(arguments)-1])
+	process.Env = append(os.Environ(), "LC_ALL=C", fmt.Sprint("GOMAXPROCS=", cores), inputPathEnv+"="+arguments[len(arguments)-1])
 	start := time.Now()
-	said, err := process.Output() // grep stops early if nobody listens
+	output, err := process.Output() // grep stops at the first match if its output is discarded
 	if err != nil {
 		b.Fatalf("%s: %v", program, err)
 	}
 	took = min(time.Since(start), process.ProcessState.UserTime()+process.ProcessState.SystemTime())
-	_, _ = fmt.Sscanf(string(said), "VmHWM: %f kB", &peak) // only Linux tells
+	_, _ = fmt.Sscanf(string(output), "VmHWM: %f kB", &peak) // available only on Linux
 	return took, peak / 1024
 }
 
 func init() {
-	file := os.Getenv(fileToRead)
+	file := os.Getenv(inputPathEnv)
 	if file == "" {
 		return
 	}

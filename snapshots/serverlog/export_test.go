@@ -2,11 +2,11 @@ package serverlog
 
 import "strings"
 
-var LogsOf, Wraps = logsOf, wraps
+var ReadIncidentLogs, LineWrappers = readIncidentLogs, lineWrappers
 
-// Known are the texts by which messages are known.
-func Known() (texts []string) {
-	for key := range forms {
+// KnownTexts returns the identifying text of each known message.
+func KnownTexts() (texts []string) {
+	for key := range messagePatterns {
 		parts := strings.Split(key, "…")
 		texts = append(texts, parts[len(parts)-1])
 	}

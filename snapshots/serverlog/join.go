@@ -11,70 +11,76 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// Merge puts together what each server wrote: into rotated files, standard output and standard error, or what a tool split up. All logs are of
-// one cluster. Logs that were joined before stay as they are.
-func Merge(logs []*Log) (joined []*Log) {
-	turn := func(l *Log) Time { // standard error comes last: it fits anywhere
+// Merge combines the logs of each server, such as rotated files or standard output and standard
+// error, into one. It also splits them into processes, identifies their nodes and corrects clock
+// skew. All logs must belong to one cluster. Logs that are already merged are not combined again.
+func Merge(logs []*Log) (merged []*Log) {
+	// a log of only standard error overlaps with nothing, so it goes last
+	sortKey := func(l *Log) Time {
 		if l.OnlyWarns() {
 			return 1 << 62
 		}
 		return l.First
 	}
 	servers := make(map[string]*Log)
-	for _, log := range slices.SortedStableFunc(slices.Values(logs), func(a, b *Log) int { return cmp.Compare(turn(a), turn(b)) }) {
+	for _, log := range slices.SortedStableFunc(slices.Values(logs), func(a, b *Log) int { return cmp.Compare(sortKey(a), sortKey(b)) }) {
 		if log.Processes != nil {
-			joined = append(joined, log)
+			merged = append(merged, log)
 			continue
 		}
-		key := log.server()
-		for s := servers[key]; s != nil && s.isOther(log); s = servers[key] {
+		key := log.serverKey()
+		for s := servers[key]; s != nil && s.isDifferentServer(log); s = servers[key] {
 			key += "+"
 		}
 		if servers[key] == nil {
 			servers[key] = &Log{Source: log.Source, Folder: log.Folder, Writer: log.Writer, First: log.First}
-			joined = append(joined, servers[key])
+			merged = append(merged, servers[key])
 		}
-		servers[key].take(log)
+		servers[key].absorb(log)
 	}
 	for _, log := range servers {
 		log.findProcesses()
 	}
-	identify(joined)
-	compareClocks(joined)
-	return joined
+	inferNodeIDs(merged)
+	correctClockSkew(merged)
+	return merged
 }
 
-// rotation matches the parts of names that do not tell servers apart: error.log and out.log, dates, and files that are only counted.
-var rotation = regexp.MustCompile(`(?i)(^|[-_.])(stdout|stderr|out|err|error|current|previous|old)\b|20\d\d-?\d\d-?\d\d[-_T:\d]*|^@[0-9a-f]+|^\d+\.log`)
+// rotationPattern matches the parts of a file name that differ between the files of one server:
+// stream names as in error.log and out.log, dates, and sequence numbers.
+var rotationPattern = regexp.MustCompile(`(?i)(^|[-_.])(stdout|stderr|out|err|error|current|previous|old)\b|20\d\d-?\d\d-?\d\d[-_T:\d]*|^@[0-9a-f]+|^\d+\.log`)
 
-// server is what all files of one server have in common.
-func (l *Log) server() string {
+// serverKey returns a key that is equal for all files of one server.
+func (l *Log) serverKey() string {
 	dir, file := path.Split(string(l.Source.Name))
-	stem := upTo(rotation.ReplaceAllString(strings.TrimLeft(file, "."), "$1"), ".")
+	stem := cutAtAny(rotationPattern.ReplaceAllString(strings.TrimLeft(file, "."), "$1"), ".")
 	return path.Join(l.Folder, dir, strings.TrimRight(stem, "-_")) + "\x00" + l.Writer
 }
 
-// isOther reports whether another server wrote a log that has the same names. A server writes one file at a time, but may have a copy.
-func (l *Log) isOther(log *Log) bool {
-	named := l.node != 0 && log.node != 0
-	return l.overlaps(log) && (named && l.node != log.node || !named && l.Source != log.Source)
+// isDifferentServer reports whether log, which has the same server key as l, was written by another
+// server. A server writes one file at a time, so logs that overlap in time are from different
+// servers unless they name the same node or share a source.
+func (l *Log) isDifferentServer(log *Log) bool {
+	named := l.ownNodeID != 0 && log.ownNodeID != 0
+	return l.overlaps(log) && (named && l.ownNodeID != log.ownNodeID || !named && l.Source != log.Source)
 }
 
-// take adds what the same server wrote elsewhere.
-func (l *Log) take(other *Log) {
+// absorb adds the messages and counters of other, a log of the same server, to l.
+func (l *Log) absorb(other *Log) {
 	l.Lines, l.Warnings = l.Lines+other.Lines, l.Warnings+other.Warnings
 	l.First, l.Last = min(l.First, other.First), max(l.Last, other.Last)
-	l.Exact, l.node = l.Exact || other.Exact, cmp.Or(other.node, l.node)
+	l.Exact, l.ownNodeID = l.Exact || other.Exact, cmp.Or(other.ownNodeID, l.ownNodeID)
 	l.Since, l.Fingerprint = max(l.Since, other.Since), cmp.Or(l.Fingerprint, other.Fingerprint)
 	l.Messages = append(l.Messages, other.Messages...)
 }
 
-// findProcesses puts the messages into their order, and says which process wrote them.
+// findProcesses sorts the messages by time, splits the log into processes at each start, and
+// assigns each message to its process.
 func (l *Log) findProcesses() {
 	slices.SortStableFunc(l.Messages, func(a, b Message) int { return cmp.Compare(a.At, b.At) })
 	process := &Process{First: l.First}
 	l.Processes = []*Process{process}
-	attempts := make(map[uint32]Time) // since when a log needs a new segment
+	attempts := make(map[uint32]Time) // when the reconfiguration of each log began
 	ending := false
 	begin := func(at Time) {
 		process.Last = min(max(process.First, process.Last), at)
@@ -94,16 +100,17 @@ func (l *Log) findProcesses() {
 			ending = false
 			clear(attempts)
 		case Joined:
-			if process.Node.ID != 0 && process.Node != m.By.Node { // the log does not have its start
+			// the log lacks the start of this process
+			if process.Node.ID != 0 && process.Node != m.By.Node {
 				begin(m.At)
 			}
 			process.Node, process.Cluster = m.By.Node, m.By.Cluster
-			l.node = m.By.Node.ID
-			process.Name, process.looks = cmp.Or(m.By.Name, process.Name), false
+			l.ownNodeID = m.By.Node.ID
+			process.Name, process.joining = cmp.Or(m.By.Name, process.Name), false
 		case Up:
-			process.works, process.looks = true, false
+			process.rolesStarted, process.joining = true, false
 		case NotJoined:
-			process.looks = true
+			process.joining = true
 		case Ending, Failed:
 			ending = true
 		case Extending:
@@ -117,12 +124,14 @@ func (l *Log) findProcesses() {
 		process.Last, m.By = max(process.Last, m.Last), process
 	}
 	process.Last = l.Last
-	l.Messages = slices.DeleteFunc(l.Messages, func(m Message) bool { return m.Kind == Died && m.Peer == m.By.Node }) // it says so when it starts
-	l.name(l.node)
+	// a starting node logs itself as dead
+	l.Messages = slices.DeleteFunc(l.Messages, func(m Message) bool { return m.Kind == Died && m.Peer == m.By.Node })
+	l.assignNodeID(l.ownNodeID)
 }
 
-// name gives processes without a node that of the next one, and the last ones this one: a server keeps its node, but for a lost disk.
-func (l *Log) name(id cluster.NodeID) {
+// assignNodeID gives each process without a node id that of the following process, and id to those
+// at the end. A server keeps its node id across restarts unless it loses its disk.
+func (l *Log) assignNodeID(id cluster.NodeID) {
 	for _, p := range slices.Backward(l.Processes) {
 		id = cmp.Or(p.Node.ID, id)
 		p.Node.ID = id
@@ -132,12 +141,14 @@ func (l *Log) name(id cluster.NodeID) {
 	}
 }
 
-// Node is the one that a log begins with, after Join; 0 if it is not known.
+// NodeID returns the node of the log's first process, or 0 if it is not known. The log must have
+// been merged.
 func (l *Log) Node() cluster.NodeID { return l.Processes[0].Node.ID }
 
-// identify finds out which nodes wrote logs that begin in the middle of a process. Only the first lines of a process name its node.
-func identify(logs []*Log) {
-	known := make(map[cluster.NodeID]bool) // all that any log mentions
+// inferNodeIDs identifies, by elimination, the nodes of logs that begin in the middle of a process.
+// A process logs its own node id only when it starts.
+func inferNodeIDs(logs []*Log) {
+	known := make(map[cluster.NodeID]bool) // every node that some log mentions
 	for _, log := range logs {
 		for _, m := range log.Messages {
 			for _, id := range append([]cluster.NodeID{m.By.Node.ID, m.Peer.ID}, m.Nodes...) {
@@ -147,97 +158,104 @@ func identify(logs []*Log) {
 	}
 	delete(known, 0)
 	for _, log := range slices.DeleteFunc(slices.Clone(logs), func(l *Log) bool { return l.Node() != 0 }) {
-		// It speaks of others, but never of itself once it runs, and a server writes one log at a time.
-		others := maps.Clone(known)
+		// A running node never logs itself as a peer, and does not write two logs at the same time.
+		candidates := maps.Clone(known)
 		for _, m := range log.Messages {
 			if m.Kind != Returned {
-				delete(others, m.Peer.ID)
+				delete(candidates, m.Peer.ID)
 			}
 		}
 		for _, other := range logs {
-			if other.node != 0 && log.overlaps(other) {
-				delete(others, other.Node())
+			if other.ownNodeID != 0 && log.overlaps(other) {
+				delete(candidates, other.Node())
 			}
 		}
-		if len(known) > 1 && len(others) == 1 {
-			log.name(slices.Collect(maps.Keys(others))[0])
+		if len(known) > 1 && len(candidates) == 1 {
+			log.assignNodeID(slices.Collect(maps.Keys(candidates))[0])
 		}
 	}
 }
 
-// overlaps reports whether two logs have lines of the same time. Standard error alone overlaps with nothing.
+// overlaps reports whether two logs overlap in time by more than a second. A log of only standard
+// error overlaps with no other.
 func (l *Log) overlaps(other *Log) bool {
 	return !l.OnlyWarns() && !other.OnlyWarns() && l.First+Second < other.Last && other.First+Second < l.Last
 }
 
-// sameClock is how far apart two logs may say the same thing although their clocks agree.
-const sameClock = 700 * Millisecond
+// clockTolerance is the largest difference between two logs' timestamps of one event that is not
+// attributed to clock skew.
+const clockTolerance = 700 * Millisecond
 
-// A syncPoint stands in several logs: a node says that it works or stops, and others that they heard of it.
+// A syncPoint is an event that appears in several logs, and so reveals their clock offsets: a node
+// has finished starting, or begins to shut down.
 type syncPoint struct {
-	node  cluster.GenerationalNodeID
-	stops bool
+	node       cluster.GenerationalNodeID
+	isShutdown bool
 }
 
-// compareClocks finds out how far the clock of each log is ahead of the others, and corrects its times. Each is compared with all before it.
-// The one in the middle is taken to be right.
-func compareClocks(logs []*Log) {
+// correctClockSkew estimates the clock offset of each log from the sync points that it shares with
+// the preceding logs, and corrects its timestamps. The median clock is taken as the reference.
+func correctClockSkew(logs []*Log) {
 	agreed, ahead := make(map[syncPoint]Time), make(map[*Log]Time)
 	for _, log := range logs {
 		var differences []Time
-		said := log.landmarks()
-		for mark, at := range said {
-			if there, known := agreed[mark]; known && mark.stops { // nothing else can be taken for it
-				differences = append(differences, at-there, at-there)
+		points := log.syncPoints()
+		for point, at := range points {
+			// a shutdown is unambiguous, so it counts twice
+			if referenceTime, known := agreed[point]; known && point.isShutdown {
+				differences = append(differences, at-referenceTime, at-referenceTime)
 			} else if known {
-				differences = append(differences, at-there)
+				differences = append(differences, at-referenceTime)
 			}
 		}
-		most := middle(differences)
-		near := slices.DeleteFunc(slices.Clone(differences), func(d Time) bool { return (d - most).Abs() >= sameClock })
-		if len(said) == 0 || len(agreed) > 0 && (len(near) < 2 || 2*len(near) <= len(differences)) {
+		offset := median(differences)
+		near := slices.DeleteFunc(slices.Clone(differences), func(d Time) bool { return (d - offset).Abs() >= clockTolerance })
+		if len(points) == 0 || len(agreed) > 0 && (len(near) < 2 || 2*len(near) <= len(differences)) {
 			continue
 		}
-		ahead[log] = most
-		for mark, at := range said {
-			agreed[mark] = cmp.Or(agreed[mark], at-most)
+		ahead[log] = offset
+		for point, at := range points {
+			agreed[point] = cmp.Or(agreed[point], at-offset)
 		}
 	}
-	right := middle(slices.Collect(maps.Values(ahead)))
+	reference := median(slices.Collect(maps.Values(ahead)))
 	for log, by := range ahead {
-		if (by - right).Abs() >= sameClock {
-			log.correct(by - right)
+		if (by - reference).Abs() >= clockTolerance {
+			log.subtractClockLead(by - reference)
 		}
 	}
 }
 
-// landmarks are when a log has each first.
-func (l *Log) landmarks() map[syncPoint]Time {
+// syncPoints returns the time at which each sync point first appears in the log.
+func (l *Log) syncPoints() map[syncPoint]Time {
 	first, died := make(map[syncPoint]Time), make(map[cluster.GenerationalNodeID]bool)
 	for _, m := range l.Messages {
-		mark := syncPoint{m.Peer, m.Kind == Stopping || m.Kind == PeerStopping}
+		point := syncPoint{m.Peer, m.Kind == Stopping || m.Kind == PeerStopping}
 		if m.Kind == Up || m.Kind == Stopping {
-			mark.node = m.By.Node
+			point.node = m.By.Node
 		}
-		// Only its first return is when a node began to work. Without the start of the writer, it may have returned before.
+		// Only a peer's first transition to alive marks its start. If the log lacks the writer's
+		// own start, an earlier transition may be missing.
 		died[m.Peer] = died[m.Peer] || m.Kind == Died
-		if (mark.stops || m.Kind == Up || m.Kind == Returned && l.Processes[0].Begins && !died[m.Peer]) && mark.node.Generation != 0 {
-			first[mark] = cmp.Or(first[mark], m.At-m.Wait)
+		if (point.isShutdown || m.Kind == Up || m.Kind == Returned && l.Processes[0].Begins && !died[m.Peer]) &&
+			point.node.Generation != 0 {
+			first[point] = cmp.Or(first[point], m.At-m.Wait)
 		}
 	}
 	return first
 }
 
-// middle is the median; of two values in the middle the smaller one, and 0 of none.
-func middle(all []Time) Time {
-	if len(all) == 0 {
+// median sorts values and returns their median. Of two middle values it returns the one closer to
+// zero, and for an empty slice 0.
+func median(values []Time) Time {
+	if len(values) == 0 {
 		return 0
 	}
-	slices.Sort(all)
-	return slices.MinFunc(all[(len(all)-1)/2:len(all)/2+1], func(a, b Time) int { return cmp.Compare(a.Abs(), b.Abs()) })
+	slices.Sort(values)
+	return slices.MinFunc(values[(len(values)-1)/2:len(values)/2+1], func(a, b Time) int { return cmp.Compare(a.Abs(), b.Abs()) })
 }
 
-func (l *Log) correct(ahead Time) {
+func (l *Log) subtractClockLead(ahead Time) {
 	l.Ahead += ahead
 	l.First, l.Last = l.First-ahead, l.Last-ahead
 	for _, p := range l.Processes {
@@ -249,60 +267,66 @@ func (l *Log) correct(ahead Time) {
 	}
 }
 
-// comesBack is how soon an invocation ends its partition again, at most: Restate starts the partition anew after up to half a minute.
-const comesBack = 5 * Minute
+// maxCrashRecurrence is the longest time until an invocation that crashes its partition processor
+// does so again. Restate restarts the processor after at most half a minute.
+const maxCrashRecurrence = 5 * Minute
 
-// Troubles says why something does not work when the logs end, the oldest first: a server ends at each start (Failed), does not start a
-// partition (ProcessorFailed), or takes no records (StoreClosed). Each is the last message about it, stands for all before, and has a reason.
-func Troubles(logs []*Log) (troubles []Message) {
+// UnresolvedErrors returns the errors that persist at the end of the merged logs, sorted by kind
+// and then time: a server exits at each start (FatalError), a partition does not start
+// (ProcessorFailed), or a log server rejects writes (LogStoreDisabled). Each result is the latest
+// message about its error, counts the earlier ones, and has a Reason.
+func Troubles(logs []*Log) (errs []Message) {
 	for _, log := range logs {
 		final := log.Processes[len(log.Processes)-1]
-		goesOn := func(other *Log) bool {
+		continuesNode := func(other *Log) bool {
 			p := other.Processes[len(other.Processes)-1]
 			return p.First > final.First && p.Node.ID == final.Node.ID && (p.Node.ID != 0 || p.Name == final.Name)
 		}
-		if !slices.ContainsFunc(logs, goesOn) {
-			troubles = append(troubles, log.troubles(final)...)
+		if !slices.ContainsFunc(logs, continuesNode) {
+			errs = append(errs, log.unresolvedErrors(final)...)
 		}
 	}
-	slices.SortStableFunc(troubles, func(a, b Message) int {
+	slices.SortStableFunc(errs, func(a, b Message) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.At, b.At), cmp.Compare(a.ID, b.ID))
 	})
-	return troubles
+	return errs
 }
 
-// troubles lists what is wrong with the last process of a server, in any order.
-func (l *Log) troubles(final *Process) []Message {
-	all, over := make(map[repetition]Message), make(map[repetition]bool)
+// unresolvedErrors returns, in no particular order, the errors that persist in final, the last
+// process of the log.
+func (l *Log) unresolvedErrors(final *Process) []Message {
+	all, resolved := make(map[repetitionKey]Message), make(map[repetitionKey]bool)
 	for _, m := range l.Messages {
-		for _, kind := range solves[m.Kind] {
-			over[repetition{kind: kind, id: m.ID}] = true
+		for _, kind := range resolvedKinds[m.Kind] {
+			resolved[repetitionKey{kind: kind, id: m.ID}] = true
 		}
-		lasts := (m.Kind == ProcessorFailed || m.Kind == StoreClosed) && m.By == final
-		if neverWorked := m.Kind == Failed && !m.By.works && !final.works; !neverWorked && !lasts {
+		persists := (m.Kind == ProcessorFailed || m.Kind == StoreClosed) && m.By == final
+		if neverWorked := m.Kind == Failed && !m.By.rolesStarted && !final.rolesStarted; !neverWorked && !persists {
 			continue
 		}
-		key := repetition{kind: m.Kind, id: m.ID}
-		if before, known := all[key]; known && (!over[key] || m.About != "" && m.About == before.About) {
-			m.absorbs(before, 1<<62)
+		key := repetitionKey{kind: m.Kind, id: m.ID}
+		if before, known := all[key]; known && (!resolved[key] || m.About != "" && m.About == before.About) {
+			m.absorbRepetition(before, 1<<62)
 			m.About = cmp.Or(m.About, before.About)
-			if before.Reason != "" && before.Reason != noLog {
+			if before.Reason != "" && before.Reason != reasonLogMissing {
 				m.Reason = before.Reason
 			}
 		}
-		all[key], over[key] = m, false
+		all[key], resolved[key] = m, false
 	}
-	maps.DeleteFunc(all, func(key repetition, m Message) bool {
-		return m.Reason == "" || m.Reason == noLog || over[key] && (m.About == "" || m.Count < 2 || final.Last-m.Last > comesBack)
+	maps.DeleteFunc(all, func(key repetitionKey, m Message) bool {
+		return m.Reason == "" || m.Reason == reasonLogMissing ||
+			resolved[key] && (m.About == "" || m.Count < 2 || final.Last-m.Last > maxCrashRecurrence)
 	})
 	return slices.Collect(maps.Values(all))
 }
 
-// UnjoinedServers are the names of the servers that look for a cluster and have not joined one; "The server" for one without a name.
+// UnjoinedServers returns the sorted names of the servers that tried to join a cluster and did not
+// succeed. A server without a name is listed as "The server".
 func UnjoinedServers(logs []*Log) (names []string) {
 	for _, log := range logs {
 		for _, p := range log.Processes {
-			if p.looks {
+			if p.joining {
 				names = append(names, cmp.Or(p.Name, "The server"))
 			}
 		}

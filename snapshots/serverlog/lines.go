@@ -14,71 +14,79 @@ import (
 )
 
 const (
-	longestName = 200 // also of the lines that hold little more than one
-	digits      = "0123456789."
-	separators  = "\t \"',;:|()[]{}<>=" // end a word in what stands before a message
-	recordStart = `{"timestamp":"`      // begins each message of the format json
+	maxNameLength    = 200 // also limits heading lines
+	digits           = "0123456789."
+	separators       = "\t \"',;:|()[]{}<>=" // word delimiters in the prefix of a line
+	jsonRecordPrefix = `{"timestamp":"`      // begins each message in the "json" log format
 )
 
-// only reports whether a text has nothing but some characters.
-func only(text, characters string) bool { return strings.TrimLeft(text, characters) == "" }
+// consistsOf reports whether text contains only the given characters.
+func consistsOf(text, characters string) bool { return strings.TrimLeft(text, characters) == "" }
 
-// upTo is a text up to the first of some characters.
-func upTo(text, ends string) string {
+// cutAtAny returns text up to the first of the characters in ends, or all of text if it contains
+// none.
+func cutAtAny(text, ends string) string {
 	if end := strings.IndexAny(text, ends); end >= 0 {
 		return text[:end]
 	}
 	return text
 }
 
-// number reads the digits at the start of a text, behind a letter such as that of "v12".
-func number(text string) uint64 {
+// parseLeadingNumber parses the digits at the start of text, skipping a prefix letter as in "v12"
+// or "e3". It returns 0 if there are none.
+func parseLeadingNumber(text string) uint64 {
 	text = strings.TrimLeft(text, " vepP")
 	n, _ := strconv.ParseUint("0"+text[:len(text)-len(strings.TrimLeft(text, "0123456789"))], 10, 64)
 	return n
 }
 
-// escapes are how tools write the character that begins a colour.
-var escapes = []string{"\x1b[", `\u001b[`, "#033[", "^[[", `\u001B[`, `\x1b[`, `\033[`}
+// ansiEscapePrefixes are the ways in which log collectors spell the start of an ANSI color
+// sequence.
+var ansiEscapePrefixes = []string{"\x1b[", `\u001b[`, "#033[", "^[[", `\u001B[`, `\x1b[`, `\033[`}
 
-// plain takes the colours out of a line. It writes over the line.
-func plain(line []byte) string {
+// stripColors returns line without ANSI color sequences. It overwrites the bytes of line.
+func stripColors(line []byte) string {
 	kept := line[:0]
 	for at := bytes.IndexByte(line, '['); at >= 0; at = bytes.IndexByte(line, '[') {
 		kept, line = append(kept, line[:at+1]...), line[at+1:]
-		if i := slices.IndexFunc(escapes, func(escape string) bool { return bytes.HasSuffix(kept, []byte(escape)) }); i >= 0 {
-			kept = bytes.TrimRight(kept[:len(kept)-len(escapes[i])], `\`) // JSON in JSON has more of them
+		if i := slices.IndexFunc(ansiEscapePrefixes, func(escape string) bool { return bytes.HasSuffix(kept, []byte(escape)) }); i >= 0 {
+			// nested JSON doubles the backslashes
+			kept = bytes.TrimRight(kept[:len(kept)-len(ansiEscapePrefixes[i])], `\`)
 			line = bytes.TrimPrefix(bytes.TrimLeft(line, "0123456789;"), []byte("m"))
 		}
 	}
 	return string(append(kept, line...))
 }
 
-// fillers are words before a message that do not say who wrote it.
-var fillers = strings.Fields(`stdout stderr out err f p i w e info warn warning error debug trace notice crit emerg alert unknown
+// nonLabelWords are common words in a line prefix that do not identify the server: streams, levels,
+// and parts of dates.
+var nonLabelWords = strings.Fields(`stdout stderr out err f p i w e info warn warning error debug trace notice crit emerg alert unknown
 	mon tue wed thu fri sat sun jan feb mar apr may jun jul aug sep oct nov dec utc gmt cet cest est edt cst cdt pst pdt`)
 
-// addNames adds those of the first words of a text that may say who wrote a message: no times, no numbers, no fillers. It returns how many words
-// there were, and what follows them.
-func addNames(names, text string, most int) (_ string, words int, rest string) {
-	for ; words < most && !only(text, separators); words++ {
+// appendLabels examines at most maxWords words of text, and appends to labels those that may
+// identify a server, which excludes timestamps, numbers and nonLabelWords. It also returns the
+// number of words examined and the remaining text.
+func appendLabels(labels, text string, maxWords int) (_ string, words int, rest string) {
+	for ; words < maxWords && !consistsOf(text, separators); words++ {
 		text = strings.TrimLeft(text, separators)
-		word := upTo(text, separators)
-		isNumber := only(word, "0123456789.+-_/TZ") && strings.Count(word, ".") != 3 || word[0] == '@' && len(word) == 25 // and no address
-		if !isNumber && len(names)+len(word) < 5*longestName && !slices.Contains(fillers, strings.ToLower(word)) {
-			names += word + " "
+		word := cutAtAny(text, separators)
+		// an IPv4 address is a label, a TAI64N timestamp is not
+		isNumber := consistsOf(word, "0123456789.+-_/TZ") && strings.Count(word, ".") != 3 || word[0] == '@' && len(word) == 25
+		if !isNumber && len(labels)+len(word) < 5*maxNameLength && !slices.Contains(nonLabelWords, strings.ToLower(word)) {
+			labels += word + " "
 		}
 		text = text[len(word):]
 	}
-	return names, words, text
+	return labels, words, text
 }
 
-// mostWords is how many words may say who wrote a line.
-const mostWords = 256
+// maxLabelWords limits how many words of a line are examined for labels.
+const maxLabelWords = 256
 
-// timeIn reads the time that a text starts with, such as 2026-12-22T07:19:37.307692Z, and returns what follows; 0 if there is none. A time
-// without a zone is in UTC.
-func timeIn(text string) (at Time, rest string) {
+// parseTimestamp parses a timestamp such as 2026-12-22T07:19:37.307692Z at the start of text, and
+// returns it with the remaining text. It returns 0 if there is none. A timestamp without a zone is
+// taken as UTC.
+func parseTimestamp(text string) (at Time, rest string) {
 	if len(text) < 20 || text[4] != '-' || text[7] != '-' || text[13] != ':' || text[16] != ':' {
 		return 0, ""
 	}
@@ -92,247 +100,266 @@ func timeIn(text string) (at Time, rest string) {
 	return 0, ""
 }
 
-var levels = []string{"INFO", "WARN", "ERROR", "DEBUG", "TRACE", "WARNING"}
+var logLevels = []string{"INFO", "WARN", "ERROR", "DEBUG", "TRACE", "WARNING"}
 
-// A start is how a message begins, in any of the three formats of Restate.
-type start struct {
-	at     Time   // 0 where no message begins
-	level  string // empty if a tool dropped it
-	text   string // with its fields
-	goesOn bool   // the text follows in lines of its own, as with the format pretty
-	ours   bool   // its module is one of Restate
-	offset int64
+// A header is the first line of a message, in any of Restate's three log formats (pretty, compact
+// and json).
+type header struct {
+	time        Time   // 0 if the line does not begin a message
+	level       string // empty if a log collector dropped it
+	text        string // the message text, including its fields
+	multiline   bool   // the text follows on separate lines, as in the "pretty" format
+	fromRestate bool   // the message comes from a restate_* module
+	offset      int64
 }
 
-func (s start) warns() bool { return s.level == "ERROR" || strings.HasPrefix(s.level, "WARN") }
+func (h header) isWarning() bool { return h.level == "ERROR" || strings.HasPrefix(h.level, "WARN") }
 
-// findStart looks for the first message in a line, and returns what stands before it: the whole line if there is none, or if it is an object.
-func findStart(line string) (_ start, prefix string) {
+// findHeader returns the first message header in line and the text before it. If there is no
+// header, or line is a collector's JSON object, prefix is the whole line.
+func findHeader(line string) (_ header, prefix string) {
 	for at, next := 0, 0; next >= 0 && at < 4<<10; at += 1 + next {
-		if s := startOf(line[at:]); s.at != 0 {
-			return s, line[:at]
+		if h := parseHeader(line[at:]); h.time != 0 {
+			return h, line[:at]
 		} else if len(line) == 0 || strings.HasPrefix(line, `{"`) {
 			break
 		}
 		next = strings.IndexAny(line[at+1:], "2{")
 	}
-	return start{}, line
+	return header{}, line
 }
 
-// startOf reads the start of a line: a time, a level, spans and a module. Without a level, the module has to be one of Restate.
-func startOf(line string) (s start) {
-	if record, found := strings.CutPrefix(line, recordStart); found {
-		return recordOf(record)
+// parseHeader parses a timestamp, level, spans and module at the start of line, and returns the
+// zero header if that fails. The level may be missing only if the module is one of Restate's.
+func parseHeader(line string) (h header) {
+	if record, found := strings.CutPrefix(line, jsonRecordPrefix); found {
+		return parseJSONHeader(record)
 	}
-	s.at, line = timeIn(line)
+	h.time, line = parseTimestamp(line)
 	if !strings.HasPrefix(line, " ") && !strings.HasPrefix(line, "\t") {
-		return start{}
+		return header{}
 	}
-	s.text = strings.TrimLeft(line, " \t")
-	if i := slices.Index(levels, upTo(s.text, " \t")); i >= 0 {
-		s.level, s.text = levels[i], strings.TrimLeft(s.text[len(levels[i]):], " \t")
+	h.text = strings.TrimLeft(line, " \t")
+	if i := slices.Index(logLevels, cutAtAny(h.text, " \t")); i >= 0 {
+		h.level, h.text = logLevels[i], strings.TrimLeft(h.text[len(logLevels[i]):], " \t")
 	}
-	word, rest, more := strings.Cut(s.text, " ")
-	s.goesOn = !more
-	s.ours = s.goesOn && strings.HasPrefix(word, "restate_")
+	word, rest, more := strings.Cut(h.text, " ")
+	h.multiline = !more
+	h.fromRestate = h.multiline && strings.HasPrefix(word, "restate_")
 	for spans := 0; more && strings.HasSuffix(word, ":") && spans < 8; spans++ {
-		s.ours, s.text = s.ours || strings.HasPrefix(word, "restate_"), rest
+		h.fromRestate, h.text = h.fromRestate || strings.HasPrefix(word, "restate_"), rest
 		word, rest, more = strings.Cut(rest, " ")
 	}
-	if again, _ := timeIn(s.text); !s.ours && s.level == "" || again != 0 || s.text == "" || strings.HasPrefix(s.text, `{"`) { // all this was of a tool
-		return start{}
+	// what was parsed is a prefix added by a log collector
+	if again, _ := parseTimestamp(h.text); !h.fromRestate && h.level == "" || again != 0 || h.text == "" ||
+		strings.HasPrefix(h.text, `{"`) {
+		return header{}
 	}
-	return s
+	return h
 }
 
-// recordOf reads a message of the format json from its time on, if it is as the server wrote it. It ends with its module or its spans then.
-func recordOf(record string) start {
-	at, record := timeIn(record)
+// parseJSONHeader parses a message in the "json" log format, starting at its timestamp. It accepts
+// only the server's own layout, which ends with the target or the spans, and otherwise returns the
+// zero header.
+func parseJSONHeader(record string) header {
+	at, record := parseTimestamp(record)
 	level, fields, _ := strings.Cut(strings.TrimPrefix(record, `","level":"`), `","fields":{"`)
 	body := strings.TrimSuffix(fields, `"}`)
-	if !slices.Contains(levels, level) || !strings.HasSuffix(body, "]}") && !strings.HasSuffix(body[:strings.LastIndexByte(body, '"')+1], `"target":"`) {
-		return start{}
+	if !slices.Contains(logLevels, level) ||
+		!strings.HasSuffix(body, "]}") && !strings.HasSuffix(body[:strings.LastIndexByte(body, '"')+1], `"target":"`) {
+		return header{}
 	}
 	_, text, _ := strings.Cut(fields, `message":"`)
-	return start{at: at, level: level, text: cmp.Or(text, fields), ours: true}
+	return header{time: at, level: level, text: cmp.Or(text, fields), fromRestate: true}
 }
 
 const (
-	deepest    = 16       // how far objects may lie in each other
-	mostValues = 1 << 20  // of one object; the rest is left out
-	mostFields = 16 << 10 // how many bytes count of a message that has to be put together
+	maxNestingDepth = 16       // limit for nested objects and lists
+	maxEntryValues  = 1 << 20  // further values of one entry are ignored
+	maxMessageBytes = 16 << 10 // limit for a message assembled from several lines or fields
 )
 
-// An entry is an object, a row or a record in which a tool keeps one line of a log, a piece with several, or a message that it took apart.
+// An entry is one JSON object, table row or journal record of a log collector. It holds one or more
+// lines of a server's log, or the fields of a message that the collector parsed.
 type entry struct {
 	fields []field
-	inner  []*entry // those in its lists
+	nested []*entry // entries nested in lists
 }
 
-// A field is a value in an entry, however deep. The words before an object are fields without a name.
+// A field is a value of an entry, at any nesting depth. Words that precede a JSON object become
+// fields without a name.
 type field struct {
 	name, value string
-	origin      origin
+	confidence  labelConfidence
 }
 
-// An origin is how sure a field says where a line comes from.
-type origin uint8
+// A labelConfidence is how reliably a field identifies the server that wrote a line.
+type labelConfidence uint8
 
 const (
-	noOrigin  origin = iota
-	maybeFrom        // unless the field is one of a message that was taken apart
-	surelyFrom
+	notLabel      labelConfidence = iota
+	possibleLabel                 // does not apply if the collector parsed the message into fields
+	certainLabel
 )
 
-// What the names of such fields contain.
+// Patterns for the names of fields that possibly, or certainly, identify a server.
 var (
-	maybeNames = text.LazyRegexp(`(?i)task|stream|app|file|path|node|computer|service|job|^source`)
-	sureNames  = text.LazyRegexp(`(?i)host|pod|container|instance|machine|unit|ident`)
+	possibleLabelPattern = text.LazyRegexp(`(?i)task|stream|app|file|path|node|computer|service|job|^source`)
+	certainLabelPattern  = text.LazyRegexp(`(?i)host|pod|container|instance|machine|unit|ident`)
 )
 
-// A parser reads names and values: JSON, also cut off or as Ruby prints it, and pairs such as pod=n1.
-type parser struct {
-	origins map[string]origin // of the names that it has seen
-	values  int               // in the last line
+// An entryParser parses names and values leniently: JSON, even if truncated or in Ruby's notation,
+// and key-value pairs such as pod=n1.
+type entryParser struct {
+	confidenceByName map[string]labelConfidence // cached classification of field names
+	valueCount       int                        // number of values parsed from the current entry
 }
 
-// named is a field without its value. The object that it is in may say where a line comes from: host.name.
-func (p *parser) named(name string, outer origin) field {
+// newField returns a field with the given name and no value. It inherits the confidence outer of
+// its enclosing object, as in host.name, if that is higher.
+func (p *entryParser) newField(name string, outer labelConfidence) field {
 	if strings.EqualFold(name[max(len(name)-2, 0):], "id") && !strings.HasPrefix(name, "container") {
-		return field{name: name} // ids change with each line or start
+		return field{name: name} // ids change with each line or restart
 	}
-	from, known := p.origins[name]
-	if !known && len(name) < longestName && len(p.origins) < 1<<12 {
-		if sureNames().MatchString(name) {
-			from = surelyFrom
-		} else if maybeNames().MatchString(name) {
-			from = maybeFrom
+	confidence, known := p.confidenceByName[name]
+	if !known && len(name) < maxNameLength && len(p.confidenceByName) < 1<<12 {
+		if certainLabelPattern().MatchString(name) {
+			confidence = certainLabel
+		} else if possibleLabelPattern().MatchString(name) {
+			confidence = possibleLabel
 		}
-		p.origins[strings.Clone(name)] = from
+		p.confidenceByName[strings.Clone(name)] = confidence
 	}
-	return field{name: name, origin: max(from, outer)}
+	return field{name: name, confidence: max(confidence, outer)}
 }
 
-// parse takes a line or an object apart.
-func (p *parser) parse(text string) *entry {
+// parse parses a line or a multi-line object into an entry.
+func (p *entryParser) parse(text string) *entry {
 	e := &entry{fields: make([]field, 0, 8)}
-	p.values = 0
-	p.read(e, text, field{}, false, 0)
+	p.valueCount = 0
+	p.parseValues(e, text, field{}, false, 0)
 	return e
 }
 
-// read adds the values of a line, an object or a list to an entry, and returns what follows its end.
-func (p *parser) read(e *entry, text string, outer field, isList bool, depth int) string {
-	var spelled []byte // journalctl writes a line with colours as a list, with a number for each byte
-	for f := outer; text != "" && p.values < mostValues && depth < deepest; {
+// parseValues adds the values of a line, object or list to e, and returns the text after its
+// closing bracket.
+func (p *entryParser) parseValues(e *entry, text string, outer field, isList bool, depth int) string {
+	var decodedBytes []byte // journalctl encodes a line with colors as a list of byte values
+	for f := outer; text != "" && p.valueCount < maxEntryValues && depth < maxNestingDepth; {
 		first, rest := text[0], text[1:]
 		switch first {
 		case ' ', '\t', '\r', '\n', ',', '=', ':', '>':
 			text = rest
 			continue
 		case '}', ']':
-			if spelled != nil {
-				e.fields = append(e.fields, field{name: f.name, value: plain(spelled)})
+			if decodedBytes != nil {
+				e.fields = append(e.fields, field{name: f.name, value: stripColors(decodedBytes)})
 			}
 			return rest
 		case '{', '[':
 			if isList {
 				inner := new(entry)
-				text = p.read(inner, rest, field{name: f.name}, first == '[', depth+1)
-				p.adopt(e, inner)
+				text = p.parseValues(inner, rest, field{name: f.name}, first == '[', depth+1)
+				p.addListElement(e, inner)
 			} else {
-				text, f = p.read(e, rest, f, first == '[', depth+1), outer
+				text, f = p.parseValues(e, rest, f, first == '[', depth+1), outer
 			}
 			continue
 		case '"':
 			quoted := gjson.Parse(text)
 			f.value, text = quoted.Str, text[len(quoted.Raw):]
 		default:
-			f.value = upTo(text, " \t\r\n,=\"[]{}")
+			f.value = cutAtAny(text, " \t\r\n,=\"[]{}")
 			text = text[len(f.value):]
 		}
 		switch next := strings.TrimLeft(text, " "); {
 		case next != "" && (next[0] == ':' || next[0] == '='):
-			f = p.named(f.value, outer.origin)
+			f = p.newField(f.value, outer.confidence)
 		case isList && f.name != "" && len(f.value) <= 3 && first-'0' <= 9:
-			spelled = append(spelled, byte(number(f.value)))
+			decodedBytes = append(decodedBytes, byte(parseLeadingNumber(f.value)))
 		default:
 			e.fields, f = append(e.fields, f), outer
-			p.values++
+			p.valueCount++
 		}
 	}
 	return ""
 }
 
-// adopt adds an element of a list. Some tools write each field as one: {"key": "host", "value": "n1"}.
-func (p *parser) adopt(e, inner *entry) {
-	p.values++
+// addListElement adds the list element inner to e. An element such as {"key": "host", "value":
+// "n1"} becomes a field of e.
+func (p *entryParser) addListElement(e, inner *entry) {
+	p.valueCount++
 	if len(inner.fields) < 2 || inner.fields[0].name != "key" && inner.fields[0].name != "field" {
-		e.inner = append(e.inner, inner)
+		e.nested = append(e.nested, inner)
 		return
 	}
-	if len(inner.fields) == 2 { // else its value has fields with names of their own
-		pair := p.named(inner.fields[0].value, noOrigin)
-		inner.fields[1].name, inner.fields[1].origin = pair.name, pair.origin
+	if len(inner.fields) == 2 { // otherwise the value is an object with its own field names
+		pair := p.newField(inner.fields[0].value, notLabel)
+		inner.fields[1].name, inner.fields[1].confidence = pair.name, pair.confidence
 	}
-	e.fields, e.inner = append(e.fields, inner.fields[1:]...), append(e.inner, inner.inner...)
+	e.fields, e.nested = append(e.fields, inner.fields[1:]...), append(e.nested, inner.nested...)
 }
 
-// addNames adds what the fields say of the writer, in whatever order they stand. Sentences say nothing.
-func (e *entry) addNames(names string, least origin) string {
+// appendLabels appends to labels the sorted values of the unnamed fields and of those with at least
+// minConfidence. Sentences and log lines are skipped.
+func (e *entry) appendLabels(labels string, minConfidence labelConfidence) string {
 	var found []string
 	for _, f := range e.fields {
-		if (f.origin >= least || f.name == "") && len(f.value) < 2*longestName && strings.Count(f.value, " ") < 11 && !speaks(f.value) {
+		if (f.confidence >= minConfidence || f.name == "") && len(f.value) < 2*maxNameLength &&
+			strings.Count(f.value, " ") < 11 && !containsLogLine(f.value) {
 			found = append(found, f.value)
 		}
 	}
 	slices.Sort(found)
-	names, _, _ = addNames(names, strings.Join(slices.Compact(found), " "), mostWords)
-	return names
+	labels, _, _ = appendLabels(labels, strings.Join(slices.Compact(found), " "), maxLabelWords)
+	return labels
 }
 
-// speaks reports whether a value holds lines of a server.
-func speaks(value string) bool {
-	s, _ := findStart(value)
-	return s.at != 0 || strings.HasPrefix(value, `{"`) && strings.Contains(value, "restate_")
+// containsLogLine reports whether value contains a line of a Restate server's log.
+func containsLogLine(value string) bool {
+	h, _ := findHeader(value)
+	return h.time != 0 || strings.HasPrefix(value, `{"`) && strings.Contains(value, "restate_")
 }
 
-// time is when the entry was written; 0 if it does not say so. Of several times, the later ones are when a tool received it. One may be written
-// as a number: the seconds since 1970, or thousands, millions or billions of it.
+// time returns the entry's earliest timestamp of the most precise form, or 0 if it has none. Later
+// timestamps are when a collector received the entry. Numeric timestamps may be Unix seconds,
+// milliseconds, microseconds or nanoseconds.
 func (e *entry) time() Time {
-	var first [3]Time // with fractions of a second, without them, and as a number
-	for _, f := range e.fields[:min(len(e.fields), mostWords)] {
-		at, rest := timeIn(f.value)
-		how := 1
+	var first [3]Time // earliest timestamp with fractions, without fractions, and numeric
+	for _, f := range e.fields[:min(len(e.fields), maxLabelWords)] {
+		at, rest := parseTimestamp(f.value)
+		precision := 1
 		if at%Second != 0 {
-			how = 0
-		} else if len(f.value) >= 10 && len(f.value) <= 20 && only(f.value, digits) && (f.value[0] == '1' || f.value[0] == '2') {
-			at, how = Time(number((strings.Replace(f.value, ".", "", 1) + "0000000000")[:19])), 2
+			precision = 0
+		} else if len(f.value) >= 10 && len(f.value) <= 20 && consistsOf(f.value, digits) && (f.value[0] == '1' || f.value[0] == '2') {
+			at, precision = Time(parseLeadingNumber((strings.Replace(f.value, ".", "", 1) + "0000000000")[:19])), 2
 		}
 		if at != 0 && rest == "" {
-			first[how] = min(cmp.Or(first[how], at), at)
+			first[precision] = min(cmp.Or(first[precision], at), at)
 		}
 	}
 	return cmp.Or(first[:]...)
 }
 
-// message puts a message together whose fields stand beside those of a tool.
-func (e *entry) message() (s start) {
+// reassembleMessage rebuilds a message that a log collector parsed into fields and mixed with its
+// own.
+func (e *entry) reassembleMessage() (h header) {
 	for _, f := range e.fields {
-		if i := slices.IndexFunc(levels, func(level string) bool { return strings.EqualFold(level, f.value) }); i >= 0 {
-			s.level = cmp.Or(s.level, levels[i])
-		} else if s.text == "" && formOf(f.value) != nil {
-			s.text = f.value
+		if i := slices.IndexFunc(logLevels, func(level string) bool { return strings.EqualFold(level, f.value) }); i >= 0 {
+			h.level = cmp.Or(h.level, logLevels[i])
+		} else if h.text == "" && matchPattern(f.value) != nil {
+			h.text = f.value
 		}
-		s.ours = s.ours || s.text != "" || f.name != "" && strings.HasPrefix(f.value, "restate_")
+		h.fromRestate = h.fromRestate || h.text != "" || f.name != "" && strings.HasPrefix(f.value, "restate_")
 	}
-	for _, part := range append([]*entry{e}, e.inner...) { // with its spans
-		for _, f := range part.fields[:min(len(part.fields), mostWords)] {
-			if s.text != "" && len(s.text) < mostFields {
-				s.text += " " + f.name + "=" + f.value
+	// nested entries hold the message's spans
+	for _, part := range append([]*entry{e}, e.nested...) {
+		for _, f := range part.fields[:min(len(part.fields), maxLabelWords)] {
+			if h.text != "" && len(h.text) < maxMessageBytes {
+				h.text += " " + f.name + "=" + f.value
 			}
 		}
 	}
-	s.at = e.time()
-	return s
+	h.time = e.time()
+	return h
 }

@@ -12,70 +12,77 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Kind is what a message tells.
+// A Kind identifies the meaning of a known log message.
 type Kind uint8
 
-// The kinds of messages.
+// The kinds of messages. Their comments refer to the fields of [Message]; "the writer" is the
+// process that logged the message.
 const (
 	Starting  Kind = iota + 1 // the first message of a process
-	Joined                    // which node the process is
-	NotJoined                 // the process has no cluster: that does not answer, or does not exist
-	Up                        // the process does all its work
-	Stopping                  // somebody stops the process
-	Ending                    // it stops for whatever reason, and is wrong about others from then on
-	Failed                    // why a process ends
+	Joined                    // the process logs its node id
+	NotJoined                 // the cluster is unreachable or not provisioned
+	Up                        // the process has started all its roles
+	Stopping                  // the process received a shutdown signal
+	// the process is shutting down; its view of peers is unreliable from now on
+	Ending
+	Failed // the error that makes the process exit
 
-	Died         // the writer takes Peer for dead, and heard of it last before Wait; Number is 1 if it had just heard of it again
-	Left         // Peer is gone after it said good-bye
-	Returned     // Peer has been alive for Wait
-	PeerStopping // the good-bye of Peer
+	// The writer declares Peer dead after Duration without gossip. Number is 1 if Peer
+	// was a suspect, having just been heard from again.
+	Died
+	Left         // Peer is gone after announcing its shutdown
+	Returned     // Peer has been alive again for Duration
+	PeerStopping // Peer announced its shutdown
 	Disconnected // a connection to Peer broke
-	Lagged       // the writer stood still for Wait until now
-	ClockAhead   // the clock of Peer is over a second ahead
+	Lagged       // the writer has just been paused for Duration
+	ClockAhead   // the clock of Peer is more than a second ahead
 
-	MajorityWon    // the writer leads the metadata store
-	MembersChanged // a new configuration of the metadata store: Nodes are its members
-	DiskReplaced   // Peer came back without its metadata
+	MajorityWon    // the writer became leader of the metadata store
+	MembersChanged // the metadata store's members are now Nodes
+	DiskReplaced   // Peer came back without its metadata storage
 
-	Led              // the writer leads partition ID since epoch Number, and serves
-	Conceded         // Peer leads partition ID since epoch Number
-	NotLed           // there is no new leader for partition ID, for lack of the metadata store
-	ProcessorStopped // the writer does not run partition ID any more
-	ProcessorFailed  // why partition ID does not start: the writer tries again, until ProcessorStarted
-	ProcessorStarted
-	CaughtUp      // the writer took Wait to read the log of partition ID, up to its end
-	Moved         // partition ID had its replicas on Nodes until now
-	SnapshotAsked // somebody asked for a snapshot of partition ID
-	SnapshotMade  // any snapshot of partition ID that exists now, up to the LSN Number
+	Led              // the writer leads and serves partition ID from epoch Number
+	Conceded         // Peer leads partition ID from epoch Number
+	NotLed           // partition ID gets no leader, because the metadata store is unavailable
+	ProcessorStopped // the writer no longer runs partition ID
+	ProcessorFailed  // partition ID failed; the writer retries until ProcessorStarted
+	ProcessorStarted // the writer started a processor for partition ID
+	CaughtUp         // the writer took Duration to replay the log of partition ID
+	Moved            // the replica set of partition ID was Nodes until now
+	SnapshotAsked    // an operator requested a snapshot of partition ID
+	SnapshotMade     // a snapshot of partition ID exists up to LSN Number
 
-	WriteFailed  // records of log ID have too few copies, as Nodes do not take them; the next attempt follows after Wait
-	AppendFailed // log ID takes no records
-	Extending    // begins a new segment of log ID
-	Extended     // ends the attempt, which took Wait: Number is the version of bifrost_config
-	NotExtended  // the same without success
-	Improving    // logs get new segments because there are better nodes for them
-	Sealed       // ends segment Number of log ID
-	SealAsked    // somebody sealed log ID
-	TrimAsked    // somebody trimmed log ID up to the LSN Number, maybe with a snapshot
+	WriteFailed  // Nodes did not store records of log ID; the sequencer retries after Duration
+	AppendFailed // an append to log ID failed
+	Extending    // the writer tries to add a segment to log ID
+	Extended     // log ID got a segment after Duration; Number is the version of bifrost_config
+	NotExtended  // the attempt to add a segment to log ID failed after Duration
+	Improving    // log ID is reconfigured because a better placement exists
+	Sealed       // segment Number of log ID was sealed
+	SealAsked    // an operator sealed log ID
+	TrimAsked    // an operator trimmed log ID up to LSN Number, possibly with a snapshot
 	FewServers   // log ID has no spare log server
 
-	StoreClosed    // the log server of the writer takes no records until somebody restarts it
-	ServiceFailed  // calls of the service at the address About failed, since nobody answered there
-	MemoryExceeded // the writer may take more memory than it has, as it says at its start
-	Panicked       // a part of the writer crashed; it is kept as the reason of what ends with it
+	StoreClosed    // the writer's log server rejects writes until it is restarted
+	ServiceFailed  // the service at the address Subject did not respond to an invocation
+	MemoryExceeded // at startup: the writer is configured to use more memory than it has
+	Panicked       // a task of the writer panicked; kept only as the cause of the next failure
 )
 
-// A form is what is known of a message. Its values stand behind a part of its text or, where that is one word, in a field.
-type form struct {
-	kind                      Kind
-	peer, wait, number, nodes string
-	begins, has               string // its key, in two parts
-	clue                      string // what it contains if it tells something, where most do not
+// A messagePattern describes a known message. peer, duration, number and nodes locate its values:
+// each is the text that precedes the value or, if it is a single word, the name of a field.
+type messagePattern struct {
+	kind                          Kind
+	peer, duration, number, nodes string
+	prefix, infix                 string // the pattern's key, split at "…"
+	// text that only the relevant messages of this pattern contain
+	requiredText string
 }
 
-// forms are all known messages, by how they begin; "…" stands for a value. Of two that fit, the longer one counts. A comment names the releases
-// that write it, if not all from 1.6 to 1.8 do.
-var forms = map[string]form{
+// messagePatterns maps the beginning of each known message to its pattern; "…" stands for a
+// variable part. If two keys match, the longer one wins. A comment names the releases that write a
+// message, unless all from 1.6 to 1.8 do.
+var messagePatterns = map[string]messagePattern{
 	"Starting Restate Server ":              {kind: Starting},
 	"My Node ID is N":                       {kind: Joined},
 	"Cluster has not been provisioned, yet": {kind: NotJoined},
@@ -89,7 +96,7 @@ var forms = map[string]form{
 	"N… transitioned from ":                           {kind: Died},
 	"Peer shutdown notification received":             {kind: PeerStopping, peer: "peer"},
 	"Error while receiving network message from peer": {kind: Disconnected, peer: "peer"},
-	"Severe lag (": {kind: Lagged, wait: "lag ("},
+	"Severe lag (": {kind: Lagged, duration: "lag ("},
 	"Gossip received is too far in the future": {kind: ClockAhead, peer: "peer"},
 
 	"Won metadata cluster leadership":                 {kind: MajorityWon},
@@ -98,26 +105,31 @@ var forms = map[string]form{
 	"N…registered before with a different storage id": {kind: DiskReplaced, peer: "Node '"},
 	"w…registered before with a different storage id": {kind: DiskReplaced, peer: "Node '"},
 
-	"Processor became …eader of epoch e":                          {kind: Led, number: "of epoch "},    // from 1.7.4 on, with a small l in 1.8
-	"Won the leadership campaign. Becoming the strong leader now": {kind: Led, number: "leader_epoch"}, // 1.6 to 1.7.2, if asked for
+	// from 1.7.4 on; "leader" is lowercase in 1.8
+	"Processor became …eader of epoch e": {kind: Led, number: "of epoch "},
+	// 1.6 to 1.7.2, if the log filter enables it
+	"Won the leadership campaign. Becoming the strong leader now": {kind: Led, number: "leader_epoch"},
 
-	"Every reign must end":                         {kind: Conceded, peer: "onceding to ", number: "at epoch "},
-	"Failed obtaining new leader epoch":            {kind: NotLed},
-	"Partition ":                                   {kind: ProcessorStarted, wait: " caught up in "}, // followers start and catch up as well
+	"Every reign must end":              {kind: Conceded, peer: "onceding to ", number: "at epoch "},
+	"Failed obtaining new leader epoch": {kind: NotLed},
+	// also logged by followers
+	"Partition ": {kind: ProcessorStarted, duration: " caught up in "},
 	"Partition processor stopped due to a log gap": {kind: ProcessorFailed},
 	"Partition processor stopped":                  {kind: ProcessorStopped},
 	"Partition processor exited unexpectedly":      {kind: ProcessorFailed},
 	"A log trim gap was encountered":               {kind: ProcessorFailed},
 	"Local partition store for partition":          {kind: ProcessorFailed}, // from 1.7.4 on
 	"Encountered a data-loss gap in the log":       {kind: ProcessorFailed},
-	"Partition configuration transitions: [":       {kind: Moved},                           // from 1.7.4 on
-	"Transitioned from partition configuration v":  {kind: Moved, nodes: "old_replica_set"}, // up to 1.7.2
-	"Create snapshot command received":             {kind: SnapshotAsked},
-	"Got partition snapshot":                       {kind: SnapshotMade, number: "latest_snapshot_lsn"},
+	// from 1.7.4 on
+	"Partition configuration transitions: [": {kind: Moved},
+	// up to 1.7.2
+	"Transitioned from partition configuration v": {kind: Moved, nodes: "old_replica_set"},
+	"Create snapshot command received":            {kind: SnapshotAsked},
+	"Got partition snapshot":                      {kind: SnapshotMade, number: "latest_snapshot_lsn"},
 
-	"Append wave failed":                               {kind: WriteFailed, wait: "new wave after "},
+	"Append wave failed":                               {kind: WriteFailed, duration: "new wave after "},
 	"Failed to append this batch":                      {kind: AppendFailed},
-	"[Auto Recovery] Attempting to extend the chain":   {kind: Extending, wait: "It has been "},
+	"[Auto Recovery] Attempting to extend the chain":   {kind: Extending, duration: "It has been "},
 	"[Auto Recovery] Reconfiguration complete":         {kind: Extended, number: "log_metadata_version"},
 	"Reconfiguration complete":                         {kind: Extended, number: "log_metadata_version"},
 	"Could not reconfigure the log":                    {kind: NotExtended, number: "log_metadata_version"},
@@ -130,55 +142,59 @@ var forms = map[string]form{
 	"Log-store is in failsafe mode":                    {kind: StoreClosed}, // up to 1.7.12
 
 	"A panic occurred":           {kind: Panicked},
-	"Invocation error, retrying": {kind: ServiceFailed, clue: "error when calling"},
-	"[…] Invocation error":       {kind: ServiceFailed, clue: "error when calling"}, // behind the attempt
-	"'…guarantees an OOM":        {kind: MemoryExceeded},
+	"Invocation error, retrying": {kind: ServiceFailed, requiredText: "error when calling"},
+	// prefixed with the attempt number
+	"[…] Invocation error": {kind: ServiceFailed, requiredText: "error when calling"},
+	"'…guarantees an OOM":  {kind: MemoryExceeded},
 }
 
-// byStart has the forms by their first byte, the longer ones first.
-var byStart = func() (table [256][]*form) {
-	for _, key := range slices.Backward(slices.Sorted(maps.Keys(forms))) {
-		f := forms[key]
-		f.begins, f.has, _ = strings.Cut(key, "…")
+// patternsByFirstByte indexes the patterns by their first byte, longer keys first.
+var patternsByFirstByte = func() (table [256][]*messagePattern) {
+	for _, key := range slices.Backward(slices.Sorted(maps.Keys(messagePatterns))) {
+		f := messagePatterns[key]
+		f.prefix, f.infix, _ = strings.Cut(key, "…")
 		table[key[0]] = append(table[key[0]], &f)
 	}
 	return table
 }()
 
-// formOf finds the form of a message; nil if it is not known.
-func formOf(message string) *form {
+// matchPattern returns the pattern that matches message, or nil if the message is not known.
+func matchPattern(message string) *messagePattern {
 	if message == "" {
 		return nil
 	}
-	for _, f := range byStart[message[0]] {
-		if strings.HasPrefix(message, f.begins) && strings.Contains(message[:min(len(message), 200)], f.has) {
+	for _, f := range patternsByFirstByte[message[0]] {
+		if strings.HasPrefix(message, f.prefix) && strings.Contains(message[:min(len(message), 200)], f.infix) {
 			return f
 		}
 	}
 	return nil
 }
 
-// A Reason is why something failed, in words that fit behind a colon; empty if it is not known.
+// A Reason explains a failure, in words that can follow a colon. It is empty if the reason is not
+// known.
 type Reason string
 
-// The reasons that mean more than their words.
+// The reasons that callers treat specially.
 const (
-	// OtherWasQuicker says that the log got its new segment from another node.
+	// ReasonLostRace means that another node reconfigured the log first.
 	OtherWasQuicker Reason = "another node was quicker"
-	// Continues is no trouble: the partition goes on from a snapshot.
+	// ReasonFastForward is not a failure: the partition continues from a snapshot.
 	Continues Reason = "the log was trimmed, and it continues from a snapshot"
-	// noLog is an effect: whatever keeps the log from being created is the cause.
-	noLog Reason = "its log does not exist yet"
-	// Replaced says that a second process was started as the same node. Restate ends the first one then.
+	// reasonLogMissing is a symptom: the cause is whatever prevents the creation of the log.
+	reasonLogMissing Reason = "its log does not exist yet"
+	// ReasonPreempted means that a second process was started as the same node, which makes Restate
+	// shut down the first.
 	Replaced Reason = "a second process was started as the same node"
-	// People can repair these.
+	// The operator can fix the following causes.
 	DiskFull         Reason = "the disk is full"
 	ForeignSnapshots Reason = "the snapshots belong to another cluster"
 	NewerMetadata    Reason = "this release cannot read metadata that a newer one wrote"
 )
 
-// reasons are what error messages contain. The first one that fits counts, so causes stand before their effects.
-var reasons = []struct {
+// reasonTable maps substrings of error messages to reasons. The first match wins, so causes are
+// listed before their symptoms.
+var reasonTable = []struct {
 	contains string
 	reason   Reason
 }{
@@ -207,84 +223,91 @@ var reasons = []struct {
 	{"store for partition", "its local store is ahead of the log, and has to be replaced"},
 	{"not enough candidate nodes", "there are too few log servers for the configured replication"},
 	{"cannot find the tail", "too few log servers answer"},
-	{"no log exists", noLog},
+	{"no log exists", reasonLogMissing},
 }
 
-// reasonOf finds the reason in an error message.
-func reasonOf(message string) Reason {
-	for i := range reasons {
-		if strings.Contains(message, reasons[i].contains) {
-			return reasons[i].reason
+// lookupReason returns the reason for a known error in message, or "" if there is none.
+func lookupReason(message string) Reason {
+	for i := range reasonTable {
+		if strings.Contains(message, reasonTable[i].contains) {
+			return reasonTable[i].reason
 		}
 	}
 	return ""
 }
 
 var (
-	behindReason = text.LazyRegexp(`(?s)(?:(://)|\n|","|"}| restate\.error\.code|\\n).*`)
-	noReason     = text.LazyRegexp("^(([^:]|:[^ ])*(failed|error): )+|[^ -~]|[`$\\\\<>#]")
+	reasonTrailerPattern = text.LazyRegexp(`(?s)(?:(://)|\n|","|"}| restate\.error\.code|\\n).*`)
+	reasonNoisePattern   = text.LazyRegexp("^(([^:]|:[^ ])*(failed|error): )+|[^ -~]|[`$\\\\<>#]")
 )
 
-// reasonIn is what an error message says itself behind the parts that only say what failed. Addresses and paths are left out.
-func reasonIn(message string) Reason {
-	message = noReason().ReplaceAllString(behindReason().ReplaceAllString(message, "$1"), "")
+// extractReason returns the innermost cause of an unknown error message, without the leading "...
+// failed: " wrappers. The text is sanitized, and cut off at the first URL, which may be secret.
+func extractReason(message string) Reason {
+	message = reasonNoisePattern().ReplaceAllString(reasonTrailerPattern().ReplaceAllString(message, "$1"), "")
 	return Reason(strings.Replace(message[:min(len(message), 150)], "://", "://…", 1))
 }
 
-// Most of a large log tells nothing, and searching it takes a tenth of the time of reading it. So lines are read only around known texts, and
-// around the ends of each buffer. That is enough to know who wrote, when, and at which levels.
+// Most of a large log is irrelevant, and searching it takes a tenth of the time of parsing it. So
+// only the lines within prefilterContext bytes of a known text or of a buffer boundary are parsed.
+// That suffices to determine the writers, time range and log levels.
 const (
-	around = 16 << 10
-	stride = 7 // each text has at least ten bytes, so every seventh place has four of them
+	prefilterContext = 16 << 10
+	// every needle has at least ten bytes, so a 4-byte probe at every seventh offset finds it
+	probeStride = 7
 )
 
-// A clue is a known text, and the place of four bytes in it.
-type clue struct {
-	text []byte
-	at   int
-	next *clue // with the same hash
+// A needle is a known text that the prefilter searches for, with the offset of the four bytes that
+// were hashed.
+type needle struct {
+	text   []byte
+	offset int
+	next   *needle // next needle with the same hash
 }
 
-func hashOfFour(text []byte) uint32 { return binary.LittleEndian.Uint32(text) * 2654435761 >> 18 }
+func hashFourBytes(text []byte) uint32 { return binary.LittleEndian.Uint32(text) * 2654435761 >> 18 }
 
-var clues = sync.OnceValue(func() *[1 << 14]*clue {
-	texts := []string{",27,91,48,109", " 27, 91, 48, 109"} // the end of a colour: journalctl writes such lines as numbers
-	for _, f := range slices.Concat(byStart[:]...) {
-		texts = append(texts, cmp.Or(f.clue, f.has, f.begins))
+var needleTable = sync.OnceValue(func() *[1 << 14]*needle {
+	// the ANSI color reset in a line that journalctl encoded as numbers
+	texts := []string{",27,91,48,109", " 27, 91, 48, 109"}
+	for _, f := range slices.Concat(patternsByFirstByte[:]...) {
+		texts = append(texts, cmp.Or(f.requiredText, f.infix, f.prefix))
 	}
-	var table [1 << 14]*clue
+	var table [1 << 14]*needle
 	for _, text := range texts {
-		for at := len(text) - 3 - stride; at <= len(text)-4; at++ {
-			hash := hashOfFour([]byte(text[at:]))
-			table[hash] = &clue{[]byte(text), at, table[hash]}
+		for at := len(text) - 3 - probeStride; at <= len(text)-4; at++ {
+			hash := hashFourBytes([]byte(text[at:]))
+			table[hash] = &needle{[]byte(text), at, table[hash]}
 		}
 	}
 	return &table
 })
 
-// A prefilter finds the lines that need not be read. Its places are offsets in the file.
+// A prefilter finds the lines that need not be parsed. Its fields are byte offsets in the file.
 type prefilter struct {
-	next        int64 // the line that comes next
-	from, known int64 // nothing is known between them
+	nextLine                   int64 // start of the next line
+	skippableFrom, skippableTo int64 // the range between these offsets contains no known text
 }
 
-// skip returns how many bytes of whole lines can be left out of a text that begins with the next line.
+// skip returns how many bytes of whole lines can be skipped at the start of text, which must begin
+// at s.nextLine.
 func (s *prefilter) skip(text []byte) int {
-	if s.next > s.known {
-		s.from, s.known = s.next, s.next+int64(untilKnown(text))
+	if s.nextLine > s.skippableTo {
+		s.skippableFrom, s.skippableTo = s.nextLine, s.nextLine+int64(indexKnownText(text))
 	}
-	if s.next < s.from+around || s.next >= s.known-around {
+	if s.nextLine < s.skippableFrom+prefilterContext || s.nextLine >= s.skippableTo-prefilterContext {
 		return 0
 	}
-	return bytes.LastIndexByte(text[:s.known-around-s.next], '\n') + 1
+	return bytes.LastIndexByte(text[:s.skippableTo-prefilterContext-s.nextLine], '\n') + 1
 }
 
-// untilKnown is about where a text has the first known one; its length if there is none.
-func untilKnown(text []byte) int {
-	table := clues()
-	for at := 0; at+4 <= len(text); at += stride {
-		for c := table[hashOfFour(text[at:at+4])]; c != nil; c = c.next {
-			if at >= c.at && bytes.HasPrefix(text[at-c.at:], c.text) {
+// indexKnownText returns the approximate offset of the first known text in text, or len(text) if
+// there is none.
+func indexKnownText(text []byte) int {
+	table := needleTable()
+	for at := 0; at+4 <= len(text); at += probeStride {
+		for c := table[hashFourBytes(text[at:at+4])]; c != nil; c = c.next {
+			if at >= c.offset && bytes.HasPrefix(text[at-c.offset:], c.text) {
 				return at
 			}
 		}

@@ -14,14 +14,16 @@ import (
 )
 
 const (
-	longestLine = 16 << 20 // also of an entry that goes over several lines
-	mostWriters = 1 << 10  // of one file
-	buffered    = 4 << 20  // the more, the less is read of lines that tell nothing
-	headLength  = 64 << 10 // how much of a file tells whether it is a log
+	maxLineLength     = 16 << 20 // also limits an entry that spans several lines
+	maxServersPerFile = 1 << 10  // per file
+	readBufferSize    = 4 << 20  // a larger buffer lets the prefilter skip more
+	sniffLength       = 64 << 10 // how much of a file IsLog examines
 )
 
-// Read reads a log, whatever a tool put before its lines or around them. There is one Log for each writer. Its memory grows with what the log
-// tells, not with its size. The error says why it could not be read to its end.
+// Read parses the server log in source, ignoring any prefixes or wrappers that log collectors
+// added. It returns one Log for each server that wrote to the file. Memory use depends on the
+// number of known messages, not on the file size. After a read error, it returns the logs parsed so
+// far along with the error.
 func Read(source *text.Source) ([]*Log, error) {
 	f, err := source.OpenRegular()
 	if err != nil {
@@ -31,38 +33,41 @@ func Read(source *text.Source) ([]*Log, error) {
 	return ReadFrom(f, source, nil)
 }
 
-// ReadFrom reads a log as it comes from a source. It hands out all messages, in order, unless each is nil.
-func ReadFrom(log io.Reader, source *text.Source, each func(Line)) ([]*Log, error) {
-	return readAll(log, &output{source: source, each: each})
+// ReadFrom is like Read, but takes the content of source from log. If onLine is not nil, it is
+// called in order for every message, known or not.
+func ReadFrom(log io.Reader, source *text.Source, onLine func(Line)) ([]*Log, error) {
+	return readAll(log, &fileOutput{source: source, onLine: onLine})
 }
 
-// IsLog reports whether a file that starts like this is a log of a server.
+// IsLog reports whether a file that begins with head is a Restate server log.
 func IsLog(head []byte) bool {
-	const asNumbers = "114,101,115,116,97,116,101,95" // journalctl writes lines with colours so, older ones with spaces
-	head = head[:min(len(head), headLength)]
+	// "restate_" as journalctl encodes it in lines with colors; older versions add spaces
+	const asNumbers = "114,101,115,116,97,116,101,95"
+	head = head[:min(len(head), sniffLength)]
 	numbers := bytes.Contains(head, []byte("114,")) && bytes.Contains(bytes.ReplaceAll(head, []byte(", "), []byte(",")), []byte(asNumbers))
 	if !numbers && !bytes.Contains(head, []byte("restate_")) {
 		return false
 	}
-	logs, _ := readAll(bytes.NewReader(head), &output{source: &text.Source{Size: 4 << 10}, peeks: true})
+	logs, _ := readAll(bytes.NewReader(head), &fileOutput{source: &text.Source{Size: 4 << 10}, firstMessageOnly: true})
 	return len(logs) > 0
 }
 
-// HasLog reports whether a file is a log of a server. Up to 1 MiB of other lines, and 1 GiB of NULs, may stand before the first message.
+// HasLog reports whether source is a Restate server log. Up to 1 MiB of other lines and 1 GiB of
+// NUL bytes may precede the first message.
 func HasLog(source *text.Source) bool {
 	f, err := source.OpenRegular()
 	if err != nil {
 		return false
 	}
 	defer f.Close()
-	part := make([]byte, headLength)
+	part := make([]byte, sniffLength)
 	for lines, nuls := 0, 0; lines < 1<<20 && nuls < 1<<30; {
 		n, err := io.ReadFull(f, part)
 		if IsLog(part[:n]) {
 			return true
 		}
 		text := bytes.TrimLeft(part[:n], "\x00")
-		if err != nil || bytes.IndexByte(text, 0) >= 0 { // it ends, or is no text
+		if err != nil || bytes.IndexByte(text, 0) >= 0 { // end of file, or binary content
 			return false
 		}
 		lines, nuls = lines+len(text), nuls+n-len(text)
@@ -70,48 +75,55 @@ func HasLog(source *text.Source) bool {
 	return false
 }
 
-// A reader finds the lines of servers in a file, and who wrote them.
+// A reader unwraps the lines of one file and routes them to an assembler for each server.
 type reader struct {
-	*output
-	parser
+	*fileOutput
+	entryParser
 	prefilter
-	writers map[string]*writer
-	current *writer
-	offset  int64    // of the line
-	warned  bool     // some message was a warning
-	heading string   // names the writer of the lines below it
-	layers  [4]layer // the lines of the file, those in its entries, and so on
+	assemblers map[string]*assembler
+	current    *assembler
+	offset     int64           // byte offset of the current line
+	sawWarning bool            // a warning or error has been parsed
+	heading    string          // labels from the last heading, which apply to the lines below it
+	levels     [4]nestingLevel // state for each nesting level: the file, its entries, and so on
 
-	parts   map[string][]byte // of lines that go on, by their stream
-	held    []byte            // the lines of an entry that goes on
-	ends    string            // the line that ends it, in indented JSON
-	quotes  int               // how many all had: a row of a table ends where that is even
-	columns []string          // of a table in CSV
-	comma   rune              // between them
-	journal bool              // each field has a line of its own
+	partialLines map[string][]byte // incomplete CRI lines, by stream
+	pendingEntry []byte            // lines of the current multi-line entry
+	closingLine  string            // the line that closes the current indented JSON object
+	quoteCount   int               // quotes seen so far; a CSV row ends at an even count
+	columns      []string          // column names, if the file is CSV
+	comma        rune              // CSV separator
+	isJournal    bool              // the file is a journal export with one field per line
 }
 
-// A layer is how the last lines were saved. The next ones may have no time that shows it.
-type layer struct {
-	bare  bool   // a message with its level stood outside of any entry
-	words int    // how many stood before it
-	lined string // the name of the field that has the lines, where they stand in entries
+// A nestingLevel remembers the layout of recent lines at one depth, to interpret continuation
+// lines, which have no timestamp of their own.
+type nestingLevel struct {
+	hasBareMessages bool   // a message with a level appeared directly, outside any entry
+	prefixWords     int    // number of words before the last header
+	lineField       string // name of the entry field that holds the log lines
 }
 
-func readAll(log io.Reader, to *output) ([]*Log, error) {
-	to.source.Secret = true
-	r := &reader{output: to, parser: parser{origins: make(map[string]origin)}, writers: make(map[string]*writer), parts: make(map[string][]byte)}
+func readAll(log io.Reader, output *fileOutput) ([]*Log, error) {
+	output.source.Secret = true
+	r := &reader{
+		fileOutput:   output,
+		entryParser:  entryParser{confidenceByName: make(map[string]labelConfidence)},
+		assemblers:   make(map[string]*assembler),
+		partialLines: make(map[string][]byte),
+	}
 	lines := bufio.NewScanner(log)
-	lines.Buffer(make([]byte, min(cmp.Or(to.source.Size, buffered), buffered)+1), longestLine)
+	lines.Buffer(make([]byte, min(cmp.Or(output.source.Size, readBufferSize), readBufferSize)+1), maxLineLength)
 	lines.Split(r.split)
-	for !(r.peeks && len(r.logs) > 0) && lines.Scan() {
-		if line, whole := r.joined(lines.Bytes()); whole {
-			r.line(strings.TrimPrefix(plain(line), "\ufeff")) // some editors and shells begin a file with it
+	for !(r.firstMessageOnly && len(r.logs) > 0) && lines.Scan() {
+		if line, whole := r.joinPartialLine(lines.Bytes()); whole {
+			// some editors and shells add a byte order mark
+			r.handleLine(strings.TrimPrefix(stripColors(line), "\ufeff"))
 		}
 	}
-	r.release()
+	r.flushEntry()
 	for _, log := range r.logs {
-		r.writers[log.Writer].settle(start{})
+		r.assemblers[log.Writer].flushContinuations(header{})
 	}
 	if errors.Is(lines.Err(), bufio.ErrTooLong) {
 		return r.logs, errors.New("a line is longer than 16 MB: the rest was not read")
@@ -119,21 +131,23 @@ func readAll(log io.Reader, to *output) ([]*Log, error) {
 	return r.logs, lines.Err()
 }
 
-// split finds the next line that is worth reading. All are if somebody wants them, or if one may say how to read those behind it.
+// split is the bufio.SplitFunc that returns the next line worth parsing. No line is skipped if the
+// caller wants all messages, or if a line may affect how later ones are parsed.
 //
-// A line begins behind its NULs. They stand where a crash cut a line off, and where logrotate emptied a file that was still written. In the
-// export format of journals, they end the length of a text.
-func (r *reader) split(text []byte, ends bool) (int, []byte, error) {
+// Everything up to the last NUL byte of a line is dropped. NULs appear where a crash cut a line
+// off, where logrotate truncated an open file, and at the end of a length prefix in the journal
+// export format.
+func (r *reader) split(text []byte, atEOF bool) (int, []byte, error) {
 	skipped := len(text) - len(bytes.TrimLeft(text, "\x00"))
-	if skipped == 0 && r.each == nil && r.held == nil && r.heading == "" && len(r.parts) == 0 {
+	if skipped == 0 && r.onLine == nil && r.pendingEntry == nil && r.heading == "" && len(r.partialLines) == 0 {
 		skipped = r.skip(text)
-		if !r.warned { // the first warning shows that none were left out
+		if !r.sawWarning { // the first warning proves that the log includes standard error
 			before, _, _ := bytes.Cut(text[:skipped], []byte("WARN"))
 			skipped = bytes.LastIndexByte(before, '\n') + 1
 		}
 	}
-	length, line, err := bufio.ScanLines(text[skipped:], ends)
-	r.offset, r.next = r.next+int64(skipped), r.next+int64(skipped+length)
+	length, line, err := bufio.ScanLines(text[skipped:], atEOF)
+	r.offset, r.nextLine = r.nextLine+int64(skipped), r.nextLine+int64(skipped+length)
 	if bytes.IndexByte(line, 0) >= 0 {
 		begin := bytes.LastIndexByte(line, 0) + 1
 		line, r.offset = line[begin:], r.offset+int64(begin)
@@ -141,163 +155,180 @@ func (r *reader) split(text []byte, ends bool) (int, []byte, error) {
 	return skipped + length, line, err
 }
 
-// joined puts a line together that a container runtime cut: "TIME stdout P begin", "TIME stdout F end".
-func (r *reader) joined(line []byte) (_ []byte, whole bool) {
+// joinPartialLine reassembles a line that a container runtime split into "TIME stdout P begin" and
+// "TIME stdout F end". whole is false while parts are missing.
+func (r *reader) joinPartialLine(line []byte) (_ []byte, whole bool) {
 	mark := line[bytes.IndexByte(line, ' ')+1:]
 	if len(mark) < len("stdout P ") || !bytes.HasPrefix(mark, []byte("std")) || mark[6] != ' ' {
 		return line, true
 	}
-	stream, goesOn := string(mark[:4]), string(mark[7:9]) == "P "
-	if len(r.parts[stream]) > 0 {
-		line = r.parts[stream]
-		line, r.parts[stream] = append(line, mark[len("stdout P "):]...), nil
-	} else if goesOn {
+	stream, partial := string(mark[:4]), string(mark[7:9]) == "P "
+	if len(r.partialLines[stream]) > 0 {
+		line = r.partialLines[stream]
+		line, r.partialLines[stream] = append(line, mark[len("stdout P "):]...), nil
+	} else if partial {
 		line = bytes.Clone(line)
 	}
-	if goesOn && len(line) < longestLine && len(r.parts) <= 2 {
-		r.parts[stream] = line
+	if partial && len(line) < maxLineLength && len(r.partialLines) <= 2 {
+		r.partialLines[stream] = line
 		return nil, false
 	}
 	return line, true
 }
 
-// line takes a line of the file. It may be a part of an entry that goes over several lines: of a journal, a table or indented JSON.
-func (r *reader) line(line string) {
-	switch bare := r.layers[0].bare; {
+// handleLine processes one line of the file, which may be part of a multi-line entry of a journal
+// export, a CSV table or indented JSON.
+func (r *reader) handleLine(line string) {
+	switch bare := r.levels[0].hasBareMessages; {
 	case strings.HasPrefix(line, "__CURSOR=") || !bare && strings.HasSuffix(line, "]") && strings.Contains(line, " [s="):
-		r.release()
-		r.journal = true
+		r.flushEntry()
+		r.isJournal = true
 		return
-	case r.journal || r.columns != nil || r.ends != "":
+	case r.isJournal || r.columns != nil || r.closingLine != "":
 	case !bare && strings.TrimLeft(line, " \t") == "{":
-		r.ends = line[:len(line)-1] + "}"
-	case r.offset == 0 && r.beginsTable(line):
+		r.closingLine = line[:len(line)-1] + "}"
+	case r.offset == 0 && r.detectCSVHeader(line):
 		return
 	case isHeading(line):
-		r.heading, _, _ = addNames("", strings.Trim(line, signs), mostWords)
+		r.heading, _, _ = appendLabels("", strings.Trim(line, headingMarkers), maxLabelWords)
 		return
 	default:
-		r.text(line, r.heading, 0, nil)
+		r.handleText(line, r.heading, 0, nil)
 		return
 	}
-	r.held = append(append(r.held, line...), '\n')
-	r.quotes += strings.Count(line, `"`)
-	if r.columns != nil && r.quotes%2 == 0 || r.ends != "" && strings.TrimRight(line, ",") == r.ends || len(r.held) > longestLine {
-		r.release()
+	r.pendingEntry = append(append(r.pendingEntry, line...), '\n')
+	r.quoteCount += strings.Count(line, `"`)
+	if r.columns != nil && r.quoteCount%2 == 0 ||
+		r.closingLine != "" && strings.TrimRight(line, ",") == r.closingLine || len(r.pendingEntry) > maxLineLength {
+		r.flushEntry()
 	}
 }
 
-// signs are around the names that stand above the lines of a server: tail writes "==> n1.log <==", and people write "=== n1".
-const signs = "=-#*<> "
+// headingMarkers are the characters around a server name in a heading, such as "==> n1.log <=="
+// from tail or a handwritten "=== n1".
+const headingMarkers = "=-#*<> "
 
-// isHeading reports whether a line is such a name. That of journalctl is none: "-- Boot … --".
+// isHeading reports whether line is a heading that names the server of the following lines. The "--
+// Boot … --" marker of journalctl is not one.
 func isHeading(line string) bool {
-	return len(line) >= 4 && len(line) <= longestName && line[0] == line[1] && line[0] != ' ' && only(line[:1], signs) && line[:3] != "-- "
+	return len(line) >= 4 && len(line) <= maxNameLength && line[0] == line[1] && line[0] != ' ' &&
+		consistsOf(line[:1], headingMarkers) && line[:3] != "-- "
 }
 
-// beginsTable reports whether a line has the names of columns.
-func (r *reader) beginsTable(line string) bool {
+// detectCSVHeader reports whether line is a CSV header and, if so, stores its columns and
+// separator.
+func (r *reader) detectCSVHeader(line string) bool {
 	if separator := strings.IndexAny(line, ",;\t"); separator >= 0 && !strings.ContainsAny(line, "{}:=") {
 		r.comma = rune(line[separator])
-		if names := r.cells(line); len(names) > 1 && !slices.ContainsFunc(names, func(name string) bool { return only(name, digits+"- ") }) {
+		if names := r.parseCSVRow(line); len(names) > 1 &&
+			!slices.ContainsFunc(names, func(name string) bool { return consistsOf(name, digits+"- ") }) {
 			r.columns = names
 		}
 	}
 	return r.columns != nil
 }
 
-func (r *reader) cells(row string) []string {
+func (r *reader) parseCSVRow(row string) []string {
 	table := csv.NewReader(strings.NewReader(row))
 	table.Comma, table.LazyQuotes = r.comma, true
 	cells, _ := table.Read()
 	return cells
 }
 
-// release reads the entry that was held.
-func (r *reader) release() {
-	held, e := string(r.held), new(entry)
+// flushEntry parses and processes the buffered multi-line entry.
+func (r *reader) flushEntry() {
+	held, e := string(r.pendingEntry), new(entry)
 	add := func(name, value string) {
-		e.fields = append(e.fields, field{name, value, r.named(name, noOrigin).origin})
+		e.fields = append(e.fields, field{name, value, r.newField(name, notLabel).confidence})
 	}
-	if r.journal { // a text with colours or several lines stands below its name, behind its length
-		for line := range strings.Lines(held[:min(len(held), 4*mostFields)]) {
-			if name, value, found := strings.Cut(strings.TrimSpace(line), "="); found && only(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_"+digits) {
+	// a value with colors or line breaks follows on the lines below its name, after a length prefix
+	if r.isJournal {
+		for line := range strings.Lines(held[:min(len(held), 4*maxMessageBytes)]) {
+			if name, value, found := strings.Cut(strings.TrimSpace(line), "="); found &&
+				consistsOf(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_"+digits) {
 				add(name, value)
 			} else if len(line) > len("MESSAGE\n") {
 				add("MESSAGE", line)
 			}
 		}
-	} else if r.ends != "" {
+	} else if r.closingLine != "" {
 		e = r.parse(held)
-	} else if cells := r.cells(held); len(cells) == len(r.columns) {
+	} else if cells := r.parseCSVRow(held); len(cells) == len(r.columns) {
 		for i, cell := range cells {
 			add(r.columns[i], cell)
 		}
 	} else {
 		e.fields = []field{{value: held}}
 	}
-	r.entry(e, "", 0)
-	r.held, r.ends = r.held[:0], ""
+	r.handleEntry(e, "", 0)
+	r.pendingEntry, r.closingLine = r.pendingEntry[:0], ""
 }
 
-// text takes a line of text, of the file or in an entry. A message may begin anywhere in it. What stands before says who wrote it, besides the
-// names that are known already.
-func (r *reader) text(line, names string, depth int, in *entry) {
-	l := &r.layers[depth]
-	s, prefix := findStart(line)
+// handleText processes a line of text from the file, or from the entry parent. A message may begin
+// anywhere in the line. The words before it are added to labels, which identify the server.
+func (r *reader) handleText(line, labels string, depth int, parent *entry) {
+	l := &r.levels[depth]
+	h, prefix := findHeader(line)
 	quotes := strings.Count(prefix, `"`)
-	mayBeEntry := strings.Contains(prefix, `{"`) || s.at != 0 && quotes%2 == 1 || s.at == 0 && quotes > 0 && !l.bare
-	if mayBeEntry && depth+1 < len(r.layers) && r.entry(r.parse(line), names, depth) {
+	mayBeEntry := strings.Contains(prefix, `{"`) || h.time != 0 && quotes%2 == 1 || h.time == 0 && quotes > 0 && !l.hasBareMessages
+	if mayBeEntry && depth+1 < len(r.levels) && r.handleEntry(r.parse(line), labels, depth) {
 		return
 	}
-	ofTool := s.level == "" && l.bare || !s.ours && prefix == "" && l.words > 0 // a line without a time may have one of a tool
-	if s.at != 0 && !ofTool {
-		l.bare = l.bare || s.level != ""
-		names, l.words, _ = addNames(names, prefix, mostWords)
-		r.begin(s, names)
+	// a continuation line may carry a collector's timestamp
+	isCollectorPrefix := h.level == "" && l.hasBareMessages || !h.fromRestate && prefix == "" && l.prefixWords > 0
+	if h.time != 0 && !isCollectorPrefix {
+		l.hasBareMessages = l.hasBareMessages || h.level != ""
+		labels, l.prefixWords, _ = appendLabels(labels, prefix, maxLabelWords)
+		r.beginMessage(h, labels)
 		return
 	}
-	// The line has no time, and belongs to a message of its writer.
-	all, _, rest := addNames(names, line, l.words)
-	if w := r.writers[all]; w != nil && (all != "" || l.words > 0) {
-		w.goOn(strings.TrimLeft(rest, " \t]:|\",;)>}="), in)
-	} else if names == "" && r.current != nil {
-		r.current.goOn(line, in)
+	// The line has no header, so it continues the last message of its server.
+	all, _, rest := appendLabels(labels, line, l.prefixWords)
+	if w := r.assemblers[all]; w != nil && (all != "" || l.prefixWords > 0) {
+		w.addContinuation(strings.TrimLeft(rest, " \t]:|\",;)>}="), parent)
+	} else if labels == "" && r.current != nil {
+		r.current.addContinuation(line, parent)
 	}
 }
 
-// entry looks for lines of a server in all fields. If there are none, the fields may be those of a message. It reports whether it found either.
-func (r *reader) entry(e *entry, names string, depth int) (found bool) {
-	l, all := &r.layers[depth], e.addNames(names, maybeFrom)
-	isApart := slices.ContainsFunc(e.fields, func(f field) bool { return f.name == "target" && strings.HasPrefix(f.value, "restate_") })
+// handleEntry processes the log lines in the fields of e. If there are none, it tries to reassemble
+// a message from the fields. It reports whether it found either.
+func (r *reader) handleEntry(e *entry, labels string, depth int) (found bool) {
+	l, all := &r.levels[depth], e.appendLabels(labels, possibleLabel)
+	isParsedMessage := slices.ContainsFunc(e.fields, func(f field) bool {
+		return f.name == "target" && strings.HasPrefix(f.value, "restate_")
+	})
 	for _, f := range e.fields {
-		if f.name == l.lined && f.name != "" && !isApart && !only(f.value, digits) || speaks(f.value) {
-			l.lined, found = f.name, true
+		if f.name == l.lineField && f.name != "" && !isParsedMessage && !consistsOf(f.value, digits) || containsLogLine(f.value) {
+			l.lineField, found = f.name, true
 			for line := range strings.Lines(f.value) {
-				r.text(strings.TrimRight(line, "\r\n"), all, depth+1, e)
+				r.handleText(strings.TrimRight(line, "\r\n"), all, depth+1, e)
 			}
 		}
 	}
-	if !found { // one that does not name a part of Restate counts only if a server is known to write there
-		if s, sure := e.message(), e.addNames(names, surelyFrom); s.at != 0 && (s.ours || s.level != "" && r.writers[sure] != nil) {
-			r.begin(s, sure)
+	// a message without a Restate module counts only if its labels belong to a known server
+	if !found {
+		if h, certainLabels := e.reassembleMessage(), e.appendLabels(labels, certainLabel); h.time != 0 &&
+			(h.fromRestate || h.level != "" && r.assemblers[certainLabels] != nil) {
+			r.beginMessage(h, certainLabels)
 			return true
 		}
 	}
-	for _, inner := range e.inner {
-		found = r.entry(inner, all, depth) || found
+	for _, inner := range e.nested {
+		found = r.handleEntry(inner, all, depth) || found
 	}
 	return found
 }
 
-// begin hands the start of a message to the writer with these names, unless there are too many writers.
-func (r *reader) begin(s start, names string) {
-	if r.writers[names] == nil && len(r.writers) < mostWriters {
-		r.writers[names] = &writer{output: r.output, names: names}
+// beginMessage passes a header to the assembler for labels, which it creates if necessary. The
+// message is dropped if that would exceed maxServersPerFile.
+func (r *reader) beginMessage(h header, labels string) {
+	if r.assemblers[labels] == nil && len(r.assemblers) < maxServersPerFile {
+		r.assemblers[labels] = &assembler{fileOutput: r.fileOutput, labels: labels}
 	}
-	s.offset, r.current = r.offset, r.writers[names]
-	r.warned = r.warned || s.warns()
+	h.offset, r.current = r.offset, r.assemblers[labels]
+	r.sawWarning = r.sawWarning || h.isWarning()
 	if r.current != nil {
-		r.current.begin(s)
+		r.current.beginMessage(h)
 	}
 }

@@ -17,8 +17,8 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// logsOf returns the logs of an incident, by name.
-func logsOf(t testing.TB, incident string) map[string][]byte {
+// readIncidentLogs returns the contents of an incident's log files, by file name.
+func readIncidentLogs(t testing.TB, incident string) map[string][]byte {
 	t.Helper()
 	tree := archives.NewTree(os.DirFS("../testdata/incidents/"+incident), new(archives.Cache))
 	logs := make(map[string][]byte)
@@ -32,7 +32,7 @@ func logsOf(t testing.TB, incident string) map[string][]byte {
 	return logs
 }
 
-func read(t testing.TB, content []byte) []*Log {
+func readMerged(t testing.TB, content []byte) []*Log {
 	t.Helper()
 	logs, err := Read(text.FromBytes("server.log", content))
 	if err != nil {
@@ -41,8 +41,8 @@ func read(t testing.TB, content []byte) []*Log {
 	return Merge(logs)
 }
 
-// bare is a log without what tells where it stood.
-func bare(log *Log) Log {
+// withoutPositions returns a copy of log without its source, labels and byte offsets.
+func withoutPositions(log *Log) Log {
 	result := *log
 	result.Source, result.Writer, result.Messages = nil, "", slices.Clone(log.Messages)
 	for i := range result.Messages {
@@ -51,8 +51,9 @@ func bare(log *Log) Log {
 	return result
 }
 
-// wraps put something around the line i of a log, as kubectl, docker, container runtimes and journals do.
-var wraps = map[string]func(i int, line string) string{
+// lineWrappers wrap line i of a log the way kubectl, docker, container runtimes, journalctl and
+// other tools do.
+var lineWrappers = map[string]func(i int, line string) string{
 	"kubectl --prefix": func(_ int, line string) string { return "[pod/restate-2/restate] " + line },
 	"kubectl --prefix --timestamps": func(i int, line string) string {
 		return fmt.Sprintf("[pod/restate-2/restate] 2026-12-22T07:19:37.%dZ %s", 1+i%1000, line)
@@ -93,7 +94,7 @@ var wraps = map[string]func(i int, line string) string{
 		wrapped, _ := json.Marshal(map[string]any{"message": line, "kubernetes": map[string]string{"pod_name": "restate-2"}})
 		return string(wrapped)
 	},
-	// Some collectors take messages in JSON apart, and sort their fields.
+	// Some collectors parse JSON messages and sort their fields.
 	"a collector that reads JSON": func(_ int, line string) string {
 		var fields map[string]any
 		if json.Unmarshal([]byte(line), &fields) != nil {
@@ -123,14 +124,14 @@ var wraps = map[string]func(i int, line string) string{
 	},
 }
 
-func TestLogsReadAlikeHoweverTheyAreWrapped(t *testing.T) {
+func TestRead_IgnoresCollectorWrapping(t *testing.T) {
 	for _, incident := range []string{"orders", "orders-1.7.12"} {
-		for name, content := range logsOf(t, incident) {
-			want := read(t, content)
+		for name, content := range readIncidentLogs(t, incident) {
+			want := readMerged(t, content)
 			if len(want) != 1 || len(want[0].Messages) < 40 {
 				t.Fatalf("%s: found %d logs", name, len(want))
 			}
-			for how, wrap := range wraps {
+			for how, wrap := range lineWrappers {
 				t.Run(incident+"/"+name+"/"+how, func(t *testing.T) {
 					lines := strings.Split(strings.TrimSuffix(string(content), "\n"), "\n")
 					for i := range lines {
@@ -138,10 +139,10 @@ func TestLogsReadAlikeHoweverTheyAreWrapped(t *testing.T) {
 					}
 					wrapped := []byte(strings.Join(lines, "\n"))
 					if !IsLog(wrapped) {
-						t.Error("is not taken for a log")
+						t.Error("IsLog returned false")
 					}
-					got := read(t, wrapped)
-					if len(got) != 1 || !reflect.DeepEqual(bare(got[0]), bare(want[0])) {
+					got := readMerged(t, wrapped)
+					if len(got) != 1 || !reflect.DeepEqual(withoutPositions(got[0]), withoutPositions(want[0])) {
 						t.Errorf("differs: %d logs with %+v, want %+v", len(got), got[0], want[0])
 					}
 				})
@@ -150,16 +151,17 @@ func TestLogsReadAlikeHoweverTheyAreWrapped(t *testing.T) {
 	}
 }
 
-// Logrotate leaves as many NULs as it emptied a file of. A crash leaves them in the middle of a line.
-func TestNULsCostNoMessage(t *testing.T) {
-	content := logsOf(t, "orders")["n2.log"]
-	want := bare(read(t, content)[0])
+// Truncation by logrotate leaves as many NULs as the file had bytes. A crash leaves NULs in the
+// middle of a line.
+func TestRead_SkipsNULBytes(t *testing.T) {
+	content := readIncidentLogs(t, "orders")["n2.log"]
+	want := withoutPositions(readMerged(t, content)[0])
 	for name, before := range map[string]string{
-		"some NULs": "\x00\x00", "many NULs": strings.Repeat("\x00", 3*headLength+1),
+		"some NULs": "\x00\x00", "many NULs": strings.Repeat("\x00", 3*sniffLength+1),
 		"a line without its end": "2026-12-22T07" + strings.Repeat("\x00", 4096),
 	} {
-		got := read(t, slices.Concat([]byte(before), content))[0]
-		if !reflect.DeepEqual(bare(got), want) {
+		got := readMerged(t, slices.Concat([]byte(before), content))[0]
+		if !reflect.DeepEqual(withoutPositions(got), want) {
 			t.Errorf("%s: got %d lines and %d messages, want %d and %d", name, got.Lines, len(got.Messages), want.Lines, len(want.Messages))
 		}
 		if at := got.Messages[0].Offset; at != int64(len(before)) {
@@ -168,15 +170,15 @@ func TestNULsCostNoMessage(t *testing.T) {
 	}
 }
 
-// One file may have the lines of all servers, in whatever order they came.
-func TestServersAreToldApartInOneFile(t *testing.T) {
+// One file may interleave the lines of all servers.
+func TestRead_SeparatesServersInOneFile(t *testing.T) {
 	rest := make(map[string][]string)
 	want := make(map[string]Log)
-	for name, content := range logsOf(t, "orders") {
+	for name, content := range readIncidentLogs(t, "orders") {
 		rest[name] = strings.SplitAfter(string(content), "\n")
-		want[name] = bare(read(t, content)[0])
+		want[name] = withoutPositions(readMerged(t, content)[0])
 	}
-	var prefixed, below strings.Builder // as docker compose and tail write it
+	var prefixed, below strings.Builder // in the styles of docker compose and of tail
 	for i := 0; len(rest) > 0; i++ {
 		for _, name := range []string{"n1.log", "n2.log", "n3.log"} {
 			if lines := rest[name]; len(lines) > 0 && lines[0] != "" {
@@ -189,55 +191,57 @@ func TestServersAreToldApartInOneFile(t *testing.T) {
 		}
 	}
 	for _, all := range []string{prefixed.String(), below.String()} {
-		got := read(t, []byte(all))
+		got := readMerged(t, []byte(all))
 		if len(got) != 3 {
 			t.Fatalf("found %d servers", len(got))
 		}
 		for _, log := range got {
-			if !reflect.DeepEqual(bare(log), want[strings.TrimSpace(log.Writer)]) {
+			if !reflect.DeepEqual(withoutPositions(log), want[strings.TrimSpace(log.Writer)]) {
 				t.Errorf("%s differs", log.Writer)
 			}
 		}
 	}
 }
 
-func TestMessagesThatRepeatAreKeptOnce(t *testing.T) {
+func TestRead_CollapsesRepeatedMessages(t *testing.T) {
 	var log bytes.Buffer
 	start := time.Date(2026, 12, 22, 7, 0, 0, 0, time.UTC)
 	for i := range 100_000 {
 		at := start.Add(time.Duration(i) * 100 * time.Millisecond).Format("2006-01-02T15:04:05.000000Z")
 		fmt.Fprintf(&log, "%s  WARN restate_bifrost::appender: Append wave failed, retrying with a new wave after 1s 5ms. Status is [N1(COMMITTED), N2(ERROR(attempts=5, last_err='x'))] log_id=7\n", at)
 	}
-	logs := read(t, log.Bytes())
+	logs := readMerged(t, log.Bytes())
 	if len(logs) != 1 || len(logs[0].Messages) != 1 {
 		t.Fatalf("kept %d messages", len(logs[0].Messages))
 	}
 	m := logs[0].Messages[0]
-	if m.Kind != WriteFailed || m.ID != 7 || m.Count != 100_000 || m.Last-m.At != 9_999_900*Millisecond || m.Wait != 1005*Millisecond || fmt.Sprint(m.Nodes) != "[N2]" {
+	if m.Kind != WriteFailed || m.ID != 7 || m.Count != 100_000 || m.Last-m.At != 9_999_900*Millisecond ||
+		m.Wait != 1005*Millisecond || fmt.Sprint(m.Nodes) != "[N2]" {
 		t.Errorf("got %+v", m)
 	}
 }
 
-// Each known text is found wherever it stands, though most lines around it are not read.
-func TestNoKnownMessageIsSkipped(t *testing.T) {
+// The prefilter must find each known text at any alignment, while skipping most other lines.
+func TestPrefilter_KeepsKnownMessages(t *testing.T) {
 	const start = "2026-12-22T07:19:38.364189Z  INFO restate_node: "
 	noise := strings.Repeat(start+"Rebalancing the memory budget\n", 2000)
-	for _, f := range slices.Concat(byStart[:]...) {
-		message := f.begins + "1 " + f.has + " " + f.clue
-		for shift := range stride {
-			if at := untilKnown([]byte(noise[:1000+shift] + message + noise[:1000])); at < 1000 || at > 1010+len(message) {
+	for _, f := range slices.Concat(patternsByFirstByte[:]...) {
+		message := f.prefix + "1 " + f.infix + " " + f.requiredText
+		for shift := range probeStride {
+			if at := indexKnownText([]byte(noise[:1000+shift] + message + noise[:1000])); at < 1000 || at > 1010+len(message) {
 				t.Errorf("%q is found at %d", message, at)
 			}
 		}
 	}
-	log := read(t, []byte(strings.Repeat(noise+start+"Won metadata cluster leadership\n", 100)+noise))[0]
-	if len(log.Messages) != 100 || log.Messages[99].Offset != int64(100*len(noise)+99*len(start+"Won metadata cluster leadership\n")) || log.Lines > 70_000 {
+	log := readMerged(t, []byte(strings.Repeat(noise+start+"Won metadata cluster leadership\n", 100)+noise))[0]
+	if len(log.Messages) != 100 || log.Messages[99].Offset != int64(100*len(noise)+
+		99*len(start+"Won metadata cluster leadership\n")) || log.Lines > 70_000 {
 		t.Errorf("read %d lines, and found %d messages", log.Lines, len(log.Messages))
 	}
 }
 
-// What is allocated on the way tells whether something is copied again and again.
-func TestWorkGrowsWithTheLog(t *testing.T) {
+// Total allocation reveals whether the parser copies data repeatedly.
+func TestRead_AllocatesLinearly(t *testing.T) {
 	const message = `{"timestamp":"2026-12-23T02:39:15.123456Z","level":"INFO","fields":{"message":"Starting Restate Server"},"target":"restate_server"}` + "\n"
 	var hosts, lines strings.Builder
 	for i := range 2000 {
@@ -253,7 +257,7 @@ func TestWorkGrowsWithTheLog(t *testing.T) {
 	} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		read(t, []byte(message+log))
+		readMerged(t, []byte(message+log))
 		runtime.ReadMemStats(&after)
 		if times := (after.TotalAlloc - before.TotalAlloc) / uint64(len(log)); times > 100 {
 			t.Errorf("%s: allocates %d times its size", name, times)
@@ -261,38 +265,38 @@ func TestWorkGrowsWithTheLog(t *testing.T) {
 	}
 }
 
-func TestOtherFilesAreNoLogs(t *testing.T) {
+func TestIsLog_RejectsOtherFiles(t *testing.T) {
 	for _, head := range []string{
 		"", "restate_", `{"version": 3, "cluster_name": "restate_orders"}`, "[worker]\nlog-filter = \"warn,restate_node=info\"\n",
 		"2026-12-22T07:19:37Z INFO starting another program\n", "2026-12-22 07:19:37 starting restate_node: text\n",
 	} {
 		if IsLog([]byte(head)) {
-			t.Errorf("%q is taken for a log", head)
+			t.Errorf("IsLog(%q) returned true", head)
 		}
 	}
 }
 
 func FuzzRead(f *testing.F) {
 	for _, incident := range []string{"orders", "orders-1.7.12"} {
-		for _, content := range logsOf(f, incident) {
+		for _, content := range readIncidentLogs(f, incident) {
 			lines := bytes.SplitAfter(content, []byte("\n"))
 			for i := 0; i+40 < len(lines); i += 400 {
 				f.Add(bytes.Join(lines[i:i+40], nil))
 			}
 		}
 	}
-	for _, wrap := range wraps {
+	for _, wrap := range lineWrappers {
 		f.Add([]byte(wrap(1, "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:2 node_name=n1") + "\n"))
 	}
 	f.Fuzz(func(t *testing.T, content []byte) {
-		logs := read(t, bytes.Clone(content))
+		logs := readMerged(t, bytes.Clone(content))
 		lines := bytes.Count(content, []byte("\n")) + 1
 		for _, log := range logs {
 			if log.Lines > lines || log.Warnings > log.Lines || len(log.Processes) > log.Lines || len(log.Messages) > 64*len(content) {
 				t.Errorf("%d lines have %+v", lines, log)
 			}
 			for _, m := range log.Messages {
-				if m.At <= 0 || m.Last < m.At || m.Wait < 0 || m.Count < 1 || m.By == nil || len(m.Nodes) > mostNodes {
+				if m.At <= 0 || m.Last < m.At || m.Wait < 0 || m.Count < 1 || m.By == nil || len(m.Nodes) > maxNodesPerMessage {
 					t.Errorf("got %+v", m)
 				}
 			}
@@ -300,8 +304,8 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// Memory is bounded for all files together, and the newest messages stay.
-func TestManyLogsKeepFewMessages(t *testing.T) {
+// The message limit applies to all files together, and the newest messages are kept.
+func TestDropOldMessages_BoundsTotal(t *testing.T) {
 	var logs []*Log
 	for file := range 50 {
 		log := &Log{Messages: []Message{{Kind: Joined, At: Time(file + 1)}}}
@@ -315,33 +319,35 @@ func TestManyLogsKeepFewMessages(t *testing.T) {
 	for _, log := range logs {
 		kept += len(log.Messages)
 	}
-	if kept > 2*mostMessages || len(logs[49].Messages) != 10_001 || len(logs[0].Messages) != 1 || logs[0].Since < 40*Hour {
+	if kept > 2*maxMessages || len(logs[49].Messages) != 10_001 || len(logs[0].Messages) != 1 || logs[0].Since < 40*Hour {
 		t.Errorf("kept %d messages, since %v", kept, logs[0].Since)
 	}
 }
 
-func TestALineThatIsTooLongIsSaid(t *testing.T) {
+func TestRead_ReportsOverlongLine(t *testing.T) {
 	const message = "2026-12-22T07:19:38.364189Z  INFO restate_node: My Node ID is N1:2\n"
-	logs, err := Read(text.FromBytes("n1.log", []byte(message+strings.Repeat("x", longestLine+1))))
+	logs, err := Read(text.FromBytes("n1.log", []byte(message+strings.Repeat("x", maxLineLength+1))))
 	if len(logs) != 1 || err == nil || !strings.Contains(err.Error(), "the rest was not read") {
 		t.Errorf("%d logs, %v", len(logs), err)
 	}
 }
 
-// A log without a warning has lost its standard error, so the only one must not be skipped.
-func TestTheFirstWarningIsNotSkipped(t *testing.T) {
+// A log without warnings is assumed to lack standard error, so the prefilter must not skip the only
+// warning.
+func TestPrefilter_KeepsFirstWarning(t *testing.T) {
 	noise := strings.Repeat("2026-12-22T07:19:38.364189Z  INFO restate_node: Rebalancing the memory budget\n", 5000)
-	log := read(t, []byte(noise+"2026-12-22T07:19:38.364189Z  WARN restate_node: Something new\n"+noise))[0]
+	log := readMerged(t, []byte(noise+"2026-12-22T07:19:38.364189Z  WARN restate_node: Something new\n"+noise))[0]
 	if log.Warnings != 1 || log.Lines > 5000 {
 		t.Errorf("read %d lines, and %d of them warn", log.Lines, log.Warnings)
 	}
 }
 
-// Some tools keep each line by itself, and mix them up.
-func TestASealWithoutItsLogletTellsNothing(t *testing.T) {
+// Some collectors store lines separately and reorder them, which separates a message from its
+// fields.
+func TestRead_IgnoresSealWithoutLogletID(t *testing.T) {
 	const seal = "2026-12-22T07:19:38.364189Z  INFO restate_bifrost: Seal task completed on f-majority of nodes otel.name=\"replicated_loglet: seal\""
 	for want, fields := range []string{"\n", " loglet_id=1_0\n"} {
-		if got := read(t, []byte(seal+fields))[0].Messages; len(got) != want {
+		if got := readMerged(t, []byte(seal+fields))[0].Messages; len(got) != want {
 			t.Errorf("with %q, the messages are %+v", fields, got)
 		}
 	}

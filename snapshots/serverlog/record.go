@@ -9,11 +9,12 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A record is a known message with its fields, as they stand in a log of any format.
+// A record is the raw text of a known message and its fields, in any log format.
 type record string
 
-// behind returns what follows a part of the message or, for one word, the name of a field; empty without it.
-func (r record) behind(part string) string {
+// valueAfter returns the text that follows part in the message. If part is a single word, it is
+// taken as a field name. The result is empty if part is empty or absent.
+func (r record) valueAfter(part string) string {
 	isField := !strings.ContainsAny(part, " ([=")
 	for before, rest, found := strings.Cut(string(r), part); found && part != ""; before, rest, found = strings.Cut(rest, part) {
 		value := rest[:min(len(rest), 4<<10)]
@@ -29,89 +30,101 @@ func (r record) behind(part string) string {
 	return ""
 }
 
-// name is the value of a field as it may be printed.
-func (r record) name(field string) string { return shown(upTo(r.behind(field), " \"\n")) }
-
-// shown is a name as it may be printed.
-func shown(name string) string {
-	return strings.Clone(text.Untrusted(name[:min(len(name), longestName)]).String())
+// nameField returns the value of a field that holds a name, sanitized for output.
+func (r record) nameField(field string) string {
+	return sanitizeName(cutAtAny(r.valueAfter(field), " \"\n"))
 }
 
-// invocation matches the id of an invocation.
-var invocation = text.LazyRegexp(`\binv_[0-9A-Za-z]{1,64}\b`)
+// sanitizeName truncates name and escapes it for output.
+func sanitizeName(name string) string {
+	return strings.Clone(text.Untrusted(name[:min(len(name), maxNameLength)]).String())
+}
 
-// read hands out what a record tells: nothing, or a message for each partition or log that it is about.
-func (r record) read(f *form, m Message, keep func(Message)) {
-	m.Kind, m.Peer = f.kind, nodeIn(r.behind(f.peer))
-	m.Wait, m.Number = waitIn(r.behind(f.wait)), number(r.behind(f.number))
-	m.Nodes = nodesIn(r.behind(f.nodes), "")
-	tells := f.nodes == "" || m.Nodes != nil // else it does not know them yet
+// invocationIDPattern matches an invocation id.
+var invocationIDPattern = text.LazyRegexp(`\binv_[0-9A-Za-z]{1,64}\b`)
+
+// decode completes m from the record according to pattern, and calls emit with the result: once,
+// once for each partition or log that the record lists, or not at all if it is irrelevant.
+func (r record) decode(pattern *messagePattern, m Message, emit func(Message)) {
+	m.Kind, m.Peer = pattern.kind, parseNodeID(r.valueAfter(pattern.peer))
+	m.Wait, m.Number = parseDuration(r.valueAfter(pattern.duration)), parseLeadingNumber(r.valueAfter(pattern.number))
+	m.Nodes = parseNodeList(r.valueAfter(pattern.nodes), "")
+	// an empty list means that the writer does not know the nodes yet
+	relevant := pattern.nodes == "" || m.Nodes != nil
 	if m.Kind >= Led && m.Kind <= FewServers {
-		id := r.behind("partition_id")
+		id := r.valueAfter("partition_id")
 		if m.Kind >= WriteFailed {
-			id = cmp.Or(r.behind("log_id"), r.behind("loglet_id")) // 1_0 is of log 1
+			// loglet 1_0 belongs to log 1
+			id = cmp.Or(r.valueAfter("log_id"), r.valueAfter("loglet_id"))
 		}
-		m.ID, tells = uint32(number(id)), tells && id != "" // else a tool dropped the fields
+		// a log collector may have dropped the fields
+		m.ID, relevant = uint32(parseLeadingNumber(id)), relevant && id != ""
 	}
 	switch m.Kind {
 	case Starting:
-		m.By = &Process{Name: r.name("node_name"), Config: r.name("config_source")}
-		m.By.Release, _ = cluster.ParseRelease(upTo(r.behind(f.begins), " "))
+		m.By = &Process{Name: r.nameField("node_name"), Config: r.nameField("config_source")}
+		m.By.Release, _ = cluster.ParseRelease(cutAtAny(r.valueAfter(pattern.prefix), " "))
 	case Joined:
-		m.By = &Process{Node: nodeIn(r.behind("My Node ID is ")), Name: r.name("node_name"), Cluster: r.name("cluster_name")}
-		m.Number = number(r.behind("ClusterFingerprint("))
+		m.By = &Process{
+			Node:    parseNodeID(r.valueAfter("My Node ID is ")),
+			Name:    r.nameField("node_name"),
+			Cluster: r.nameField("cluster_name"),
+		}
+		m.Number = parseLeadingNumber(r.valueAfter("ClusterFingerprint("))
 	case Failed:
-		m.Reason = cmp.Or(reasonOf(string(r)), reasonIn(cmp.Or(r.behind(" failed with: "), r.behind("error"))))
+		m.Reason = cmp.Or(lookupReason(string(r)), extractReason(cmp.Or(r.valueAfter(" failed with: "), r.valueAfter("error"))))
 	case ProcessorFailed, Panicked:
-		m.Reason, m.About = reasonOf(string(r)), strings.Clone(invocation().FindString(string(r)))
+		m.Reason, m.About = lookupReason(string(r)), strings.Clone(invocationIDPattern().FindString(string(r)))
 	case Ending, StoreClosed, NotExtended:
-		m.Reason = reasonOf(string(r))
+		m.Reason = lookupReason(string(r))
 		if m.Reason == OtherWasQuicker {
 			m.Kind = Extended
 		}
 	case Died:
-		tells = r.transition(&m)
-	case ServiceFailed: // the host and port of a URL: all else in it may be secret
-		_, address, _ := strings.Cut(r.behind("error when calling '"), "://")
-		address = upTo(address, "/?#' \"")
-		m.About = shown(address[strings.LastIndexByte(address, '@')+1:])
-		tells = m.About != "" // else it answered
+		relevant = r.decodeTransition(&m)
+	case ServiceFailed: // keep only host and port, because the rest of the URL may be secret
+		_, address, _ := strings.Cut(r.valueAfter("error when calling '"), "://")
+		address = cutAtAny(address, "/?#' \"")
+		m.About = sanitizeName(address[strings.LastIndexByte(address, '@')+1:])
+		relevant = m.About != "" // without an address, the service did respond
 	case ProcessorStarted:
-		if r.behind(f.wait) != "" {
+		if r.valueAfter(pattern.duration) != "" {
 			m.Kind = CaughtUp
 		}
 	case WriteFailed:
-		m.Nodes = nodesIn(r.behind("Status is "), "(ERROR")
-	case Moved: // a message without fields lists several
-		for part := range strings.SplitSeq(r.behind("transitions: ["), "), ") {
+		m.Nodes = parseNodeList(r.valueAfter("Status is "), "(ERROR")
+	case Moved: // the form without fields lists several partitions
+		for part := range strings.SplitSeq(r.valueAfter("transitions: ["), "), ") {
 			if before, _, moved := strings.Cut(part, "-> v"); moved {
-				m.ID, m.Nodes = uint32(number(part)), nodesIn(before, "")
-				keep(m)
+				m.ID, m.Nodes = uint32(parseLeadingNumber(part)), parseNodeList(before, "")
+				emit(m)
 			}
 		}
 	case Improving:
-		tells = false
-		for id := range strings.SplitSeq(upTo(r.behind("logs=["), "]"), ",") {
-			m.ID = uint32(number(id))
-			keep(m)
+		relevant = false
+		for id := range strings.SplitSeq(cutAtAny(r.valueAfter("logs=["), "]"), ",") {
+			m.ID = uint32(parseLeadingNumber(id))
+			emit(m)
 		}
 	case Sealed:
-		_, segment, _ := strings.Cut(r.behind("loglet_id"), "_")
-		m.Number = number(segment)
-		tells = tells && r.behind("log_id") == "" && r.behind("otel.name") != "" // else a leader does it, or a server that starts
+		_, segment, _ := strings.Cut(r.valueAfter("loglet_id"), "_")
+		m.Number = parseLeadingNumber(segment)
+		// other seals are made by a new leader or a starting server
+		relevant = relevant && r.valueAfter("log_id") == "" && r.valueAfter("otel.name") != ""
 	}
-	if tells {
-		keep(m)
+	if relevant {
+		emit(m)
 	}
 }
 
-// transition reads what the writer thinks of another node, and reports whether that tells something.
-func (r record) transition(m *Message) bool {
-	m.Peer = nodeIn(string(r))
-	from, to, _ := strings.Cut(r.behind(" transitioned from "), " to ")
+// decodeTransition completes m from a failure detector's state transition. It reports whether a
+// valid peer became alive or dead.
+func (r record) decodeTransition(m *Message) bool {
+	m.Peer = parseNodeID(string(r))
+	from, to, _ := strings.Cut(r.valueAfter(" transitioned from "), " to ")
 	switch {
 	case strings.HasPrefix(to, "Alive"):
-		m.Kind, m.Wait = Returned, waitIn(strings.TrimPrefix(from, "Suspect(since "))
+		m.Kind, m.Wait = Returned, parseDuration(strings.TrimPrefix(from, "Suspect(since "))
 	case !strings.HasPrefix(to, "Dead"):
 		return false
 	case strings.HasPrefix(from, "FailingOver"):
@@ -120,40 +133,44 @@ func (r record) transition(m *Message) bool {
 		m.Number = 1
 		fallthrough
 	default:
-		m.Wait = Time(min(number(r.behind("gossip-age=")), 1<<28)) * 100 * Millisecond
+		m.Wait = Time(min(parseLeadingNumber(r.valueAfter("gossip-age=")), 1<<28)) * 100 * Millisecond
 	}
 	return m.Peer.ID != 0
 }
 
-// nodeIn reads the node that a text starts with, such as N2:1.
-func nodeIn(text string) cluster.GenerationalNodeID {
+// parseNodeID parses a node id such as N2:1 at the start of text. It returns the zero value if
+// there is none.
+func parseNodeID(text string) cluster.GenerationalNodeID {
 	if !strings.HasPrefix(text, "N") {
 		return cluster.GenerationalNodeID{}
 	}
-	id, generation, _ := strings.Cut(upTo(text[1:], " \"\n"), ":")
-	return cluster.GenerationalNodeID{ID: cluster.NodeID(number(id)), Generation: uint32(number(generation))}
+	id, generation, _ := strings.Cut(cutAtAny(text[1:], " \"\n"), ":")
+	return cluster.GenerationalNodeID{ID: cluster.NodeID(parseLeadingNumber(id)), Generation: uint32(parseLeadingNumber(generation))}
 }
 
-// mostNodes bounds the nodes that one message lists.
-const mostNodes = 64
+// maxNodesPerMessage limits how many nodes are parsed from one message.
+const maxNodesPerMessage = 64
 
-// nodesIn reads the first list such as "v2; [N1, N2]", in its order. With a state, it reads those nodes that have it: "[N1(COMMITTED), N2(ERROR(…".
-func nodesIn(text, state string) (nodes []cluster.NodeID) {
+// parseNodeList parses the first node list in text, such as "v2; [N1, N2]", preserving its order.
+// If state is not empty, it returns only the nodes followed by state, such as "(ERROR" in
+// "[N1(COMMITTED), N2(ERROR(…".
+func parseNodeList(text, state string) (nodes []cluster.NodeID) {
 	_, text, _ = strings.Cut(text, "[")
 	if state == "" {
-		text = upTo(text, "]")
+		text = cutAtAny(text, "]")
 	}
 	for item := range strings.SplitSeq(text, "N") {
-		id := cluster.NodeID(number(item))
-		if id != 0 && strings.HasPrefix(strings.TrimLeft(item, "0123456789"), state) && len(nodes) < mostNodes && !slices.Contains(nodes, id) {
+		id := cluster.NodeID(parseLeadingNumber(item))
+		if id != 0 && strings.HasPrefix(strings.TrimLeft(item, "0123456789"), state) &&
+			len(nodes) < maxNodesPerMessage && !slices.Contains(nodes, id) {
 			nodes = append(nodes, id)
 		}
 	}
 	return nodes
 }
 
-// waitIn reads the duration that a text starts with. No server waits for much more than a year.
-func waitIn(written string) Time {
-	wait, _ := text.CutDuration(written[:min(len(written), longestName)])
+// parseDuration parses the duration at the start of written, capped at 10,000 hours.
+func parseDuration(written string) Time {
+	wait, _ := text.CutDuration(written[:min(len(written), maxNameLength)])
 	return min(Time(wait), 10_000*Hour)
 }

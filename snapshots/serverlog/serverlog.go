@@ -1,4 +1,9 @@
-// Package serverlog reads what servers of Restate write into their logs. It knows the messages that tell of an incident, and counts all others.
+// Package serverlog parses the logs of Restate servers. It decodes the messages that matter for
+// diagnosing an incident, and only counts the others.
+//
+// [Read] accepts Restate's pretty, compact and json formats, also when wrapped by log collectors
+// such as journald, Docker or Fluent Bit. [Merge] then combines the files of each server and aligns
+// their clocks. Package timeline reconstructs outages from the result.
 package serverlog
 
 import (
@@ -10,53 +15,63 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Log is what one server wrote: into one file as Read returns it, and into all of them after Join.
+// A Log holds the messages of one server: from one file as returned by [Read], or from all its
+// files after [Merge].
 type Log struct {
-	// Source is the file. None of its text is ever shown: nobody knows what is in there.
+	// Source is the file. Its text is never shown, because it may contain secrets.
 	Source *text.Source
-	// Folder tells files of the same name apart. It is never shown.
+	// Folder distinguishes files with the same name. It is never shown.
 	Folder string
-	// Writer are the names that a tool gave the server, such as those of its host and container; empty where there is nothing of the kind.
+	// Labels are the space-separated names that a log collector attached to the server, such as its
+	// host and container. It is empty if there are none.
 	Writer string
-	// Fingerprint tells clusters of the same name apart; 0 if the log does not have it.
+	// Fingerprint distinguishes clusters with the same name. It is 0 if the log does not contain
+	// it.
 	Fingerprint cluster.Fingerprint
-	// Lines counts the messages of all kinds, and Warnings those that are warnings or errors.
+	// Lines counts the parsed messages, known or not. Warnings counts those at level WARN or ERROR.
 	Lines, Warnings int
-	// First and Last are when the log has its first and last message.
+	// FirstTime and LastTime are the timestamps of the earliest and the latest message.
 	First, Last Time
-	// Exact is true if the times have fractions of a second.
+	// HasSubsecondTimes is true if the timestamps have fractions of a second.
 	Exact bool
-	// Processes are in their order, after Join. The first one may have begun before the log.
+	// Processes are the runs of the server in chronological order, set by [Merge]. The first may
+	// have started before the log begins.
 	Processes []*Process
-	// Messages are the known ones that tell something. After Join they are in their order. Of very many, the newest are kept, and Since is when
-	// they begin.
+	// Messages are the known, relevant messages, in chronological order after [Merge]. If there
+	// were too many, those before DroppedBefore were discarded; otherwise DroppedBefore is 0.
 	Messages []Message
 	Since    Time
-	// Ahead is how far the clock was ahead of the others. Join corrects all times.
+	// ClockLead is how far the server's clock was ahead of its peers. [Merge] has subtracted it
+	// from all timestamps.
 	Ahead Time
-	// Mixed is true if several servers wrote it, and nothing tells their lines apart. Join leaves their nodes unknown.
+	// Interleaved is true if several servers wrote to the log and their lines cannot be
+	// distinguished. [Merge] leaves their node ids unknown.
 	Mixed bool
 
-	node     cluster.NodeID     // that it names last as its own; 0 if it names none
-	repeated map[repetition]int // the place of the last message that may be repeated
+	// the node id that the server last logged as its own; 0 if none
+	ownNodeID      cluster.NodeID
+	lastRepeatable map[repetitionKey]int // index in Messages of the latest message with each key
 }
 
-// A repetition is what messages have in common of which one stands for all.
-type repetition struct {
-	kind   Kind
-	id     uint32
-	peer   cluster.NodeID
-	reason Reason
-	about  string
+// A repetitionKey is equal for messages that can be collapsed into one.
+type repetitionKey struct {
+	kind    Kind
+	id      uint32
+	peer    cluster.NodeID
+	reason  Reason
+	subject string
 }
 
-// OnlyWarns reports whether the log is standard error alone. That says neither who wrote it nor what it led.
+// IsStderrOnly reports whether the log contains only warnings and errors, as standard error does.
+// Such a log shows neither its node id nor which partitions the node led.
 func (l *Log) OnlyWarns() bool { return l.Warnings == l.Lines }
 
-// mostMessages is about how many messages are kept of all logs together. An incident has some hundred.
-const mostMessages = 25_000
+// maxMessages is the number of messages, across all logs, that DropOldMessages keeps. An incident
+// produces a few hundred.
+const maxMessages = 25_000
 
-// Forget drops the oldest messages if logs have too many, but for what they say of the processes that go on. It is for logs before Join.
+// DropOldMessages bounds memory use: if logs hold 50,000 messages or more in total, it keeps the
+// newest 25,000, and the last earlier start and node id of each log. Call it before [Merge].
 func Forget(logs []*Log) {
 	var times []Time
 	for _, log := range logs {
@@ -64,11 +79,11 @@ func Forget(logs []*Log) {
 			times = append(times, log.Messages[i].At)
 		}
 	}
-	if len(times) < 2*mostMessages {
+	if len(times) < 2*maxMessages {
 		return
 	}
 	slices.Sort(times)
-	since := times[len(times)-mostMessages] + 1
+	since := times[len(times)-maxMessages] + 1
 	for _, log := range logs {
 		last := make(map[Kind]Time)
 		for i := range log.Messages {
@@ -81,54 +96,61 @@ func Forget(logs []*Log) {
 			log.Messages = slices.Clone(log.Messages)
 		}
 		log.Since = max(log.Since, since)
-		clear(log.repeated)
+		clear(log.lastRepeatable)
 	}
 }
 
-// A Process is one run of a server.
+// A Process is one run of a server, from its start to its exit.
 type Process struct {
-	// Node is the zero value as long as it is not known, and has the generation 0 if only that is not known.
+	// Node is the zero value if the node is not known. Its generation is 0 if only the id is known.
 	Node cluster.GenerationalNodeID
-	// Name is that of the node, and Cluster that of its cluster.
+	// Name is the node name, and Cluster the cluster name.
 	Name, Cluster string
-	// Config is the path of the configuration file that the process read when it started; empty if the log does not have it.
+	// ConfigPath is the configuration file that the process read at startup. It is empty if the log
+	// does not name one.
 	Config  string
 	Release cluster.Release
-	// First and Last are when the log has its first and last message of the process. Before the next start, only known messages count.
+	// FirstTime and LastTime are the timestamps of the first and last message of the process. For a
+	// process that is followed by another, LastTime considers only known messages.
 	First, Last Time
-	// Begins is true if the log has the process from its start on.
+	// HasStart is true if the log contains the start of the process.
 	Begins bool
 
-	works, looks bool // it did all its work at some time; it still looks for its cluster
+	// all roles were started at some time; the process is still trying to join a cluster
+	rolesStarted, joining bool
 }
 
-// A Message tells something. Which fields it has depends on its kind.
+// A Message is a decoded log message. Its [Kind] determines which fields are set.
 type Message struct {
-	// At is when it was written. A message that was repeated stands for all Count of them, up to Last.
+	// Time is when the message was written. Repetitions are collapsed into one Message, with their
+	// number in Count and the time of the last in LastTime.
 	At, Last Time
-	// By is the writer, and Peer another node.
+	// Process is the process that wrote the message, and Peer the other node that the message is
+	// about.
 	By    *Process
 	Peer  cluster.GenerationalNodeID
 	Nodes []cluster.NodeID
 	Wait  Time
-	// Number is a version, an epoch or an LSN.
+	// Number is a metadata version, leader epoch, segment index or LSN, depending on Kind.
 	Number uint64
-	// Offset is the place of the message in the file, in bytes.
+	// Source is the file, and Offset the position of the message in it, in bytes.
 	Source *text.Source
 	Offset int64
-	// ID is that of a partition or of a log.
+	// ID is a partition id or a log id, depending on Kind.
 	ID    uint32
 	Count int32
 	Kind  Kind
-	// Reason is why something failed, and About the address or the invocation that it is about; empty if there is none.
+	// Reason explains a failure. Subject is the service address or invocation id concerned. Either
+	// may be empty.
 	Reason Reason
 	About  string
 }
 
-// A Time is a moment, as nanoseconds since 1970 in UTC, or the distance between two. A moment is 0 where it is not known, or has not come.
+// A Time is an instant in nanoseconds since the Unix epoch, or a duration in nanoseconds. The
+// instant 0 means unknown or not yet reached.
 type Time int64
 
-// Distances in time.
+// Common durations.
 const (
 	Millisecond = Time(time.Millisecond)
 	Second      = Time(time.Second)
@@ -136,13 +158,13 @@ const (
 	Hour        = Time(time.Hour)
 )
 
-// UTC returns the moment as one of the standard library.
+// UTC converts the instant to a time.Time in UTC.
 func (t Time) UTC() time.Time { return time.Unix(0, int64(t)).UTC() }
 
-// Abs is a distance without its sign.
+// Abs returns the absolute value of a duration.
 func (t Time) Abs() Time { return max(t, -t) }
 
-// MarshalJSON writes the moment as RFC 3339 has it, in milliseconds, and 0 as null.
+// MarshalJSON encodes the instant in RFC 3339 format with milliseconds, and 0 as null.
 func (t Time) MarshalJSON() ([]byte, error) {
 	if t == 0 {
 		return []byte("null"), nil
@@ -150,9 +172,9 @@ func (t Time) MarshalJSON() ([]byte, error) {
 	return json.Marshal(t.UTC().Format("2006-01-02T15:04:05.000Z"))
 }
 
-// UnmarshalJSON reads what MarshalJSON wrote.
+// UnmarshalJSON decodes an RFC 3339 timestamp, and null as 0.
 func (t *Time) UnmarshalJSON(text []byte) error {
-	at := time.Unix(0, 0) // null leaves it so
+	at := time.Unix(0, 0) // decoding null leaves this value unchanged
 	err := at.UnmarshalJSON(text)
 	*t = Time(at.UnixNano())
 	return err

@@ -10,194 +10,211 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// An output is what the writers of a file have in common.
-type output struct {
-	source *text.Source
-	logs   []*Log     // in the order of their first lines
-	kept   int        // how many messages they got
-	each   func(Line) // nil if nobody wants the messages as they stand there
-	peeks  bool       // the first message is enough
+// A fileOutput collects the results that the assemblers of one file share.
+type fileOutput struct {
+	source           *text.Source
+	logs             []*Log     // in the order of their first lines
+	messageCount     int        // total number of messages added to logs
+	onLine           func(Line) // called for each message; may be nil
+	firstMessageOnly bool       // stop after the first message
 }
 
-// A Line is a message as it stands in a log.
+// A Line is an undecoded log message, as passed to the callback of [ReadFrom].
 type Line struct {
-	// Writer are the names that a tool gave the server; it may be empty.
+	// Labels are the names that a log collector attached to the server. It may be empty.
 	Writer string
 	At     Time
-	Grave  bool // a warning or an error
-	// Text has a known message with its fields, such as "Trim log command received log_id=3". It is empty for others.
+	Grave  bool // the level is WARN or ERROR
+	// Text is the message with its fields, such as "Trim log command received log_id=3". It is
+	// empty if the message is not a known one.
 	Text string
 }
 
-// A writer puts the lines of one server together to messages.
-type writer struct {
-	*output
-	names string
-	log   *Log // nil before the first line
+// An assembler combines the lines of one server into messages, and collects them in a Log.
+type assembler struct {
+	*fileOutput
+	labels string
+	log    *Log // nil before the first line
 
-	parts  int  // how many logs it began: those before may be of other servers
-	rising int  // how many more times a message was newer than the one before than it was older
-	last   Time // of the last message
+	logCount  int  // number of logs started; earlier ones may belong to other servers
+	timeTrend int  // number of timestamps that increased, minus those that decreased
+	lastTime  Time // timestamp of the previous message
 
-	// With the format pretty, a message has a line with its time, one with its text, and one for each field. Some tools turn them round.
-	head  start
-	lines []string        // behind head
-	seen  [mostLines]Time // when a tool saw each, if it is known and the tool says so
-	size  int             // of them
-	past  []string        // before head
-	torn  bool            // a tool changed their order
+	// In the "pretty" format, a message consists of a header line, a text line, and a line for each
+	// field. Some log collectors reverse their order.
+	header header
+	lines  []string // continuation lines after header
+	// collector's timestamp for each line with a known text; otherwise 0
+	collectorTimes [maxContinuationLines]Time
+	size           int      // total bytes in lines
+	previousLines  []string // continuation lines before header
+	reordered      bool     // a log collector changed the order of lines
 
-	panicked Message // the last panic that no message followed yet of what ended with it
+	lastPanic Message // the latest panic not yet attributed to a processor failure
 }
 
 const (
-	// backwards is how far times go back where another log begins, as after "cat n1.log n2.log".
-	backwards = 5 * Second
-	mostParts = 32
-	mostLines = 128 // between two heads
+	// maxBackwardJump is how far timestamps may go back within one log. A larger jump starts a new
+	// log, as in the output of "cat n1.log n2.log".
+	maxBackwardJump      = 5 * Second
+	maxLogsPerAssembler  = 32
+	maxContinuationLines = 128 // between two header lines
 )
 
-// begin takes the first line of a message.
-func (w *writer) begin(s start) {
-	if s.goesOn {
-		s.text = ""
-		w.settle(s)
+// beginMessage processes the header line of a message.
+func (a *assembler) beginMessage(h header) {
+	if h.multiline {
+		h.text = ""
+		a.flushContinuations(h)
 	} else {
-		w.settle(start{})
+		a.flushContinuations(header{})
 	}
-	if w.log == nil || s.at < w.last-backwards && w.rising > 0 && w.parts < mostParts {
-		w.log = &Log{Source: w.source, Writer: w.names, First: s.at, repeated: make(map[repetition]int)}
-		w.logs = append(w.logs, w.log)
-		w.parts++
-		w.rising, w.last = 0, 0
+	if a.log == nil || h.time < a.lastTime-maxBackwardJump && a.timeTrend > 0 && a.logCount < maxLogsPerAssembler {
+		a.log = &Log{Source: a.source, Writer: a.labels, First: h.time, lastRepeatable: make(map[repetitionKey]int)}
+		a.logs = append(a.logs, a.log)
+		a.logCount++
+		a.timeTrend, a.lastTime = 0, 0
 	}
-	log := w.log
+	log := a.log
 	log.Lines++
-	if s.warns() {
+	if h.isWarning() {
 		log.Warnings++
 	}
-	log.First, log.Last = min(log.First, s.at), max(log.Last, s.at)
-	log.Exact = log.Exact || s.at%Second != 0
-	w.rising, w.last = w.rising+cmp.Compare(s.at, w.last), s.at
-	if !s.goesOn {
-		w.message(s)
+	log.First, log.Last = min(log.First, h.time), max(log.Last, h.time)
+	log.Exact = log.Exact || h.time%Second != 0
+	a.timeTrend, a.lastTime = a.timeTrend+cmp.Compare(h.time, a.lastTime), h.time
+	if !h.multiline {
+		a.handleMessage(h)
 	}
 }
 
-// goOn keeps a line without a time until all lines of its message are there. It may stand in an entry.
-func (w *writer) goOn(line string, in *entry) {
+// addContinuation buffers a line without a header until its message is complete. parent is the
+// entry that contained the line, or nil.
+func (a *assembler) addContinuation(line string, parent *entry) {
 	line = strings.TrimSpace(line)
-	if line == "" || w.size+len(line) > mostFields || len(w.lines) == mostLines {
+	if line == "" || a.size+len(line) > maxMessageBytes || len(a.lines) == maxContinuationLines {
 		return
 	}
-	w.seen[len(w.lines)] = 0
-	if in != nil && formOf(line) != nil {
-		w.seen[len(w.lines)] = in.time()
+	a.collectorTimes[len(a.lines)] = 0
+	if parent != nil && matchPattern(line) != nil {
+		a.collectorTimes[len(a.lines)] = parent.time()
 	}
-	w.lines, w.size = append(w.lines, strings.Clone(line)), w.size+len(line)
+	a.lines, a.size = append(a.lines, strings.Clone(line)), a.size+len(line)
 }
 
-// settle finds out to which messages the lines between two heads belong: to the one before or, where a tool turned the lines round, to the next.
-func (w *writer) settle(next start) {
-	if w.head.at != 0 && len(w.lines) > 0 && w.lines[0][0] >= 'a' { // a field, a thread or a span stands where the text belongs
-		word := upTo(w.lines[0], " ")
-		w.torn = w.torn || strings.Contains(word, ":") || word == "on" || word == "in"
+// flushContinuations assigns the buffered continuation lines of a multi-line log message to a
+// header line: normally the previous header, or next if a log collector exported the lines in
+// reverse order.
+func (a *assembler) flushContinuations(next header) {
+	// a field, thread or span appears where the message text belongs
+	if a.header.time != 0 && len(a.lines) > 0 && a.lines[0][0] >= 'a' {
+		word := cutAtAny(a.lines[0], " ")
+		a.reordered = a.reordered || strings.Contains(word, ":") || word == "on" || word == "in"
 	}
-	unknown := w.head
-	for above, line := range w.lines {
-		below := len(w.lines) - 1 - above
-		if formOf(line) == nil || above > 0 && below > 0 && !w.torn { // the latter is a part of something longer
+	unknown := a.header
+	for above, line := range a.lines {
+		below := len(a.lines) - 1 - above
+		// a known text in the middle is part of a longer message
+		if matchPattern(line) == nil || above > 0 && below > 0 && !a.reordered {
 			continue
 		}
-		s, own := w.head, slices.Clone(w.lines[:above])
-		after, ago := (next.at - w.seen[above]).Abs(), (s.at - w.seen[above]).Abs()
-		if timed := min(after, ago) <= 2*Second; next.at != 0 && (s.at == 0 || timed && w.torn && after < ago || !timed && below < above) {
-			s = next
+		h, own := a.header, slices.Clone(a.lines[:above])
+		after, ago := (next.time - a.collectorTimes[above]).Abs(), (h.time - a.collectorTimes[above]).Abs()
+		if timed := min(after, ago) <= 2*Second; next.time != 0 &&
+			(h.time == 0 || timed && a.reordered && after < ago || !timed && below < above) {
+			h = next
 		}
-		if w.torn && (w.seen[above]-s.at).Abs() < 24*Hour {
-			s.at = max(s.at, w.seen[above]) // its own time may be elsewhere
+		if a.reordered && (a.collectorTimes[above]-h.time).Abs() < 24*Hour {
+			h.time = max(h.time, a.collectorTimes[above]) // the line's own header may be elsewhere
 		}
 		slices.Reverse(own)
-		if above > 0 || w.torn {
-			own = append(own, w.past...)
+		if above > 0 || a.reordered {
+			own = append(own, a.previousLines...)
 		}
-		s.text, unknown = strings.Join(slices.Concat(w.lines[above:], own), "\n"), start{}
-		w.message(s)
+		h.text, unknown = strings.Join(slices.Concat(a.lines[above:], own), "\n"), header{}
+		a.handleMessage(h)
 	}
-	w.message(unknown)
-	w.past, w.lines = w.lines, w.past[:0]
-	w.head, w.size = next, 0
+	a.handleMessage(unknown)
+	a.previousLines, a.lines = a.lines, a.previousLines[:0]
+	a.header, a.size = next, 0
 }
 
-// fieldName matches what stands around the name of a field in the formats json and pretty.
-var fieldName = text.LazyRegexp(`["{},]*[{,]"([\w.]+)":"?|\n([\w.]+): `)
+// fieldNamePattern matches a field name and its punctuation in the "json" and "pretty" formats.
+var fieldNamePattern = text.LazyRegexp(`["{},]*[{,]"([\w.]+)":"?|\n([\w.]+): `)
 
-// message takes over a whole message, if it has a time.
-func (w *writer) message(s start) {
-	f := formOf(s.text)
-	if w.each != nil && s.at != 0 {
-		line := Line{Writer: w.names, At: s.at, Grave: s.warns()}
+// handleMessage passes a complete message to the callback, and decodes it if it is known. A message
+// without a timestamp is ignored.
+func (a *assembler) handleMessage(h header) {
+	f := matchPattern(h.text)
+	if a.onLine != nil && h.time != 0 {
+		line := Line{Writer: a.labels, At: h.time, Grave: h.isWarning()}
 		if f != nil {
-			line.Text = fieldName().ReplaceAllString(strings.ToValidUTF8(s.text, ""), " $1$2=")
+			line.Text = fieldNamePattern().ReplaceAllString(strings.ToValidUTF8(h.text, ""), " $1$2=")
 		}
-		w.each(line)
+		a.onLine(line)
 	}
-	if f != nil && s.at != 0 {
-		record(s.text).read(f, Message{At: s.at, Last: s.at, Count: 1, Source: w.source, Offset: s.offset}, w.keep)
+	if f != nil && h.time != 0 {
+		record(h.text).decode(f, Message{At: h.time, Last: h.time, Count: 1, Source: a.source, Offset: h.offset}, a.addMessage)
 	}
 }
 
-// together says how far apart messages may be that repeat each other. All others stand for themselves.
-var together = [Panicked + 1]Time{
+// repetitionWindows is, for each kind, the longest pause between messages that are collapsed into
+// one. Kinds that are not listed are never collapsed.
+var repetitionWindows = [Panicked + 1]Time{
 	Disconnected: Second, ClockAhead: Hour, NotLed: Minute, ProcessorFailed: 2 * Minute, SnapshotAsked: Minute,
 	WriteFailed: 3 * Second, AppendFailed: Minute, NotExtended: Minute,
 	ServiceFailed: Minute, FewServers: Hour, NotJoined: Minute,
 }
 
-// keep keeps a message, or counts it as a repetition.
-func (w *writer) keep(m Message) {
-	log := w.log
+// addMessage appends m to the log, or collapses it into an earlier message that it repeats.
+func (a *assembler) addMessage(m Message) {
+	log := a.log
 	switch m.Kind {
 	case Joined:
 		log.Fingerprint = cmp.Or(cluster.Fingerprint(m.Number), log.Fingerprint)
-		log.node, m.Number = m.By.Node.ID, 0
+		log.ownNodeID, m.Number = m.By.Node.ID, 0
 	case Panicked:
-		w.panicked = m
+		a.lastPanic = m
 		return
-	case ProcessorFailed: // the error names the invocation that ended the partition, or the panic just before does
-		if (m.At - w.panicked.At).Abs() < 2*Second {
-			m.About = cmp.Or(m.About, w.panicked.About)
+	// the error or the preceding panic names the invocation that crashed the partition
+	case ProcessorFailed:
+		if (m.At - a.lastPanic.At).Abs() < 2*Second {
+			m.About = cmp.Or(m.About, a.lastPanic.About)
 		}
 		if m.About != "" {
 			m.Reason = cmp.Or(m.Reason, Reason("invocation "+m.About+" ends it"))
 		}
-		w.panicked = Message{}
+		a.lastPanic = Message{}
 	}
-	if within := together[m.Kind]; within > 0 {
-		key := repetition{m.Kind, m.ID, m.Peer.ID, m.Reason, m.About}
-		if last, known := log.repeated[key]; known && log.Messages[last].absorbs(m, within) {
+	if window := repetitionWindows[m.Kind]; window > 0 {
+		key := repetitionKey{m.Kind, m.ID, m.Peer.ID, m.Reason, m.About}
+		if last, known := log.lastRepeatable[key]; known && log.Messages[last].absorbRepetition(m, window) {
 			return
-		} else if len(log.repeated) > mostRepeated {
-			clear(log.repeated)
+		} else if len(log.lastRepeatable) > maxRepetitionKeys {
+			clear(log.lastRepeatable)
 		}
-		log.repeated[key] = len(log.Messages)
+		log.lastRepeatable[key] = len(log.Messages)
 	}
-	if over := solves[m.Kind]; over != nil { // what follows is another trouble
-		maps.DeleteFunc(log.repeated, func(key repetition, _ int) bool { return key.id == m.ID && slices.Contains(over, key.kind) })
+	// a later failure is a new one, not a repetition
+	if resolved := resolvedKinds[m.Kind]; resolved != nil {
+		maps.DeleteFunc(log.lastRepeatable, func(key repetitionKey, _ int) bool {
+			return key.id == m.ID && slices.Contains(resolved, key.kind)
+		})
 	}
 	log.Messages = append(log.Messages, m)
-	w.kept++
-	if w.kept%(mostMessages/2) == 0 {
-		Forget(w.logs)
+	a.messageCount++
+	if a.messageCount%(maxMessages/2) == 0 {
+		Forget(a.logs)
 	}
 }
 
-// mostRepeated bounds how many troubles of a server are followed at once.
-const mostRepeated = 1 << 10
+// maxRepetitionKeys limits how many repeating messages are tracked per log.
+const maxRepetitionKeys = 1 << 10
 
-// absorbs makes a message stand for another one as well, if they are close enough. It tells what the newer one does.
-func (m *Message) absorbs(other Message, within Time) bool {
-	if max(other.At-m.Last-m.Wait, m.At-other.Last-other.Wait) > within {
+// absorbRepetition collapses other into m if they are at most window apart, and reports whether it
+// did. The result has the fields of the newer message.
+func (m *Message) absorbRepetition(other Message, window Time) bool {
+	if max(other.At-m.Last-m.Wait, m.At-other.Last-other.Wait) > window {
 		return false
 	}
 	at, count := min(m.At, other.At), m.Count+other.Count
@@ -208,8 +225,9 @@ func (m *Message) absorbs(other Message, within Time) bool {
 	return true
 }
 
-// solves says which troubles of the same partition or log are over with a message.
-var solves = [Panicked + 1][]Kind{
+// resolvedKinds lists, for each kind, the failures of the same partition or log that a message of
+// that kind resolves.
+var resolvedKinds = [Panicked + 1][]Kind{
 	ProcessorStarted: {ProcessorFailed}, CaughtUp: {ProcessorFailed}, Extended: {NotExtended, WriteFailed},
 	Starting: {ProcessorFailed, NotExtended, WriteFailed, NotJoined}, Up: {Failed},
 }

@@ -1,4 +1,5 @@
-// Package testincident compares timelines with what clients saw. It is for tests only.
+// Package testincident loads the server logs of recorded incidents, and compares the timeline
+// reconstructed from them with the outages that clients observed. Only tests may import it.
 package testincident
 
 import (
@@ -6,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"slices"
 	"testing"
 	"time"
 
@@ -16,29 +18,35 @@ import (
 	"restate-lint/snapshots/text"
 )
 
-// A Truth is when partitions did not answer for more than Shortest.
+// A GroundTruth lists, for each partition, the outages longer than MinRecordedOutage that clients
+// observed.
 type Truth map[cluster.PartitionID][]Silence
 
-// A Silence lasts from the last answer before it to the first one behind it.
+// An Outage lasts from the last response before a partition became unavailable to the first
+// response afterwards.
 type Silence struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
 }
 
 const (
-	// Shortest is the shortest silence that a truth has. A short one may seem longer in the logs.
+	// MinRecordedOutage is the shortest outage that a GroundTruth records. It is low because a
+	// short outage can appear longer in the logs.
 	Shortest = 300 * time.Millisecond
-	// early and late bound how far off a silence may begin and end; attempt is for logs that wait for their next attempt.
-	early   = 500 * time.Millisecond
-	late    = time.Second
-	attempt = 4 * time.Second
-	// Roughly is for mustFind where no log names a leader, and replicas may take long to read their logs. A silence seems to end that much too early
-	// then: with Restate 1.6.2, a follower that gave the log its new segment was ready 2 s before the leader.
+	// startTolerance and endTolerance bound the error of a reported outage's start and end.
+	// retryTolerance is how much too early the end may be if it depends on an append retry.
+	startTolerance = 500 * time.Millisecond
+	endTolerance   = time.Second
+	retryTolerance = 4 * time.Second
+	// CoarseTolerance is the value of minDetectable for incidents in which no leader is logged and
+	// replicas may take long to catch up. An outage may then appear to end this much too early:
+	// with Restate 1.6.2, a follower that reconfigured the log was ready 2 s before the leader.
 	Roughly = 3 * time.Second
 )
 
-// MustFind is the shortest silence that the logs of a release have to show. Up to 1.7.2 requests waited up to 2.2 s in trials where a leader was
-// replaced at once, and no message tells of that.
+// MinDetectableOutage returns the shortest outage that the logs of a release must reveal. In trials
+// with releases up to 1.7.2, requests waited up to 2.2 s during an immediate leader change, which
+// no log message shows.
 func MustFind(release string) time.Duration {
 	if release == "1.6.2" || release == "1.7.2" {
 		return 2500 * time.Millisecond
@@ -46,13 +54,13 @@ func MustFind(release string) time.Duration {
 	return 1500 * time.Millisecond
 }
 
-// A File is a log as it was written.
+// A File is the name and raw content of a server log.
 type File struct {
 	Name    string
 	Content []byte
 }
 
-// Read reads the log.
+// Parse parses the file, and fails the test on an error.
 func (f File) Read(t testing.TB) []*serverlog.Log {
 	t.Helper()
 	logs, err := serverlog.Read(text.FromBytes(f.Name, f.Content))
@@ -62,7 +70,8 @@ func (f File) Read(t testing.TB) []*serverlog.Log {
 	return logs
 }
 
-// Files are the logs of an incident, from a directory or an archive.
+// ReadFiles returns the .log files in the directory or archive name, and fails the test if there
+// are none.
 func Files(t testing.TB, name string) (files []File) {
 	t.Helper()
 	tree := archives.NewTree(os.DirFS(path.Dir(name)), new(archives.Cache))
@@ -80,7 +89,8 @@ func Files(t testing.TB, name string) (files []File) {
 	return files
 }
 
-// Logs reads the logs of an incident. Each file stands by itself.
+// ParseLogs parses the .log files in the directory or archive name, and returns the unmerged logs
+// of each file.
 func Logs(t testing.TB, name string) (files [][]*serverlog.Log) {
 	t.Helper()
 	for _, f := range Files(t, name) {
@@ -89,9 +99,9 @@ func Logs(t testing.TB, name string) (files [][]*serverlog.Log) {
 	return files
 }
 
-// Compare judges by all logs, and by all but each one. Then silences may be missing, and be shorter than they were, but none may be made up. Those that last
-// as long as mustFind have to be found.
-func (truth Truth) Compare(t *testing.T, files [][]*serverlog.Log, mustFind time.Duration) {
+// CheckLeaveOneOut runs Check on the timeline of all files, and on each timeline that lacks one
+// file. With a file missing, outages may be missing or too short, but none may be invented.
+func (truth Truth) Compare(t *testing.T, files [][]*serverlog.Log, minDetectable time.Duration) {
 	t.Helper()
 	for without := -1; without < len(files); without++ {
 		var logs []*serverlog.Log
@@ -100,51 +110,86 @@ func (truth Truth) Compare(t *testing.T, files [][]*serverlog.Log, mustFind time
 				logs = append(logs, read...)
 			}
 		}
-		t.Run(fmt.Sprintf("without %d", without), func(t *testing.T) { truth.Check(t, timeline.New(logs), without < 0, mustFind) })
+		t.Run(fmt.Sprintf("without %d", without), func(t *testing.T) { truth.Check(t, timeline.New(logs), without < 0, minDetectable) })
 	}
 }
 
-// Check finds each silence of a timeline in the truth, and the other way round if the logs are complete. Else the timeline has to say what may be
-// missing.
+// Check reports each difference between got and the truth as a test error. See [GroundTruth.Diff]
+// for the parameters.
 func (truth Truth) Check(t interface {
 	Helper()
-	Errorf(format string, arguments ...any)
-}, got *timeline.Timeline, complete bool, mustFind time.Duration) {
+	Errorf(format string, args ...any)
+}, got *timeline.Timeline, complete bool, minDetectable time.Duration) {
 	t.Helper()
+	for _, difference := range truth.Diff(got, complete, minDetectable).All() {
+		t.Errorf("%s", difference)
+	}
+}
+
+// A Diff describes the differences between a timeline and the ground truth, one sentence each.
+type Diff struct {
+	// Invented are reported outages that overlap no real outage of their partition.
+	Invented []string
+	// Overstated are reported outages that overlap a real one, but begin too early or end too late.
+	Overstated []string
+	// Understated are reported outages that begin too late or end too early despite complete logs.
+	Understated []string
+	// Missed are real outages that no reported outage matches.
+	Missed []string
+}
+
+// All returns the differences of all kinds.
+func (d Diff) All() []string { return slices.Concat(d.Invented, d.Overstated, d.Understated, d.Missed) }
+
+// Diff compares the outages in got with the real ones. Every reported outage must lie within a real
+// one, and every real outage of at least minDetectable must be reported. If complete is false, log
+// lines were removed: reported outages may then be too short, and a real one may be missing if the
+// timeline has a caveat or does not cover its time.
+func (truth Truth) Diff(got *timeline.Timeline, complete bool, minDetectable time.Duration) (diff Diff) {
 	found := make(map[Silence]bool)
 	for _, p := range got.Partitions {
-		for _, silent := range p.Silent {
-			known, lasts := false, silent.To == 0
-			if lasts { // each log ends at another moment
-				silent.To = max(silent.From, got.To-timeline.Time(10*time.Second))
+		for _, reported := range p.Silent {
+			matched, overlaps, ongoing := false, false, reported.To == 0
+			if ongoing { // the logs end at slightly different times
+				reported.To = max(reported.From, got.To-timeline.Time(10*time.Second))
 			}
-			for _, real := range truth[p.ID] {
-				from, to := silent.From.UTC().Sub(real.From), silent.To.UTC().Sub(real.To)
-				if from < -early || to > late || silent.From.UTC().After(real.To) {
+			from, to := reported.From.UTC(), reported.To.UTC()
+			for _, actual := range truth[p.ID] {
+				overlaps = overlaps || !from.After(actual.To) && !to.Before(actual.From)
+				startError, endError := from.Sub(actual.From), to.Sub(actual.To)
+				if startError < -startTolerance || endError > endTolerance || from.After(actual.To) {
 					continue
 				}
-				known = true
-				most := late
-				if silent.AtLeast {
-					most = attempt
-				} else if mustFind == Roughly {
-					most = Roughly
+				matched, found[actual] = true, true
+				tolerance := endTolerance
+				if reported.AtLeast {
+					tolerance = retryTolerance
+				} else if minDetectable == Roughly {
+					tolerance = Roughly
 				}
-				if complete && !lasts && (from > early || to < -most) {
-					t.Errorf("partition %d: %v begins %v and ends %v off", p.ID, silent, from, to)
+				if complete && !ongoing && (startError > startTolerance || endError < -tolerance) {
+					diff.Understated = append(diff.Understated,
+						fmt.Sprintf("partition %d: the start of %v is off by %v, and its end by %v", p.ID, reported, startError, endError))
 				}
-				found[real] = true
 			}
-			if !known {
-				t.Errorf("partition %d answered from %v to %v (%s)", p.ID, silent.From.UTC(), silent.To.UTC(), silent.Why)
+			description := fmt.Sprintf("partition %d is reported unavailable from %v to %v (%s)", p.ID, from, to, reported.Why)
+			switch {
+			case matched:
+			case overlaps:
+				diff.Overstated = append(diff.Overstated, description+", which exceeds the real outage")
+			default:
+				diff.Invented = append(diff.Invented, description+", but was available")
 			}
 		}
 	}
-	for id, silences := range truth {
-		for _, real := range silences {
-			if (complete || len(got.Holes) == 0 && real.From.After(got.From.UTC()) && real.To.Before(got.To.UTC())) && real.To.Sub(real.From) >= mustFind && !found[real] {
-				t.Errorf("partition %d did not answer for %v from %v on", id, real.To.Sub(real.From), real.From)
+	for id, outages := range truth {
+		for _, actual := range outages {
+			covered := complete || len(got.Holes) == 0 && actual.From.After(got.From.UTC()) && actual.To.Before(got.To.UTC())
+			if length := actual.To.Sub(actual.From); covered && length >= minDetectable && !found[actual] {
+				diff.Missed = append(diff.Missed,
+					fmt.Sprintf("partition %d: the outage of %v from %v is not reported", id, length, actual.From))
 			}
 		}
 	}
+	return diff
 }

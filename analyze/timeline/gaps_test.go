@@ -1,0 +1,101 @@
+package timeline_test
+
+import (
+	"flag"
+	"hash/crc32"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"restate-lint/internal/testing/testincident"
+)
+
+var (
+	gapSeed  = flag.Uint64("gap-seed", 1, "seed of TestNew_RandomLogGaps, which must pass with any value")
+	gapDraws = flag.Int("gap-draws", 100, "number of gaps per incident in TestNew_RandomLogGaps")
+)
+
+// A gapClass groups the random gaps for which a timeline gives the same guarantees.
+type gapClass struct {
+	namesLeaders bool // the release logs each new partition leader (Restate 1.7.4 and later)
+	inAllLogs    bool // the gap is in every log instead of one
+}
+
+// gapErrorRates is the measured fraction of gaps for which the timeline is wrong in any way.
+var gapErrorRates = map[gapClass]float64{
+	{namesLeaders: true}:                  0.0024,
+	{namesLeaders: true, inAllLogs: true}: 0.042,
+	{}:                                    0.021,
+	{inAllLogs: true}:                     0.189,
+}
+
+// TestNew_RandomLogGaps removes a random period of 5 to 95 s from one log of an incident, or from
+// all logs. For releases that log their leaders, it requires of every draw that
+//   - each reported outage overlaps a real outage of the same partition, and
+//   - a gap in one log never yields the headline that all partitions were available.
+//
+// Nothing more holds for every gap, which can remove all traces of an outage or the line that ends
+// it. Such errors are counted, and their rate is compared with gapErrorRates. These shares of gaps
+// led to a missed, an overstated or an invented outage with -gap-seed 77 -gap-draws 3000:
+//
+//	release   gap in     gaps   missed  overstated  invented  any
+//	>= 1.7.4  one log    7500    0.2 %      0.04 %      none   0.24 %
+//	>= 1.7.4  all logs   7500    4.1 %      0.08 %      none   4.2 %
+//	older     one log    9000    1.6 %      0.3 %      0.4 %   2.1 %
+//	older     all logs   9000   17.6 %      1.6 %      0.5 %  18.9 %
+//
+// An outage counts as missed only if the timeline has no caveat. After adding an incident, measure
+// the rates again with -v.
+func TestNew_RandomLogGaps(t *testing.T) {
+	tallies := make(map[gapClass]gapTally)
+	forEachIncident(t, func(t *testing.T, incident string) {
+		// Each incident has its own generator, so its gaps do not depend on the other incidents.
+		random := rand.New(rand.NewPCG(*gapSeed, uint64(crc32.ChecksumIEEE([]byte(incident)))))
+		messages, truth := readMessages(t, incident), readGroundTruth(t, incident)
+		first, _ := time.Parse(time.RFC3339, messages[0].at)
+		last, _ := time.Parse(time.RFC3339, messages[len(messages)-1].at)
+		for i := range *gapDraws {
+			class := gapClass{namesLeaders: minDetectableOutage(incident) == minDetectableOutage("orders"), inAllLogs: i%2 == 0}
+			length := 5*time.Second + time.Duration(random.Int64N(int64(90*time.Second)))
+			from := first.Add(time.Duration(random.Int64N(int64(last.Sub(first) - length))))
+			since, until := from.Format(time.RFC3339Nano), from.Add(length).Format(time.RFC3339Nano)
+			server := messages[random.IntN(len(messages))].server
+			got := buildTimeline(t, slices.DeleteFunc(slices.Clone(messages), func(m rawMessage) bool {
+				return (class.inAllLogs || m.server == server) && m.at > since && m.at < until
+			}), saveUnchanged)
+			if strings.HasPrefix(got.Headline, "Not known") {
+				got.Holes = append(got.Holes, got.Headline)
+			}
+			diff := truth.Diff(got, false, minDetectableOutage(incident))
+			allClear := strings.HasPrefix(got.Headline, "All partitions answered")
+			if class.namesLeaders && (len(diff.Invented) > 0 || !class.inAllLogs && allClear) {
+				t.Errorf("%+v, %s from %s to %s: %s %q", class, server, since, until, got.Headline, diff.All())
+			}
+			tally := tallies[class]
+			tally.add(diff)
+			tallies[class] = tally
+		}
+	})
+	for class, tally := range tallies {
+		t.Logf("%+v: %+v", class, tally)
+		// An unlucky seed exceeds this limit with a probability below 1e-6 (Poisson tail).
+		expected := gapErrorRates[class] * float64(tally.gaps)
+		if limit := expected + 5*math.Sqrt(expected) + 4; float64(tally.wrong) > limit {
+			t.Errorf("%+v: %d of %d timelines are wrong, want at most %.0f", class, tally.wrong, tally.gaps, limit)
+		}
+	}
+}
+
+// A gapTally counts gaps, and how many of them caused each kind of error or any error.
+type gapTally struct{ gaps, missed, overstated, invented, wrong int }
+
+func (c *gapTally) add(diff testincident.Diff) {
+	c.gaps++
+	c.missed += min(len(diff.Missed), 1)
+	c.overstated += min(len(diff.Overstated), 1)
+	c.invented += min(len(diff.Invented), 1)
+	c.wrong += min(len(diff.All()), 1)
+}
