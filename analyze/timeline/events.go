@@ -47,7 +47,8 @@ func (b *builder) collectEvents() []Event {
 	for _, e := range b.Changes {
 		// node removals appear only in the metadata, not in server logs
 		if id := cluster.NodeID(e.Node); e.Kind == kindRemoved && e.Time != 0 && b.From != 0 {
-			list = append(list, cmp.Or(b.nodes[id], &nodeHistory{Node: Node{ID: id}, displayName: e.Name}).newEvent(e.Time, kindRemoved, "%s", e.What))
+			n := cmp.Or(b.nodes[id], &nodeHistory{Node: Node{ID: id}, displayName: e.Name})
+			list = append(list, n.newEvent(e.Time, kindRemoved, "%s", e.What))
 		}
 	}
 	changed := b.byKind[serverlog.MembersChanged]

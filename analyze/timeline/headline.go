@@ -104,7 +104,8 @@ func (t *Timeline) otherOutagesSentence(all []outage, worst outage) string {
 // for how long.
 func (t *Timeline) describeOutage(o outage) string {
 	at, span := t.Clock(o[0].From), o.span()
-	what, ongoing := wording.Sentence(o.describePartitions(t.totalPartitions))+" did not answer", wording.Sentence(o.describePartitions(t.totalPartitions))+wording.Agree(len(o), " has", " have")+" not answered"
+	subject := wording.Sentence(o.describePartitions(t.totalPartitions))
+	what, ongoing := subject+" did not answer", subject+wording.Agree(len(o), " has", " have")+" not answered"
 	if t.logsCoverStart && len(o) == t.totalPartitions && t.totalPartitions > 1 {
 		what, ongoing = "No partition answered", "No partition answers"
 	}

@@ -71,7 +71,8 @@ func (b *builder) collectCaveats(logs []*serverlog.Log) []string {
 	addIf(len(late) > 0, wording.Agree(len(late), "A log begins", "Logs begin"), " late, at ", wording.And(late), mayMiss)
 	addIf(mixed, "Several servers wrote into one log, and nothing tells their lines apart", mayMiss, " Save a file for each server.")
 	addIf(b.unidentifiedLogs > 0 && !mixed,
-		wording.Counted(b.unidentifiedLogs, "log", "does not say which node wrote it", "do not say which nodes wrote them"), mayMiss, " More lines may tell it.")
+		wording.Counted(b.unidentifiedLogs, "log", "does not say which node wrote it",
+			"do not say which nodes wrote them"), mayMiss, " More lines may tell it.")
 	addIf(b.unidentifiedLogs == 0 && len(missing) > 0,
 		wording.Say(missing, "has no log here: what it led is not known.", "have no log here: what they led is not known."))
 	addIf(b.droppedBefore != 0, "There are too many events: those before ",

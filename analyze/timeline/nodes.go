@@ -187,7 +187,8 @@ func (b *builder) handlePeerDead(m message, observer, peer *nodeHistory) {
 	// A new generation proves a crash without other observers, even if the peer's log lacks the
 	// start.
 	crashed := restarted && peer.Log && (!runs || !peerSawFailures && peer.processAt(m.At) == peer.processAt(returns[0].At))
-	if !crashed && 2*max(countNodePairs(firstMessagesBetween(peer.peerMessages[serverlog.Died], m.At, m.At+timeTolerance)), 1) <= observers {
+	agreeing := max(countNodePairs(firstMessagesBetween(peer.peerMessages[serverlog.Died], m.At, m.At+timeTolerance)), 1)
+	if !crashed && 2*agreeing <= observers {
 		return
 	}
 	coversTime := func(own message) bool {
