@@ -13,24 +13,27 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// ownWords find the nodes that answered a query: only they can say these things of themselves.
-var ownWords = map[string]*regexp.Regexp{
+// responderPatterns match, for each file pattern, the ids of nodes that responded to a query. Only
+// the node itself can produce these rows.
+var responderPatterns = map[string]*regexp.Regexp{
 	"seen-by-N*.json":          regexp.MustCompile(`"seen_by":"(N\d+)"`),
 	"sql-partition_state.json": regexp.MustCompile(`"plain_node_id":"(N\d+)"`),
 	"sql-loglet_workers.json":  regexp.MustCompile(`"plain_node_id":"(N\d+)"`),
 	"sql-config.json":          regexp.MustCompile(`"plain_node_id":"(N\d+)"`),
 }
 
-// deadOnes finds whom the node that was asked takes for dead.
-var deadOnes = regexp.MustCompile(`"seen_by":"(N\d+)","plain_node_id":"(N\d+)","gen_node_id":"[^"]*","state":"dead"`)
+// deadVerdictPattern matches an observer and a node that the observer considers dead.
+var deadVerdictPattern = regexp.MustCompile(`"seen_by":"(N\d+)","plain_node_id":"(N\d+)","gen_node_id":"[^"]*","state":"dead"`)
 
-// What a node says of itself counts before what others remember of it: one that answered anything runs, and nobody is told to end or start it.
-func TestNodesThatAnsweredAreNotDead(t *testing.T) {
-	for _, s := range slices.Concat(samples(t, "captures"), samples(t, "gray"), samples(t, "trials"), samples(t, "network")) {
+// A node's own response takes precedence over the verdicts of its peers: the node is running, and
+// no step kills or starts it.
+func TestAssess_RespondingNodesAreNotDead(t *testing.T) {
+	for _, s := range slices.Concat(loadSamples(t, "captures"), loadSamples(t, "gray"), loadSamples(t, "trials"),
+		loadSamples(t, "network")) {
 		t.Run(s.name, func(t *testing.T) {
-			capture, c := captureOf(t, s.path), remediation.Diagnose(s.read(t, false))
+			capture, c := archiveFS(t, s.path), remediation.Diagnose(s.read(t, false))
 			answered := make(map[string]bool)
-			for name, words := range ownWords {
+			for name, pattern := range responderPatterns {
 				files, err := fs.Glob(capture, path.Join("restatectl", name))
 				if err != nil {
 					t.Fatal(err)
@@ -40,10 +43,11 @@ func TestNodesThatAnsweredAreNotDead(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					if slices.ContainsFunc(deadOnes.FindAllStringSubmatch(string(content), -1), func(found []string) bool { return found[1] == found[2] }) {
-						continue // it just started, or another node runs at its address
+					if slices.ContainsFunc(deadVerdictPattern.FindAllStringSubmatch(string(content), -1),
+						func(found []string) bool { return found[1] == found[2] }) {
+						continue // the node just started, or another node runs at its address
 					}
-					for _, found := range words.FindAllStringSubmatch(string(content), -1) {
+					for _, found := range pattern.FindAllStringSubmatch(string(content), -1) {
 						answered[found[1]] = true
 					}
 				}
@@ -54,11 +58,12 @@ func TestNodesThatAnsweredAreNotDead(t *testing.T) {
 					t.Fatal(err)
 				}
 				if c.IsUnresponsive(id) {
-					t.Errorf("%s answered, and is called dead: %s", node, c.Headline)
+					t.Errorf("%s responded, but is reported as dead: %s", node, c.Headline)
 				}
 				for _, step := range c.Steps {
-					if named := regexp.MustCompile(fmt.Sprintf(`\b%s\b`, node)).MatchString(step.Do.String()); named && (strings.Contains(step.Do.String(), "hangs") || strings.HasPrefix(step.Do.String(), "Start ")) {
-						t.Errorf("%s answered, and somebody is told: %s", node, step.Do)
+					if named := regexp.MustCompile(fmt.Sprintf(`\b%s\b`, node)).MatchString(step.Do.String()); named &&
+						(strings.Contains(step.Do.String(), "hangs") || strings.HasPrefix(step.Do.String(), "Start ")) {
+						t.Errorf("%s responded, but a step is: %s", node, step.Do)
 					}
 				}
 			}

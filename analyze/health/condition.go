@@ -1,4 +1,10 @@
-// Package condition answers one question: what can a cluster do while some of its nodes are silent?
+// Package health assesses the availability and data safety of a captured Restate cluster,
+// optionally with additional nodes assumed to have failed.
+//
+// Assess evaluates the metadata store, each log and each partition in all scenarios that package
+// sim derives from the capture, and summarizes the result as a Status. Package remediation plans
+// the steps that follow from a Status, and rules consult it instead of computing quorums
+// themselves.
 package health
 
 import (
@@ -10,138 +16,158 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// A Status is what a cluster can do. Its lists are in ascending order.
+// A Status describes the availability and data safety of a cluster. Its lists of ids are in
+// ascending order.
 type Status struct {
 	Service Service `json:"service"`
 	Data    Data    `json:"data"`
 	Basis   Basis   `json:"basis"`
-	// Observer is the node that was asked; 0 unless the basis is OneWitness.
-	Observer cluster.NodeID  `json:"witness,omitzero"`
+	// Observer is the node through which the outage was observed. It is 0 unless Basis is
+	// SingleObserver.
+	Observer cluster.NodeID `json:"witness,omitzero"`
+	// Headline summarizes the status in a few sentences, the most important first.
 	Headline message.Message `json:"headline"`
-	// Topic is what the headline says first, where that decides how to introduce it.
+	// Topic classifies the first sentence of the headline, so that a report can choose how to
+	// introduce it. It is empty where no special introduction applies.
 	Topic Topic `json:"topic,omitempty"`
-	// Unresponsive are the registered nodes that do not answer: those that the capture shows as down, and those that the caller named.
+	// Unresponsive are the registered nodes that the capture shows as down or unreachable, and
+	// those that the caller assumed to be down.
 	Unresponsive []cluster.NodeID `json:"silent_nodes"`
-	// PossiblyRunning are those of them that may run: nothing shows that they ended.
+	// PossiblyRunning are the unresponsive nodes for which nothing shows that the process exited.
 	PossiblyRunning []cluster.NodeID `json:"unanswered_nodes,omitempty"`
-	// Impaired are the nodes that run, and that the cluster cannot count on.
+	// Impaired are the nodes that are running or crash-looping, but are not dependable.
 	Impaired   []Impairment               `json:"weak_nodes"`
 	Metadata   Metadata                   `json:"metadata"`
 	Logs       Group[cluster.LogID]       `json:"logs"`
 	Partitions Group[cluster.PartitionID] `json:"partitions"`
-	// PartitionsUnobserved is true if nodes answered, and none said how its partitions are. Their states follow from the metadata alone.
+	// PartitionsUnobserved is true if nodes responded, but none reported the state of its partition
+	// processors. The states in Partitions are then inferred from the metadata alone.
 	PartitionsUnobserved bool `json:"partitions_unseen,omitempty"`
-	// SnapshotCoverage are the partitions that could not start anew on another node: their log was trimmed, and no snapshot has what it lost.
+	// SnapshotCoverage lists the partitions that might not be able to start on a new node, because
+	// their logs were trimmed and no snapshot is known to cover the trimmed records.
 	SnapshotCoverage SnapshotCoverage `json:"snapshots"`
 
 	evidence           *sim.Evidence
 	details            Details
-	toleratesFailure   bool            // any one node can be lost
-	untrimmable        []cluster.LogID // logs with an old segment that cannot be trimmed
-	dependsOnLostNodes bool            // a log can be neither written nor trimmed without nodes that lost their data
-	impacts            map[cluster.NodeID]*Impact
+	toleratesFailure   bool            // see ToleratesNodeFailure
+	untrimmable        []cluster.LogID // see UntrimmableLogs
+	dependsOnLostNodes bool            // see DependsOnLostNodes
+	// impacts maps each critical node to the effect of its failure.
+	impacts map[cluster.NodeID]*Impact
 }
 
 type nodeSet = map[cluster.NodeID]bool
 
-// sortedIDs are nodes in ascending order.
+// sortedIDs returns the keys of a map of nodes in ascending order.
 func sortedIDs[V any](nodes map[cluster.NodeID]V) []cluster.NodeID {
 	return slices.Sorted(maps.Keys(nodes))
 }
 
-// A Impairment runs, and the cluster cannot count on it.
+// An Impairment is a node that is running but not dependable, with the reason.
 type Impairment struct {
 	Node  cluster.NodeID `json:"node"`
 	Fault Fault          `json:"fault"`
 }
 
-// SnapshotCoverage are partitions in ascending order: those whose snapshot is missing or unusable, and those of which the capture does not tell.
+// SnapshotCoverage lists, in ascending order, the partitions that need a snapshot because their
+// logs were trimmed, and for which a usable snapshot is missing or the capture does not show one.
 type SnapshotCoverage struct {
 	Missing []cluster.PartitionID `json:"missing"`
 	Unknown []cluster.PartitionID `json:"unknown"`
 }
 
-// A Impact is what stops when nodes fail.
+// An Impact describes what becomes unavailable when nodes fail.
 type Impact struct {
-	// Metadata says that the metadata store loses its majority.
+	// Metadata is true if the metadata store loses its quorum.
 	Metadata bool `json:"metadata,omitempty"`
-	// Partitions are in ascending order. Without a partition table they have the numbers of their logs.
+	// Partitions become unavailable, in ascending order. Without a partition table, the ids are
+	// those of their logs.
 	Partitions []cluster.PartitionID `json:"partitions,omitempty"`
 
-	certain bool // something stops in all worlds
+	certain bool // see IsCertain
 }
 
-// IsCertain reports whether something stops in all worlds. Otherwise it may.
-func (l Impact) IsCertain() bool { return l.certain }
+// IsCertain reports whether something becomes unavailable in every scenario, rather than in only
+// some of them.
+func (i Impact) IsCertain() bool { return i.certain }
 
-// ImpactOfLosing is what stops when one more node fails.
-func (c *Status) ImpactOfLosing(id cluster.NodeID) (loss Impact) {
-	if c.impacts[id] != nil {
-		loss = *c.impacts[id]
-		loss.Partitions = sortedUnique(loss.Partitions)
+// ImpactOfLosing returns what becomes unavailable if the given node also fails. The result is zero
+// for a node that is not critical.
+func (st *Status) ImpactOfLosing(id cluster.NodeID) (impact Impact) {
+	if st.impacts[id] != nil {
+		impact = *st.impacts[id]
+		impact.Partitions = sortedUnique(impact.Partitions)
 	}
-	return loss
+	return impact
 }
 
-// Evidence is what the condition was concluded from; nil if it came from a file.
-func (c *Status) Evidence() *sim.Evidence { return c.evidence }
+// Evidence returns the evidence that the status was derived from, or nil if the status was decoded
+// from a report.
+func (st *Status) Evidence() *sim.Evidence { return st.evidence }
 
-// IsDataIntact reports whether nothing shows that records are lost or at risk. Few captures show whether snapshots have what the logs lost.
-func (c *Status) IsDataIntact() bool {
-	return c.Data == Safe || c.Data == UndecidedData && len(c.SnapshotCoverage.Unknown) > 0
+// IsDataIntact reports whether nothing indicates that records are lost or at risk. Unknown snapshot
+// coverage counts as intact, because few captures include the snapshot repository.
+func (st *Status) IsDataIntact() bool {
+	return st.Data == Safe || st.Data == UndecidedData && len(st.SnapshotCoverage.Unknown) > 0
 }
 
-// A Topic is what a headline can begin with.
+// A Topic classifies the first sentence of a headline.
 type Topic string
 
-// The topics.
+// The values of Topic.
 const (
-	TopicFaultTolerant Topic = "any-node"         // any one node can be lost
-	TopicNodes         Topic = "nodes"            // their ids, in a cluster that was seen working
-	TopicOther         Topic = "other"            // anything else in such a cluster
-	TopicSingleNode    Topic = "single-node"      // there is one
-	TopicDataDirs      Topic = "data-directories" // nobody asked a running cluster
+	TopicFaultTolerant Topic = "any-node" // any single node can fail
+	// a list of nodes, in a cluster observed to be working
+	TopicNodes Topic = "nodes"
+	// any other statement about a cluster observed to be working
+	TopicOther      Topic = "other"
+	TopicSingleNode Topic = "single-node"      // the cluster has only one node
+	TopicDataDirs   Topic = "data-directories" // the capture consists of data directories
 )
 
-// IsUnresponsive reports whether a node belongs to the cluster and does not answer.
-func (c *Status) IsUnresponsive(id cluster.NodeID) bool { return slices.Contains(c.Unresponsive, id) }
+// IsUnresponsive reports whether a registered node is down, unreachable, or assumed to be down.
+func (st *Status) IsUnresponsive(id cluster.NodeID) bool { return slices.Contains(st.Unresponsive, id) }
 
-// DownPhrases says of silent nodes what is known of all: that they are dead, or only that they do not answer. It has the words for one node, and for several.
-func (c *Status) DownPhrases(ids ...cluster.NodeID) (one, several string) {
-	if slices.ContainsFunc(ids, func(id cluster.NodeID) bool { return slices.Contains(c.PossiblyRunning, id) }) {
+// DownPhrases returns the singular and plural verb phrase for the given unresponsive nodes. It
+// calls them dead only if none of them may still be running.
+func (st *Status) DownPhrases(ids ...cluster.NodeID) (singular, plural string) {
+	if slices.ContainsFunc(ids, func(id cluster.NodeID) bool { return slices.Contains(st.PossiblyRunning, id) }) {
 		return "does not answer", "do not answer"
 	}
 	return "is dead", "are dead"
 }
 
-// IsImpaired reports whether the cluster cannot count on a node that runs, or that starts again and again.
-func (c *Status) IsImpaired(id cluster.NodeID) bool {
-	return slices.ContainsFunc(c.Impaired, func(w Impairment) bool { return w.Node == id })
+// IsImpaired reports whether a node is running or crash-looping, but is not dependable.
+func (st *Status) IsImpaired(id cluster.NodeID) bool {
+	return slices.ContainsFunc(st.Impaired, func(w Impairment) bool { return w.Node == id })
 }
 
-// HasSingleBrokenLink reports whether two nodes cannot connect, and no other node is unreached.
-func (c *Status) HasSingleBrokenLink() bool { return len(c.details.BrokenLink) > 0 }
+// HasSingleBrokenLink reports whether two nodes cannot connect to each other, and no other node is
+// unreachable.
+func (st *Status) HasSingleBrokenLink() bool { return len(st.details.BrokenLink) > 0 }
 
-// ToleratesNodeFailure reports whether any one node can be lost, as the headline says then.
-func (c *Status) ToleratesNodeFailure() bool { return c.toleratesFailure }
+// ToleratesNodeFailure reports whether the cluster stays available if any single node fails. The
+// headline then states that too.
+func (st *Status) ToleratesNodeFailure() bool { return st.toleratesFailure }
 
-// IsStoreAccessUnverified reports whether the metadata is kept outside the cluster, and nobody asked each living node whether it gets there. One that does not takes over
-// nothing.
-func (c *Status) IsStoreAccessUnverified() bool {
-	return c.evidence != nil && c.Metadata.Members == 0 &&
-		slices.ContainsFunc(c.evidence.NodeStates, func(n sim.Node) bool {
-			return !c.IsUnresponsive(n.ID) && !c.evidence.Snapshot.Manifest.AskedStore(n.ID)
+// IsStoreAccessUnverified reports whether the metadata store is external and the capture did not
+// check that every responsive node can reach it. A node without access cannot take over partitions.
+func (st *Status) IsStoreAccessUnverified() bool {
+	return st.evidence != nil && st.Metadata.Members == 0 &&
+		slices.ContainsFunc(st.evidence.NodeStates, func(n sim.Node) bool {
+			return !st.IsUnresponsive(n.ID) && !st.evidence.Snapshot.Manifest.AskedStore(n.ID)
 		})
 }
 
-// NonObservers are the living nodes between which a cut of the network leaves no trace: only nodes with the role admin tell whom they reach. There are at
-// least two, or none.
-func (c *Status) NonObservers() (ids []cluster.NodeID) {
-	if c.evidence == nil {
+// NonObservers returns the responsive nodes without the admin role. Only admin nodes report which
+// peers they reach, so a network partition between these nodes can go undetected. It returns nil if
+// there are fewer than two.
+func (st *Status) NonObservers() (ids []cluster.NodeID) {
+	if st.evidence == nil {
 		return nil
 	}
-	for _, node := range c.evidence.NodeStates {
-		if len(node.Roles) > 0 && !node.Has(cluster.RoleAdmin) && !c.IsUnresponsive(node.ID) {
+	for _, node := range st.evidence.NodeStates {
+		if len(node.Roles) > 0 && !node.Has(cluster.RoleAdmin) && !st.IsUnresponsive(node.ID) {
 			ids = append(ids, node.ID)
 		}
 	}
@@ -151,68 +177,84 @@ func (c *Status) NonObservers() (ids []cluster.NodeID) {
 	return ids
 }
 
-// IsCritical reports whether some part of the cluster stops when a node does that answers now.
-func (c *Status) IsCritical(id cluster.NodeID) bool { return c.impacts[id] != nil }
+// IsCritical reports whether the failure of a node that is up would, or might, make the metadata
+// store, a log or a partition unavailable.
+func (st *Status) IsCritical(id cluster.NodeID) bool { return st.impacts[id] != nil }
 
-func (c *Status) CriticalNodes() []cluster.NodeID { return sortedIDs(c.impacts) }
+// CriticalNodes returns the nodes for which IsCritical is true, in ascending order and in a new
+// slice.
+func (st *Status) CriticalNodes() []cluster.NodeID { return sortedIDs(st.impacts) }
 
-// SelfProvisioned reports whether the only node has made a cluster of its own, though it was told of others.
-func (c *Status) SelfProvisioned() bool { return len(c.details.UnjoinedPeers) > 0 }
+// SelfProvisioned reports whether the only node auto-provisioned its own cluster, although it was
+// configured with the addresses of other metadata servers.
+func (st *Status) SelfProvisioned() bool { return len(st.details.UnjoinedPeers) > 0 }
 
-// UntrimmableLogs are the logs with an old segment that too few log servers can trim while the silent ones are silent, in ascending order. Restate tries again and
-// again, and restatectl reports no error.
-func (c *Status) UntrimmableLogs() []cluster.LogID { return c.untrimmable }
+// UntrimmableLogs returns, in ascending order, the logs with an old segment that has too few
+// responsive log servers to be trimmed. Restate retries the trim indefinitely, and restatectl
+// reports no error.
+func (st *Status) UntrimmableLogs() []cluster.LogID { return st.untrimmable }
 
-// DependsOnLostNodes reports whether some log can be neither written nor trimmed without nodes that lost their data.
-func (c *Status) DependsOnLostNodes() bool { return c.dependsOnLostNodes }
+// DependsOnLostNodes reports whether some log can be neither written nor trimmed without nodes that
+// lost their data.
+func (st *Status) DependsOnLostNodes() bool { return st.dependsOnLostNodes }
 
-// IsValid reports whether the state of the service and of the data are known ones: a condition may come from a file.
-func (c *Status) IsValid() bool {
-	return slices.Contains([]Service{Working, Degraded, UndecidedService, Outage}, c.Service) &&
-		slices.Contains(dataBySeverity, c.Data)
+// IsValid reports whether Service and Data have known values. Use it to check a status that was
+// decoded from a report.
+func (st *Status) IsValid() bool {
+	return slices.Contains([]Service{Working, Degraded, UndecidedService, Outage}, st.Service) &&
+		slices.Contains(dataBySeverity, st.Data)
 }
 
-// Service says whether the cluster serves requests.
+// Service is the overall availability of a cluster.
 type Service string
 
-// The values of Service, from good to bad. Undecided means that the capture lacks what is needed to tell.
+// The values of Service, from best to worst. UndecidedService means that the capture lacks the
+// information to decide.
 const (
-	Working          Service = "working"
-	Degraded         Service = "degraded" // everything serves, or will by itself, with less reserve than with all nodes
+	Working Service = "working"
+	// fully available, or recovering unaided, with reduced redundancy
+	Degraded         Service = "degraded"
 	UndecidedService Service = "undecided"
-	Outage           Service = "outage" // something that should serve does not, and will not by itself
+	Outage           Service = "outage" // something is unavailable and will not recover unaided
 )
 
-// Data says whether the cluster has its records, if the disks of its silent nodes are intact.
+// Data is the safety of a cluster's log records, assuming that the disks of unresponsive nodes are
+// intact.
 type Data string
 
-// The values of Data, from good to bad.
+// The values of Data, from best to worst.
 const (
 	Safe          Data = "safe"
 	UndecidedData Data = "undecided"
-	AtRisk        Data = "at-risk" // some records have fewer copies than configured, or are neither in a log nor in a snapshot
-	Lost          Data = "lost"    // no node has the records of a segment, and nothing shows that a partition applied them
+	// records are under-replicated, or in neither a log nor a snapshot
+	AtRisk Data = "at-risk"
+	// no node has a segment's records, and no partition is known to have applied them
+	Lost Data = "lost"
 )
 
 var dataBySeverity = []Data{Safe, UndecidedData, AtRisk, Lost}
 
-// Basis says how it is known which nodes live.
+// Basis is the source of the information about which nodes are up.
 type Basis string
 
-// Without an answer of the cluster itself every node counts as alive that is configured to be.
+// The values of Basis.
 const (
+	// Observed means that the cluster itself reported which nodes are up.
 	Observed Basis = "observed"
-	// SingleObserver means that something stands still for the nodes that answer, while others may run behind a cut of the network.
+	// SingleObserver means that the responsive nodes see an outage, but the other nodes may be
+	// running behind a network partition.
 	SingleObserver Basis = "one witness"
-	Configuration  Basis = "configuration"
-	// Settings means that there is no cluster yet, or that nothing of it was captured: only what its servers shall run with.
+	// Configuration means that the capture has no liveness data, so every registered node is
+	// assumed to be up.
+	Configuration Basis = "configuration"
+	// Settings means that the capture has only server configuration, and no state of a cluster.
 	Settings Basis = "settings"
 )
 
-// State is what one part of the cluster can do.
+// State is the availability of the metadata store, of one log, or of one partition.
 type State string
 
-// The values of State. A part without reserve may stop when one more node does.
+// The values of State. NoRedundancy means available, but one more node failure may end that.
 const (
 	Works        State = "works"
 	NoRedundancy State = "no-reserve"
@@ -220,7 +262,8 @@ const (
 	Stopped      State = "stopped"
 )
 
-// Metadata is the state of the metadata store. The counts are 0 where it is no part of the cluster, such as etcd.
+// Metadata is the state of the metadata store. Alive is the number of members that can vote, and
+// Quorum the number required. All counts are 0 for an external store such as etcd.
 type Metadata struct {
 	State   State `json:"state"`
 	Alive   int   `json:"alive,omitempty"`
@@ -228,7 +271,8 @@ type Metadata struct {
 	Members int   `json:"members,omitempty"`
 }
 
-// A Group is the states of all logs, or all partitions. Those that it does not name work.
+// A Group holds the states of all logs or of all partitions. An id that is in none of the lists has
+// the state Works.
 type Group[ID ~uint32] struct {
 	Total        int  `json:"total"`
 	Stopped      []ID `json:"stopped"`
@@ -236,7 +280,7 @@ type Group[ID ~uint32] struct {
 	Undecided    []ID `json:"undecided"`
 }
 
-// State is that of one log or partition.
+// State returns the state of one log or partition.
 func (g *Group[ID]) State(id ID) State {
 	for _, in := range []struct {
 		state State

@@ -26,7 +26,8 @@ import (
 	"restate-lint/snapshots/stores"
 )
 
-// A sample is a real capture, with what is known about its cluster: "# what is wrong", then lines "fact: value".
+// A sample is a capture of a real cluster with the facts measured on it. The comment of its txtar
+// archive has a description in lines that begin with "#", and facts as "name: value" lines.
 type sample struct {
 	name  string
 	path  string
@@ -34,7 +35,7 @@ type sample struct {
 	read  func(t *testing.T, reversed bool) *snapshots.Snapshot
 }
 
-func samples(t *testing.T, folder string) (list []sample) {
+func loadSamples(t *testing.T, folder string) (list []sample) {
 	t.Helper()
 	paths, err := filepath.Glob("testdata/" + folder + "/*.txtar")
 	if err != nil || len(paths) == 0 {
@@ -80,8 +81,8 @@ func newSample(t *testing.T, path string, archive *txtar.Archive) *sample {
 	return s
 }
 
-func TestConditionOfRealClusters(t *testing.T) {
-	for _, s := range samples(t, "captures") {
+func TestAssess_RealClusters(t *testing.T) {
+	for _, s := range loadSamples(t, "captures") {
 		t.Run(s.name, func(t *testing.T) {
 			c := remediation.Diagnose(s.read(t, false))
 			if want := s.facts["service"]; want != "" && string(c.Service) != want {
@@ -96,14 +97,14 @@ func TestConditionOfRealClusters(t *testing.T) {
 			if want := s.facts["step"]; want != "" && (len(c.Steps) == 0 || !strings.Contains(c.Steps[0].Command.String(), want)) {
 				t.Errorf("the first step is not %q: %+v", want, c.Steps)
 			}
-			if a, b := encoded(t, c), encoded(t, remediation.Diagnose(s.read(t, true))); a != b {
+			if a, b := marshalJSON(t, c), marshalJSON(t, remediation.Diagnose(s.read(t, true))); a != b {
 				t.Errorf("the order of files matters:\n%s\n%s", a, b)
 			}
 		})
 	}
 }
 
-func encoded(t *testing.T, c *remediation.Diagnosis) string {
+func marshalJSON(t *testing.T, c *remediation.Diagnosis) string {
 	t.Helper()
 	text, err := json.Marshal(c)
 	if err != nil {
@@ -112,10 +113,11 @@ func encoded(t *testing.T, c *remediation.Diagnosis) string {
 	return string(text)
 }
 
-// In each trial some nodes of a running cluster were killed at once, and all partitions were asked some seconds later. "either" names those for which
-// that depends on the order in which the cluster notices the deaths.
-func TestPredictionsAgreeWithTrials(t *testing.T) {
-	for _, s := range samples(t, "trials") {
+// In each trial, several nodes of a running cluster were killed at once, and all partitions were
+// probed a few seconds later. The fact "either" lists the partitions whose outcome depends on the
+// order in which the failures are detected.
+func TestAssess_MatchesFailureTrials(t *testing.T) {
+	for _, s := range loadSamples(t, "trials") {
 		t.Run(s.name, func(t *testing.T) {
 			var killed []cluster.NodeID
 			for name := range strings.FieldsSeq(s.facts["killed"]) {
@@ -137,13 +139,15 @@ func TestPredictionsAgreeWithTrials(t *testing.T) {
 	}
 }
 
-// The headline case: nobody could read the metadata store, and the nodes' memory tells all.
-func TestOutageWithoutMetadata(t *testing.T) {
-	list := samples(t, "captures")
+// The metadata store could not be read, so the whole assessment rests on the nodes' cached
+// metadata.
+func TestAssess_OutageFromCachedMetadata(t *testing.T) {
+	list := loadSamples(t, "captures")
 	i := slices.IndexFunc(list, func(s sample) bool { return s.name == "faults-1.8.1-9-n3-n5-dead" })
 	c := remediation.Diagnose(list[i].read(t, false))
-	if !slices.Equal(c.Logs.Stopped, []cluster.LogID{0, 1}) || !slices.Equal(c.Partitions.Stopped, []cluster.PartitionID{0, 1}) || c.Basis != health.Observed {
-		t.Errorf("got %s", encoded(t, c))
+	if !slices.Equal(c.Logs.Stopped, []cluster.LogID{0, 1}) ||
+		!slices.Equal(c.Partitions.Stopped, []cluster.PartitionID{0, 1}) || c.Basis != health.Observed {
+		t.Errorf("got %s", marshalJSON(t, c))
 	}
 	want := "Start N3 or N5 (n2) with the existing data directory. One node is enough to end the outage."
 	if len(c.Steps) == 0 || c.Steps[0].Do.String() != want || c.Steps[0].Warning.String() == "" {
@@ -151,8 +155,8 @@ func TestOutageWithoutMetadata(t *testing.T) {
 	}
 }
 
-func TestMoreSilentNodesMakeNothingBetter(t *testing.T) {
-	for _, s := range slices.Concat(samples(t, "captures"), samples(t, "trials")) {
+func TestAssess_MoreFailuresNeverImprove(t *testing.T) {
+	for _, s := range slices.Concat(loadSamples(t, "captures"), loadSamples(t, "trials")) {
 		t.Run(s.name, func(t *testing.T) {
 			snapshot := s.read(t, false)
 			var nodes []cluster.NodeID
@@ -161,18 +165,18 @@ func TestMoreSilentNodesMakeNothingBetter(t *testing.T) {
 					nodes = append(nodes, node.ID)
 				}
 			}
-			conditions := make([]*remediation.Diagnosis, 1<<len(nodes))
-			for set := range conditions {
-				var silent []cluster.NodeID
+			diagnoses := make([]*remediation.Diagnosis, 1<<len(nodes))
+			for set := range diagnoses {
+				var assumedDown []cluster.NodeID
 				for i, id := range nodes {
 					if set>>i&1 == 1 {
-						silent = append(silent, id)
+						assumedDown = append(assumedDown, id)
 					}
 				}
-				conditions[set] = remediation.Diagnose(snapshot, silent...)
+				diagnoses[set] = remediation.Diagnose(snapshot, assumedDown...)
 				for i := range nodes {
 					if set>>i&1 == 1 {
-						compare(t, conditions[set&^(1<<i)], conditions[set])
+						checkMonotonic(t, diagnoses[set&^(1<<i)], diagnoses[set])
 					}
 				}
 			}
@@ -180,29 +184,29 @@ func TestMoreSilentNodesMakeNothingBetter(t *testing.T) {
 	}
 }
 
-func TestMoreSilentNodesMakeNothingBetterInMadeUpClusters(t *testing.T) {
+func TestAssess_MoreFailuresNeverImproveGeneratedClusters(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
-		number := func(most int, name string) int { return rapid.IntRange(0, most).Draw(r, name) }
-		made := testcluster.Cluster{
+		number := func(limit int, name string) int { return rapid.IntRange(0, limit).Draw(r, name) }
+		generated := testcluster.Cluster{
 			Seed: uint64(number(1000, "seed")), Nodes: 1 + number(7, "nodes"), Removed: number(2, "removed"), Zones: number(3, "zones"),
 			Members: 1 + number(6, "members"), SealedEvery: number(3, "sealed"), Unknown: number(2, "unknown"),
 		}
-		snapshot, err := load.Read("made-up", made.FS(), files(made.FS())...)
+		snapshot, err := load.Read("generated", generated.FS(), listFiles(generated.FS())...)
 		if err != nil {
 			t.Fatal(err)
 		}
-		var silent []cluster.NodeID
+		var assumedDown []cluster.NodeID
 		before := remediation.Diagnose(snapshot)
 		for _, i := range rapid.Permutation([]int{1, 2, 3, 4, 5, 6, 7, 8}).Draw(r, "silent") {
-			silent = append(silent, cluster.NodeID(i))
-			after := remediation.Diagnose(snapshot, silent...)
-			compare(t, before, after)
+			assumedDown = append(assumedDown, cluster.NodeID(i))
+			after := remediation.Diagnose(snapshot, assumedDown...)
+			checkMonotonic(t, before, after)
 			before = after
 		}
 	})
 }
 
-func files(fsys fs.FS) (names []string) {
+func listFiles(fsys fs.FS) (names []string) {
 	_ = fs.WalkDir(fsys, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() {
 			names = append(names, name)
@@ -212,8 +216,8 @@ func files(fsys fs.FS) (names []string) {
 	return names
 }
 
-// Whatever is missing from a capture, or damaged, there is a condition.
-func TestDamagedCapturesHaveACondition(t *testing.T) {
+// A capture gets a headline regardless of which files are missing or damaged.
+func TestAssess_DamagedCaptureHasHeadline(t *testing.T) {
 	paths, err := filepath.Glob("testdata/*/*.txtar")
 	if err != nil {
 		t.Fatal(err)
@@ -237,7 +241,7 @@ func TestDamagedCapturesHaveACondition(t *testing.T) {
 			}
 			damaged[file.Name] = &fstest.MapFile{Data: file.Data}
 		}
-		if snapshot, err := load.Read("damaged", damaged, files(damaged)...); err == nil {
+		if snapshot, err := load.Read("damaged", damaged, listFiles(damaged)...); err == nil {
 			if c := remediation.Diagnose(snapshot, 1); c.Headline.String() == "" {
 				r.Error("no headline")
 			}
@@ -245,8 +249,8 @@ func TestDamagedCapturesHaveACondition(t *testing.T) {
 	})
 }
 
-// Where the list of nodes is missing, it is said what is there instead.
-func TestWithoutNodesItIsSaidWhatIsThere(t *testing.T) {
+// Without a nodes configuration, the headline describes what the capture contains instead.
+func TestAssess_WithoutNodesConfiguration(t *testing.T) {
 	for file, want := range map[string]string{
 		"restate.toml":        "This is the configuration of a server. How the cluster is, only a capture shows.",
 		"bifrost_config.json": "The capture does not show which nodes the cluster has.",
@@ -265,13 +269,15 @@ func TestWithoutNodesItIsSaidWhatIsThere(t *testing.T) {
 	}
 }
 
-// A healthy cluster stays one that nothing is known to be wrong with, wherever one of its documents was cut.
-func TestCutDocumentsMakeNoOutage(t *testing.T) {
+// Truncating a metadata document of a healthy cluster, at any point, must not produce an outage or
+// a step.
+func TestAssess_TruncatedDocumentIsNoOutage(t *testing.T) {
 	dir := os.DirFS("../../snapshots/testdata/captures/healthy-3node-1.7.12")
-	for _, cut := range []string{"metadata/nodes_config.json", "metadata/bifrost_config.json", "metadata/partition_table.json", "metadata/pp_epoch_0.json"} {
+	for _, cut := range []string{"metadata/nodes_config.json", "metadata/bifrost_config.json",
+		"metadata/partition_table.json", "metadata/pp_epoch_0.json"} {
 		for part := range 20 {
 			damaged := fstest.MapFS{}
-			for _, name := range files(dir) {
+			for _, name := range listFiles(dir) {
 				text, err := fs.ReadFile(dir, name)
 				if err != nil {
 					t.Fatal(err)
@@ -281,7 +287,7 @@ func TestCutDocumentsMakeNoOutage(t *testing.T) {
 				}
 				damaged[name] = &fstest.MapFile{Data: text}
 			}
-			snapshot, err := load.Read("cut", damaged, files(damaged)...)
+			snapshot, err := load.Read("cut", damaged, listFiles(damaged)...)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -292,9 +298,9 @@ func TestCutDocumentsMakeNoOutage(t *testing.T) {
 	}
 }
 
-func BenchmarkOf(b *testing.B) {
-	made := testcluster.Cluster{Nodes: 9, Logs: 4096, Segments: 8}
-	snapshot, err := load.Read("made-up", made.FS(), files(made.FS())...)
+func BenchmarkDiagnose(b *testing.B) {
+	generated := testcluster.Cluster{Nodes: 9, Logs: 4096, Segments: 8}
+	snapshot, err := load.Read("generated", generated.FS(), listFiles(generated.FS())...)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -303,8 +309,9 @@ func BenchmarkOf(b *testing.B) {
 	}
 }
 
-// compare reports what is better with more silent nodes.
-func compare(t *testing.T, fewer, more *remediation.Diagnosis) {
+// checkMonotonic fails the test if anything is better in more, which has more unresponsive nodes,
+// than in fewer.
+func checkMonotonic(t *testing.T, fewer, more *remediation.Diagnosis) {
 	t.Helper()
 	worse := []string{"working", "degraded", "undecided", "outage"}
 	states := []health.State{health.Works, health.NoRedundancy, health.Undecided, health.Stopped}
@@ -315,7 +322,8 @@ func compare(t *testing.T, fewer, more *remediation.Diagnosis) {
 		t.Errorf("data is %s without %v and %s without %v", fewer.Data, fewer.Unresponsive, more.Data, more.Unresponsive)
 	}
 	if slices.Index(states, fewer.Metadata.State) > slices.Index(states, more.Metadata.State) {
-		t.Errorf("metadata is %s without %v and %s without %v", fewer.Metadata.State, fewer.Unresponsive, more.Metadata.State, more.Unresponsive)
+		t.Errorf("metadata is %s without %v and %s without %v", fewer.Metadata.State, fewer.Unresponsive,
+			more.Metadata.State, more.Unresponsive)
 	}
 	for _, id := range fewer.Logs.Stopped {
 		if !slices.Contains(more.Logs.Stopped, id) {
@@ -323,18 +331,20 @@ func compare(t *testing.T, fewer, more *remediation.Diagnosis) {
 		}
 	}
 	if (fewer.Metadata.State == health.Stopped) != (more.Metadata.State == health.Stopped) {
-		return // a partition can go on because the metadata majority is lost: see Of
+		return // losing the metadata quorum can keep a partition available: see health.Assess
 	}
 	for _, id := range fewer.Partitions.Stopped {
-		if state := more.Partitions.State(id); state != health.Stopped && state != health.Undecided { // too few workers may be left to replace replicas
+		// too few workers may be left to replace replicas
+		if state := more.Partitions.State(id); state != health.Stopped && state != health.Undecided {
 			t.Errorf("partition %d is stopped without %v and not without %v", id, fewer.Unresponsive, more.Unresponsive)
 		}
 	}
 }
 
-// Both replicas of partition 2 and two of the three copies of its old segment are on N3 and N4. Its log still takes records.
-func TestNewReplicasNeedOldRecords(t *testing.T) {
-	all := samples(t, "captures")
+// N3 and N4 hold both replicas of partition 2, and two of the three copies of its old segment. Its
+// log is still writable.
+func TestAssess_NewReplicasNeedOldRecords(t *testing.T) {
+	all := loadSamples(t, "captures")
 	s := all[slices.IndexFunc(all, func(s sample) bool { return s.name == "removed-node-1.7.12-0-before" })].read(t, false)
 	c := remediation.Diagnose(s, 3, 4)
 	if !slices.Equal(c.Logs.Stopped, []cluster.LogID{0}) || !slices.Equal(c.Partitions.Stopped, []cluster.PartitionID{0, 2}) {
@@ -342,10 +352,10 @@ func TestNewReplicasNeedOldRecords(t *testing.T) {
 	}
 }
 
-// Disks that were not copied may be lost.
-func TestMissingDisksLeaveTheDataOpen(t *testing.T) {
-	made := testcluster.Cluster{Nodes: 3, Logs: 4}
-	s, err := load.Read("made-up", made.FS(), files(made.FS())...)
+// A data directory that was not captured may be lost, so data safety is undecided.
+func TestAssess_MissingDataDirsLeaveDataUndecided(t *testing.T) {
+	generated := testcluster.Cluster{Nodes: 3, Logs: 4}
+	s, err := load.Read("generated", generated.FS(), listFiles(generated.FS())...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -354,16 +364,18 @@ func TestMissingDisksLeaveTheDataOpen(t *testing.T) {
 		s.Stores = append(s.Stores, &stores.Store{Kind: stores.LogServer})
 		s.Live.Loglets = append(s.Live.Loglets, snapshots.LogletWorker{Node: cluster.GenerationalNodeID{ID: id + 1}})
 		whole := id == 2
-		if c := remediation.Diagnose(s); (c.Service == health.Working) != whole || (c.Data == health.Safe) != whole || strings.Contains(c.Headline.String(), "N3 is missing") == whole {
+		if c := remediation.Diagnose(s); (c.Service == health.Working) != whole || (c.Data == health.Safe) != whole ||
+			strings.Contains(c.Headline.String(), "N3 is missing") == whole {
 			t.Errorf("%d disks: %s, data %s: %s", id+1, c.Service, c.Data, c.Headline)
 		}
 	}
 }
 
-// Nodes take others for alive for some seconds. A metadata store that does not answer shows that some are not.
-func TestSilentMetadataStoreIsAnOutage(t *testing.T) {
-	made := testcluster.Cluster{Nodes: 3, Logs: 4}
-	s, err := load.Read("made-up", made.FS(), files(made.FS())...)
+// Failure detection takes a few seconds. An unresponsive metadata store shows that nodes are down
+// even while their peers still consider them alive.
+func TestAssess_UnresponsiveMetadataStoreIsOutage(t *testing.T) {
+	generated := testcluster.Cluster{Nodes: 3, Logs: 4}
+	s, err := load.Read("generated", generated.FS(), listFiles(generated.FS())...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -377,13 +389,14 @@ func TestSilentMetadataStoreIsAnOutage(t *testing.T) {
 	}
 }
 
-// An entry that cannot be read may be a metadata member or none, and two of them may decide.
-func TestUnreadableNodesLeaveTheMetadataMajorityOpen(t *testing.T) {
-	made := testcluster.Cluster{Nodes: 5, Logs: 4}
+// An undecodable node entry may or may not be a metadata member, and a few such entries can decide
+// the quorum.
+func TestAssess_UndecodableNodesLeaveQuorumUndecided(t *testing.T) {
+	generated := testcluster.Cluster{Nodes: 5, Logs: 4}
 	for unreadable, want := range map[int]health.State{0: health.Works, 1: health.Works, 3: health.Undecided, 5: health.Undecided} {
 		fsys := fstest.MapFS{}
-		for _, name := range files(made.FS()) {
-			data, err := fs.ReadFile(made.FS(), name)
+		for _, name := range listFiles(generated.FS()) {
+			data, err := fs.ReadFile(generated.FS(), name)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -392,7 +405,7 @@ func TestUnreadableNodesLeaveTheMetadataMajorityOpen(t *testing.T) {
 			}
 			fsys[name] = &fstest.MapFile{Data: data}
 		}
-		s, err := load.Read("made-up", fsys, files(fsys)...)
+		s, err := load.Read("generated", fsys, listFiles(fsys)...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -402,31 +415,34 @@ func TestUnreadableNodesLeaveTheMetadataMajorityOpen(t *testing.T) {
 	}
 }
 
-// The metadata is of one cluster, the tables are of another one. What both say together is true of neither.
-func TestDocumentsOfTwoClustersShowNeither(t *testing.T) {
+// The metadata comes from one cluster and the SQL tables from another. Conclusions from both
+// together would be true of neither.
+func TestAssess_MixedClustersAreUndecided(t *testing.T) {
 	stored, err := txtar.ParseFile("testdata/gray/disk-full-1-n3-full.txtar")
 	if err != nil {
 		t.Fatal(err)
 	}
-	said, err := txtar.ParseFile("testdata/gray/copies-without-bucket-1-n4-back.txtar")
+	live, err := txtar.ParseFile("testdata/gray/copies-without-bucket-1-n4-back.txtar")
 	if err != nil {
 		t.Fatal(err)
 	}
 	in := func(folder string) func(txtar.File) bool {
 		return func(f txtar.File) bool { return !strings.HasPrefix(f.Name, folder) }
 	}
-	mixed := &txtar.Archive{Files: slices.Concat(slices.DeleteFunc(stored.Files, in("metadata/")), slices.DeleteFunc(said.Files, in("restatectl/")))}
+	mixed := &txtar.Archive{Files: slices.Concat(slices.DeleteFunc(stored.Files, in("metadata/")),
+		slices.DeleteFunc(live.Files, in("restatectl/")))}
 	c := remediation.Diagnose(newSample(t, "mixed", mixed).read(t, false), 1)
-	if c.Service != health.UndecidedService || c.ToleratesNodeFailure() || !strings.Contains(c.Headline.String(), "two clusters") || len(c.Steps) != 1 {
-		t.Errorf("got %s", encoded(t, c))
+	if c.Service != health.UndecidedService || c.ToleratesNodeFailure() ||
+		!strings.Contains(c.Headline.String(), "two clusters") || len(c.Steps) != 1 {
+		t.Errorf("got %s", marshalJSON(t, c))
 	}
 }
 
-// Every rolling restart has nodes that start again while the cluster is captured.
-func TestANodeThatStartsAgainOnceStaysUp(t *testing.T) {
+// During any rolling restart, a node may restart while the capture is being made.
+func TestAssess_SingleRestartIsNoCrashLoop(t *testing.T) {
 	for _, test := range []struct {
 		first, last int
-		uptime      string // of the first one
+		uptime      string // of the first generation
 		restarts    bool
 	}{{4, 4, "2h 5m", false}, {4, 5, "2h 5m", false}, {4, 5, "9s", true}, {4, 6, "2h 5m", true}} {
 		nodes := func(seenBy string, generation int) string {
@@ -440,20 +456,21 @@ func TestANodeThatStartsAgainOnceStaysUp(t *testing.T) {
 			}
 			return "[" + strings.Join(rows, ",") + "]"
 		}
-		made := testcluster.Cluster{Nodes: 3, Logs: 4}
+		generated := testcluster.Cluster{Nodes: 3, Logs: 4}
 		fsys := fstest.MapFS{
 			"seen-by-N1.json": {Data: []byte(nodes(`"seen_by":"N1",`, test.first))},
 			"sql-nodes.json":  {Data: []byte(nodes("", test.last))},
-			"status.txt":      {Data: fmt.Appendf(nil, " NODE-ID  NAME  UPTIME  ROLES\n N1:4     n1    3h      admin\n N2:4     n2    3h      admin\n N3:%d     n3    %-6s  admin\n", test.first, test.uptime)},
+			"status.txt": {Data: fmt.Appendf(nil,
+				" NODE-ID  NAME  UPTIME  ROLES\n N1:4     n1    3h      admin\n N2:4     n2    3h      admin\n N3:%d     n3    %-6s  admin\n", test.first, test.uptime)},
 		}
-		for _, name := range files(made.FS()) {
-			data, err := fs.ReadFile(made.FS(), name)
+		for _, name := range listFiles(generated.FS()) {
+			data, err := fs.ReadFile(generated.FS(), name)
 			if err != nil {
 				t.Fatal(err)
 			}
 			fsys[name] = &fstest.MapFile{Data: data}
 		}
-		s, err := load.Read("made-up", fsys, files(fsys)...)
+		s, err := load.Read("generated", fsys, listFiles(fsys)...)
 		if err != nil {
 			t.Fatal(err)
 		}

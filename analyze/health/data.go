@@ -9,54 +9,62 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// assessData judges what is stored. That is up to the documents of the store, unless nobody can read them.
-func (j *assessor) assessData() {
-	l, c := &j.status.details.DataLoss, j.status
-	c.Data = Safe
-	wiped, possiblyWiped := j.snapshot.WipedLogServers()
-	l.PossiblyWiped = possiblyWiped
+// assessData determines Status.Data, the snapshot coverage and the lost copies of records. It uses
+// the stored log metadata, and falls back to the nodes' cached copy for a log that cannot be
+// decoded.
+func (a *assessor) assessData() {
+	loss, st := &a.status.details.DataLoss, a.status
+	st.Data = Safe
+	wiped, possiblyWiped := a.snapshot.WipedLogServers()
+	loss.PossiblyWiped = possiblyWiped
 	lostNodes := make(nodeSet)
-	if len(l.PossiblyWiped)+len(j.missingDataDirs()) > 0 || !j.snapshot.Captured(documents.NodesConfig) || !j.snapshot.Captured(documents.BifrostConfig) {
-		c.worsenData(UndecidedData)
+	if len(loss.PossiblyWiped)+len(a.missingDataDirs()) > 0 || !a.snapshot.Captured(documents.NodesConfig) ||
+		!a.snapshot.Captured(documents.BifrostConfig) {
+		st.worsenData(UndecidedData)
 	}
 	unreadable := func(log *snapshots.Log) bool {
 		return slices.ContainsFunc(log.Segments, func(s snapshots.Segment) bool { return s.Undecodable() })
 	}
-	for log := range j.snapshot.Logs.All() {
-		if used := j.snapshot.EffectiveMetadata().Logs.Get(log.ID); used != nil && unreadable(log) {
+	for log := range a.snapshot.Logs.All() {
+		if used := a.snapshot.EffectiveMetadata().Logs.Get(log.ID); used != nil && unreadable(log) {
 			log = used
 		}
 		if unreadable(log) {
-			c.worsenData(UndecidedData)
+			st.worsenData(UndecidedData)
 		}
-		j.assessLogCopies(log, wiped, lostNodes)
+		a.assessLogCopies(log, wiped, lostNodes)
 	}
-	for _, partition := range j.evidence.EffectivePartitions {
-		switch j.evidence.SnapshotCoversTrimPoint(&partition) {
+	for _, partition := range a.evidence.EffectivePartitions {
+		switch a.evidence.SnapshotCoversTrimPoint(&partition) {
 		case sim.No:
-			c.SnapshotCoverage.Missing = append(c.SnapshotCoverage.Missing, partition.ID)
-			c.worsenData(AtRisk)
+			st.SnapshotCoverage.Missing = append(st.SnapshotCoverage.Missing, partition.ID)
+			st.worsenData(AtRisk)
 		case sim.Unknown:
-			c.SnapshotCoverage.Unknown = append(c.SnapshotCoverage.Unknown, partition.ID)
-			c.worsenData(UndecidedData)
+			st.SnapshotCoverage.Unknown = append(st.SnapshotCoverage.Unknown, partition.ID)
+			st.worsenData(UndecidedData)
 		}
-		if slices.ContainsFunc(j.snapshot.Live.ProcessorsOf(partition.ID), func(p snapshots.ProcessorStatus) bool { return p.Broken == "ahead_of_log" }) {
-			c.worsenData(AtRisk) // it has records that its log has lost
+		if slices.ContainsFunc(a.snapshot.Live.ProcessorsOf(partition.ID), func(p snapshots.ProcessorStatus) bool {
+			return p.Broken == "ahead_of_log"
+		}) {
+			st.worsenData(AtRisk) // the processor applied records that the log has lost
 		}
 	}
-	l.Nodes = sortedIDs(lostNodes)
-	slices.Sort(l.OpenLogs)
-	slices.Sort(c.untrimmable)
+	loss.Nodes = sortedIDs(lostNodes)
+	slices.Sort(loss.OpenLogs)
+	slices.Sort(st.untrimmable)
 }
 
-func (c *Status) worsenData(to Data) {
-	c.Data = dataBySeverity[max(slices.Index(dataBySeverity, c.Data), slices.Index(dataBySeverity, to))]
+// worsenData sets Data to the given value, unless it is already worse.
+func (st *Status) worsenData(to Data) {
+	st.Data = dataBySeverity[max(slices.Index(dataBySeverity, st.Data), slices.Index(dataBySeverity, to))]
 }
 
-// assessLogCopies judges the copies of the records that a log still has.
-func (j *assessor) assessLogCopies(log *snapshots.Log, wiped map[cluster.NodeID][]cluster.LogletID, lostNodes nodeSet) {
-	l, c := &j.status.details.DataLoss, j.status
-	trimmed, endless := j.evidence.TrimPoint(log.ID), false
+// assessLogCopies checks the untrimmed segments of a log for missing copies, and adds the nodes
+// that lost copies to lostNodes. wiped maps log servers to the loglets that they lost without
+// entering the storage state data-loss.
+func (a *assessor) assessLogCopies(log *snapshots.Log, wiped map[cluster.NodeID][]cluster.LogletID, lostNodes nodeSet) {
+	loss, st := &a.status.details.DataLoss, a.status
+	trimmed, untrimmable := a.evidence.TrimPoint(log.ID), false
 	for i, segment := range log.Segments {
 		end := cluster.MaxLSN
 		if i+1 < len(log.Segments) {
@@ -65,47 +73,52 @@ func (j *assessor) assessLogCopies(log *snapshots.Log, wiped map[cluster.NodeID]
 		if segment.Placement == nil {
 			continue
 		}
-		if !endless && !log.Open(i) && len(c.Unresponsive) > 0 && j.status.details.Scenarios[0].CanSeal(segment.Placement) == sim.No {
-			c.untrimmable, endless = append(c.untrimmable, log.ID), true
+		if !untrimmable && !log.Open(i) && len(st.Unresponsive) > 0 && a.status.details.Scenarios[0].CanSeal(segment.Placement) == sim.No {
+			st.untrimmable, untrimmable = append(st.untrimmable, log.ID), true
 		}
 		if end <= segment.BaseLSN || end-1 <= trimmed {
 			continue
 		}
-		gone, count := 0, segment.Placement.Count
-		strange := count.Unknown > 0
+		lostCount, count := 0, segment.Placement.Count
+		hasUnknownMembers := count.Unknown > 0
 		if count.Lost > count.Unknown || len(wiped) > 0 {
 			for _, id := range segment.Placement.Nodeset {
-				if !j.hasCopies(id) || slices.Contains(wiped[id], segment.Loglet) {
+				if !a.hasCopies(id) || slices.Contains(wiped[id], segment.Loglet) {
 					lostNodes[id] = true
-					gone++
+					lostCount++
 				}
 			}
 		}
-		l.HasUnknownMembers = l.HasUnknownMembers || strange
-		if log.Open(i) && (gone > 0 || strange) {
-			l.OpenLogs = append(l.OpenLogs, log.ID)
+		loss.HasUnknownMembers = loss.HasUnknownMembers || hasUnknownMembers
+		if log.Open(i) && (lostCount > 0 || hasUnknownMembers) {
+			loss.OpenLogs = append(loss.OpenLogs, log.ID)
 		}
-		if gone == 0 {
+		if lostCount == 0 {
 			continue
 		}
-		if checker := j.evidence.Checker(segment.Placement); checker != nil && !c.dependsOnLostNodes {
-			c.dependsOnLostNodes = !checker.WriteQuorum(func(m cluster.Member) bool { return j.hasCopies(m.Node) }) // a node that is down can return
+		if checker := a.evidence.Checker(segment.Placement); checker != nil && !st.dependsOnLostNodes {
+			// a node that is only down can return
+			st.dependsOnLostNodes = !checker.WriteQuorum(func(m cluster.Member) bool { return a.hasCopies(m.Node) })
 		}
-		c.worsenData(AtRisk)
-		if gone == len(segment.Placement.Nodeset) && j.hasUnappliedRecords(log.ID, segment.BaseLSN) {
-			c.worsenData(Lost)
+		st.worsenData(AtRisk)
+		if lostCount == len(segment.Placement.Nodeset) && a.hasUnappliedRecords(log.ID, segment.BaseLSN) {
+			st.worsenData(Lost)
 		}
 	}
 }
 
-// hasCopies is false for a node whose copies are gone, or count for nobody. A node that never existed lost none.
-func (j *assessor) hasCopies(id cluster.NodeID) bool {
-	member := j.snapshot.Nodes.Member(id)
+// hasCopies reports false for a node whose copies of records are lost or no longer readable. It
+// reports true for a node that never existed, which lost nothing.
+func (a *assessor) hasCopies(id cluster.NodeID) bool {
+	member := a.snapshot.Nodes.Member(id)
 	return member.Class == cluster.Unknown || !member.Lost()
 }
 
-// hasUnappliedRecords reports whether nodes run the partition of a log, and none of them has applied a record from an LSN on.
-func (j *assessor) hasUnappliedRecords(log cluster.LogID, from cluster.LSN) bool {
-	said := j.snapshot.Live.ProcessorsOf(j.evidence.PartitionOfLog(log))
-	return len(said) > 0 && !slices.ContainsFunc(said, func(p snapshots.ProcessorStatus) bool { return p.LastAppliedLSN >= from })
+// hasUnappliedRecords reports whether the log's partition has processors, and none of them has
+// applied a record at or after the LSN from.
+func (a *assessor) hasUnappliedRecords(log cluster.LogID, from cluster.LSN) bool {
+	processors := a.snapshot.Live.ProcessorsOf(a.evidence.PartitionOfLog(log))
+	return len(processors) > 0 && !slices.ContainsFunc(processors, func(p snapshots.ProcessorStatus) bool {
+		return p.LastAppliedLSN >= from
+	})
 }

@@ -86,18 +86,18 @@ type DataLoss struct {
 
 // Details returns the results that remediation is planned from. They are zero for a status that
 // was decoded from a report. The other methods in this file require Details().Assessed.
-func (c *Status) Details() *Details { return &c.details }
+func (st *Status) Details() *Details { return &st.details }
 
 // IsUp reports whether a registered node is known to be running and is not crash-looping.
-func (c *Status) IsUp(id cluster.NodeID) bool {
-	_, unresponsive := slices.BinarySearch(c.Unresponsive, id)
-	node := c.evidence.Node(id)
+func (st *Status) IsUp(id cluster.NodeID) bool {
+	_, unresponsive := slices.BinarySearch(st.Unresponsive, id)
+	node := st.evidence.Node(id)
 	return node != nil && !unresponsive && !node.CrashLooping
 }
 
 // NodesWithFault returns the impaired nodes that have the given fault, in a new slice.
-func (c *Status) NodesWithFault(fault Fault) (nodes []cluster.NodeID) {
-	for _, impaired := range c.Impaired {
+func (st *Status) NodesWithFault(fault Fault) (nodes []cluster.NodeID) {
+	for _, impaired := range st.Impaired {
 		if impaired.Fault == fault {
 			nodes = append(nodes, impaired.Node)
 		}
@@ -107,10 +107,10 @@ func (c *Status) NodesWithFault(fault Fault) (nodes []cluster.NodeID) {
 
 // UnreachablePeers returns the nodes in the same component as id to which its direct link is
 // broken, in either direction. It returns nil if the node is not up.
-func (c *Status) UnreachablePeers(id cluster.NodeID) []cluster.NodeID {
-	for _, component := range c.details.Components {
+func (st *Status) UnreachablePeers(id cluster.NodeID) []cluster.NodeID {
+	for _, component := range st.details.Components {
 		if slices.Contains(component, id) {
-			return filter(c.evidence.Misses(id), func(other cluster.NodeID) bool { return slices.Contains(component, other) })
+			return filter(st.evidence.Misses(id), func(other cluster.NodeID) bool { return slices.Contains(component, other) })
 		}
 	}
 	return nil
@@ -118,29 +118,29 @@ func (c *Status) UnreachablePeers(id cluster.NodeID) []cluster.NodeID {
 
 // RenamedNode returns the node that is up at the address of node under another name, or nil if
 // there is none. Both entries belong to the same server, whose node name was changed.
-func (c *Status) RenamedNode(node *snapshots.Node) *snapshots.Node {
-	sameServer := c.evidence.EffectiveNodes.Registered(func(n *snapshots.Node) bool {
-		return n.Address != "" && n.Address == node.Address && n.Name != node.Name && c.IsUp(n.ID)
+func (st *Status) RenamedNode(node *snapshots.Node) *snapshots.Node {
+	sameServer := st.evidence.EffectiveNodes.Registered(func(n *snapshots.Node) bool {
+		return n.Address != "" && n.Address == node.Address && n.Name != node.Name && st.IsUp(n.ID)
 	})
 	return cmp.Or(sameServer...)
 }
 
 // IsBlockedByFreeze reports whether a partition lacks only a new leader, which cannot be elected
 // because its leader election is frozen.
-func (c *Status) IsBlockedByFreeze(id cluster.PartitionID) bool {
-	state := c.evidence.Place(id)
-	return state.Frozen && !c.IsUp(state.Leader) && c.Metadata.State != Stopped && slices.ContainsFunc(state.Replicas, c.IsUp)
+func (st *Status) IsBlockedByFreeze(id cluster.PartitionID) bool {
+	state := st.evidence.Place(id)
+	return state.Frozen && !st.IsUp(state.Leader) && st.Metadata.State != Stopped && slices.ContainsFunc(state.Replicas, st.IsUp)
 }
 
 // StoppedIn returns the logs and partitions that are unavailable in every one of the scenarios.
-func (c *Status) StoppedIn(scenarios sim.Scenarios) (logs []cluster.LogID, partitions []cluster.PartitionID) {
-	for log := range c.evidence.Snapshot.EffectiveMetadata().Logs.All() {
+func (st *Status) StoppedIn(scenarios sim.Scenarios) (logs []cluster.LogID, partitions []cluster.PartitionID) {
+	for log := range st.evidence.Snapshot.EffectiveMetadata().Logs.All() {
 		if scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.LogWritable(log.ID) }) == sim.No {
 			logs = append(logs, log.ID)
 		}
 	}
-	for i := range c.evidence.EffectivePartitions {
-		id := c.evidence.EffectivePartitions[i].ID
+	for i := range st.evidence.EffectivePartitions {
+		id := st.evidence.EffectivePartitions[i].ID
 		if scenarios.Unanimous(func(s *sim.Scenario) sim.Tristate { return s.PartitionAvailable(id) }) == sim.No {
 			partitions = append(partitions, id)
 		}
@@ -150,30 +150,30 @@ func (c *Status) StoppedIn(scenarios sim.Scenarios) (logs []cluster.LogID, parti
 
 // HasOutageIn reports whether the metadata store, a log or a partition is unavailable in every one
 // of the scenarios.
-func (c *Status) HasOutageIn(scenarios sim.Scenarios) bool {
+func (st *Status) HasOutageIn(scenarios sim.Scenarios) bool {
 	if scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) == sim.No {
 		return true
 	}
-	logs, partitions := c.StoppedIn(scenarios)
+	logs, partitions := st.StoppedIn(scenarios)
 	return len(logs)+len(partitions) > 0
 }
 
 // recordDetails fills in the details that depend on the finished assessment.
-func (j *assessor) recordDetails() {
-	d := &j.status.details
+func (a *assessor) recordDetails() {
+	d := &a.status.details
 	d.Assessed = true
-	d.BrokenLink = j.singleBrokenLink()
-	d.MissingNodes = j.missingNodes()
-	d.MissingDataDirs = j.missingDataDirs()
-	d.StartingNodes = j.startingNodes()
-	d.MustKeepRunning = slices.DeleteFunc(j.status.CriticalNodes(), j.needsRestart)
-	d.IsolatedSequencers = j.isolatedSequencers()
-	d.UnreadyNodes, _ = j.unreadyReplicas()
-	d.BackoffLogs = j.backoffLogs()
-	d.SealedLogs = j.sealedLogs()
-	d.UnreadableDocuments = j.unreadableDocuments()
-	d.ExternalStore = j.externalStoreName()
-	d.UnjoinedPeers = j.unjoinedPeerAddresses()
-	d.ForeignSnapshots = j.hasForeignSnapshots()
-	d.HealthyDataDirs = j.status.Service == Working && j.hasOnlyDataDirs()
+	d.BrokenLink = a.singleBrokenLink()
+	d.MissingNodes = a.missingNodes()
+	d.MissingDataDirs = a.missingDataDirs()
+	d.StartingNodes = a.startingNodes()
+	d.MustKeepRunning = slices.DeleteFunc(a.status.CriticalNodes(), a.needsRestart)
+	d.IsolatedSequencers = a.isolatedSequencers()
+	d.UnreadyNodes, _ = a.unreadyReplicas()
+	d.BackoffLogs = a.backoffLogs()
+	d.SealedLogs = a.sealedLogs()
+	d.UnreadableDocuments = a.unreadableDocuments()
+	d.ExternalStore = a.externalStoreName()
+	d.UnjoinedPeers = a.unjoinedPeerAddresses()
+	d.ForeignSnapshots = a.hasForeignSnapshots()
+	d.HealthyDataDirs = a.status.Service == Working && a.hasOnlyDataDirs()
 }

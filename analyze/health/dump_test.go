@@ -20,7 +20,7 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-func ofDump(t *testing.T, dump testdump.Dump, capture fs.FS) *snapshots.Snapshot {
+func loadAsDump(t *testing.T, dump testdump.Dump, capture fs.FS) *snapshots.Snapshot {
 	t.Helper()
 	const name = "restate-status-orders-20261201T030000Z.json"
 	s, err := load.Read("capture", fstest.MapFS{name: &fstest.MapFile{Data: dump.Of(capture)}}, name)
@@ -30,7 +30,7 @@ func ofDump(t *testing.T, dump testdump.Dump, capture fs.FS) *snapshots.Snapshot
 	return s
 }
 
-func captureOf(t *testing.T, path string) fs.FS {
+func archiveFS(t *testing.T, path string) fs.FS {
 	t.Helper()
 	archive, err := txtar.ParseFile(path)
 	if err != nil {
@@ -43,14 +43,16 @@ func captureOf(t *testing.T, path string) fs.FS {
 	return capture
 }
 
-// A cluster is the same, whoever saved its documents and tables.
-func TestDumpsTellWhatCapturesTell(t *testing.T) {
-	for _, s := range slices.Concat(samples(t, "captures"), samples(t, "gray")) {
-		capture := captureOf(t, s.path)
+// A status dump and a capture with the same documents and tables result in the same diagnosis.
+func TestAssess_DumpMatchesCapture(t *testing.T) {
+	for _, s := range slices.Concat(loadSamples(t, "captures"), loadSamples(t, "gray")) {
+		capture := archiveFS(t, s.path)
 		var files []string
 		for _, name := range []string{
-			"metadata/nodes_config.json", "metadata/bifrost_config.json", "metadata/partition_table.json", "restatectl/sql-partitions.json", "restatectl/sql-nodes.json",
-			"restatectl/sql-logs.json", "restatectl/sql-partition_state.json", "restatectl/sql-partition_replica_set.json", "restatectl/sql-loglet_workers.json",
+			"metadata/nodes_config.json", "metadata/bifrost_config.json", "metadata/partition_table.json",
+			"restatectl/sql-partitions.json", "restatectl/sql-nodes.json",
+			"restatectl/sql-logs.json", "restatectl/sql-partition_state.json",
+			"restatectl/sql-partition_replica_set.json", "restatectl/sql-loglet_workers.json",
 		} {
 			if _, err := fs.Stat(capture, name); err == nil {
 				files = append(files, name)
@@ -64,16 +66,16 @@ func TestDumpsTellWhatCapturesTell(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got, want := encoded(t, remediation.Diagnose(ofDump(t, testdump.Dump{}, capture))), encoded(t, remediation.Diagnose(same)); got != want {
+			if got, want := marshalJSON(t, remediation.Diagnose(loadAsDump(t, testdump.Dump{}, capture))), marshalJSON(t, remediation.Diagnose(same)); got != want {
 				t.Errorf("got\n%s\nwant\n%s", got, want)
 			}
 		})
 	}
 }
 
-// Five samples tell a leader that is behind from one that stopped.
-func TestLeadersThatMoveDidNotStop(t *testing.T) {
-	capture := captureOf(t, "testdata/gray/disk-full-4-n3-restarted.txtar")
+// The five samples in a status dump distinguish a lagging leader from a stalled one.
+func TestAssess_LaggingLeaderIsNotStalled(t *testing.T) {
+	capture := archiveFS(t, "testdata/gray/disk-full-4-n3-restarted.txtar")
 	all := []cluster.PartitionID{0, 1, 2, 3}
 	for name, test := range map[string]struct {
 		dump    testdump.Dump
@@ -85,16 +87,16 @@ func TestLeadersThatMoveDidNotStop(t *testing.T) {
 		"stopped":         {testdump.Dump{Written: 1}, all},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if c := remediation.Diagnose(ofDump(t, test.dump, capture)); !slices.Equal(c.Partitions.Stopped, test.stopped) {
+			if c := remediation.Diagnose(loadAsDump(t, test.dump, capture)); !slices.Equal(c.Partitions.Stopped, test.stopped) {
 				t.Errorf("%v are stopped: %s", c.Partitions.Stopped, c.Headline)
 			}
 		})
 	}
 }
 
-// A node that answers may have a metadata server that does not.
-func TestSilentMetadataServersDoNotCountAsAlive(t *testing.T) {
-	whole := string(testdump.Dump{}.Of(captureOf(t, "testdata/gray/disk-full-4-n3-restarted.txtar")))
+// A node can respond while its metadata server does not.
+func TestAssess_UnresponsiveMetadataServerDoesNotVote(t *testing.T) {
+	whole := string(testdump.Dump{}.Of(archiveFS(t, "testdata/gray/disk-full-4-n3-restarted.txtar")))
 	for _, test := range []struct {
 		silent, without []cluster.NodeID
 		want            health.State
@@ -107,7 +109,8 @@ func TestSilentMetadataServersDoNotCountAsAlive(t *testing.T) {
 	} {
 		dump := whole
 		for _, id := range test.silent {
-			dump = regexp.MustCompile(fmt.Sprintf(`"%d":\{"Ok":"[^"]*"\}`, id)).ReplaceAllString(dump, fmt.Sprintf(`"%d":{"Err":"connect timed out"}`, id))
+			dump = regexp.MustCompile(fmt.Sprintf(`"%d":\{"Ok":"[^"]*"\}`, id)).ReplaceAllString(dump,
+				fmt.Sprintf(`"%d":{"Err":"connect timed out"}`, id))
 		}
 		s, err := load.Read("dump", fstest.MapFS{"a.json": {Data: []byte(dump)}}, "a.json")
 		if err != nil {
@@ -119,8 +122,8 @@ func TestSilentMetadataServersDoNotCountAsAlive(t *testing.T) {
 	}
 }
 
-// What a cluster costs grows with its nodes, and not with each two of them.
-func TestLargeClustersWithoutAnyConnection(t *testing.T) {
+// Memory use grows with the number of nodes, not with the number of pairs of nodes.
+func TestAssess_MemoryIsLinearInDisconnectedNodes(t *testing.T) {
 	allocated := func(nodes int) uint64 {
 		var entries, rows, warnings []string
 		for id := 1; id <= nodes; id++ {
@@ -139,7 +142,7 @@ func TestLargeClustersWithoutAnyConnection(t *testing.T) {
 		c := remediation.Diagnose(s)
 		runtime.ReadMemStats(&after)
 		if len(c.Impaired) < nodes/2 {
-			t.Errorf("%d of %d nodes are weak", len(c.Impaired), nodes)
+			t.Errorf("%d of %d nodes are impaired", len(c.Impaired), nodes)
 		}
 		return after.TotalAlloc - before.TotalAlloc
 	}

@@ -6,44 +6,54 @@ import (
 	"restate-lint/analyze/message"
 )
 
-// A Fault is why a node that runs does not do its part.
+// A Fault is the reason why a running node is not dependable.
 type Fault string
 
-// The values of Fault. Of several, the first one counts.
+// The values of Fault. If several apply to a node, the first one listed is reported.
 const (
-	// FaultCrashLoop means that the node ends soon after each start, or that two servers run as one node.
+	// FaultCrashLoop means that the node exits soon after each start, or that two servers run with
+	// the same node id.
 	FaultCrashLoop Fault = "restarts"
-	// FaultClockSkew means that other nodes reach it, and take it for dead.
+	// FaultClockSkew means that peers can connect to the node, but consider it dead because of
+	// clock skew.
 	FaultClockSkew Fault = "clock"
-	// FaultPartitioned means that the network between it and most other nodes is cut.
+	// FaultPartitioned means that a network partition separates the node from the largest
+	// component.
 	FaultPartitioned Fault = "cut-off"
-	// FaultUnreachable means that other nodes cannot connect to it, though it runs: its address is wrong, or a link is cut.
+	// FaultUnreachable means that the node is running but peers cannot connect to it: its
+	// advertised address is wrong, or a link is broken.
 	FaultUnreachable Fault = "unreached"
-	// FaultWritesRejected means that its log server takes no records. Its disk was full or failed, and it stays closed until it restarts.
+	// FaultWritesRejected means that the node's log server rejects writes because its disk was full
+	// or failed. It does so until it is restarted.
 	FaultWritesRejected Fault = "closed"
-	// FaultNoLogServerRole means that logs write to it, and it runs without the role.
+	// FaultNoLogServerRole means that the node is in the nodeset of an open segment, but runs
+	// without the log-server role.
 	FaultNoLogServerRole Fault = "no-log-server"
-	// FaultMetadataStandby means that its metadata server is on standby, though the others take it for a member. It lost its data.
+	// FaultMetadataStandby means that the node's metadata server lost its data and is on standby,
+	// although its peers still count it as a member.
 	FaultMetadataStandby Fault = "no-vote"
-	// FaultStoreUnreachable means that it does not reach the metadata store outside the cluster, and others do.
+	// FaultStoreUnreachable means that the node cannot reach the external metadata store, while
+	// other nodes can.
 	FaultStoreUnreachable Fault = "no-store"
-	// FaultHanging means that it takes connections, and some or all requests get no answer in time.
+	// FaultHanging means that the node accepts connections, but some or all requests time out.
 	FaultHanging Fault = "hangs"
-	// FaultFlaky means that it answers now and then.
+	// FaultFlaky means that the node responds intermittently.
 	FaultFlaky Fault = "flickers"
-	// FaultUnreachableFromClient means that other nodes reach it, and the machine does not that made the capture. Nothing may be wrong with the cluster.
+	// FaultUnreachableFromClient means that peers reach the node, but the machine that made the
+	// capture does not. The cluster itself may be healthy.
 	FaultUnreachableFromClient Fault = "hidden"
-	// FaultUnexplained means that a request to it failed for a reason that the program does not know.
+	// FaultUnexplained means that a request to the node failed with an unrecognized error.
 	FaultUnexplained Fault = "doubted"
 )
 
+// A faultText holds the wording for a fault. See Fault.Describe and Fault.Label.
 type faultText struct {
 	fault       Fault
 	description message.Template
 	label       string
 }
 
-// faultTexts has them in their order, with what is wrong with the nodes, that in two or three words, and what mends it.
+// faultTexts lists the wording of all faults, in the order in which the headline mentions them.
 var faultTexts = []faultText{
 	{FaultCrashLoop, "{does|do} not stay up", "restarts"},
 	{FaultClockSkew, "{runs|run}, but the others take {it|them} for dead: {its clock is|their clocks are} wrong", "wrong clock"},
@@ -66,10 +76,10 @@ func (f Fault) text() faultText {
 	return faultText{}
 }
 
-// Describe is what is wrong with so many nodes, behind their names.
+// Describe returns a verb phrase for the fault, to follow the names of the given number of nodes.
 func (f Fault) Describe(nodes int) string {
 	return f.text().description.Inflect(nodes)
 }
 
-// Label is what is wrong in two or three words; empty if nothing is.
+// Label returns a name of up to three words for the fault, or "" if the fault is empty or unknown.
 func (f Fault) Label() string { return f.text().label }

@@ -10,54 +10,63 @@ import (
 	"restate-lint/snapshots/documents"
 )
 
-// A Bootstrap says what a worker without a partition store would start some partitions from.
+// A Bootstrap describes what a worker with an empty partition store would start a set of partitions
+// from.
 type Bootstrap struct {
 	Source BootstrapSource `json:"from"`
-	// Partitions are in ascending order.
+	// Partitions are the partitions with this source and reason, in ascending order.
 	Partitions []cluster.PartitionID `json:"partitions"`
-	// Reason says what is in the way, or what the capture lacks; empty where a partition could start.
+	// Reason explains why the partitions cannot start, or what the capture lacks to decide that. It
+	// is nil if they can start.
 	Reason message.Message `json:"why,omitempty"`
 }
 
-// A BootstrapSource is what a copy of a partition starts from.
+// A BootstrapSource is the data from which a new replica of a partition starts.
 type BootstrapSource string
 
-// The sources. After a snapshot, the rest of the log follows.
+// The values of BootstrapSource. A replica that starts from a snapshot then replays the rest of the
+// log.
 const (
 	FromSnapshot  BootstrapSource = "snapshot"
-	FromLog       BootstrapSource = "log" // it was never trimmed, and there is no snapshot
+	FromLog       BootstrapSource = "log" // the log was never trimmed, and no snapshot exists
 	FromNothing   BootstrapSource = "nothing"
 	FromUndecided BootstrapSource = "undecided"
 )
 
-// Bootstraps says whether every partition could be rebuilt if only the partition stores of the workers were lost.
+// Bootstraps determines whether each partition could be rebuilt if only the workers' partition
+// stores were lost, and groups the partitions by result. The result is empty if the capture has no
+// nodes configuration or mixes two clusters.
 func Bootstraps(e *sim.Evidence) []Bootstrap {
 	list := []Bootstrap{}
 	if e.Snapshot.Nodes == nil || e.Snapshot.ClusterMismatch() != nil {
 		return list
 	}
-	now := e.Scenarios()
+	scenarios := e.Scenarios()
 	for i := range e.EffectivePartitions {
 		partition := &e.EffectivePartitions[i]
-		from, why := bootstrapSource(e, now, partition)
-		i := slices.IndexFunc(list, func(other Bootstrap) bool { return other.Source == from && other.Reason.Equal(why) })
+		source, reason := bootstrapSource(e, scenarios, partition)
+		i := slices.IndexFunc(list, func(other Bootstrap) bool { return other.Source == source && other.Reason.Equal(reason) })
 		if i < 0 {
 			i = len(list)
-			list = append(list, Bootstrap{Source: from, Reason: why})
+			list = append(list, Bootstrap{Source: source, Reason: reason})
 		}
 		list[i].Partitions = append(list[i].Partitions, partition.ID)
 	}
 	return list
 }
 
-func bootstrapSource(e *sim.Evidence, now sim.Scenarios, partition *snapshots.Partition) (from BootstrapSource, why message.Message) {
+// bootstrapSource returns what a new replica of the partition would start from. reason is nil if
+// the replica could start.
+func bootstrapSource(
+	e *sim.Evidence, scenarios sim.Scenarios, partition *snapshots.Partition,
+) (source BootstrapSource, reason message.Message) {
 	latest, leader := e.Snapshot.Repository.Get(partition.ID), e.Leading(partition.ID)
-	if latest != nil { // Restate looks for a snapshot first, even if the log has everything
+	if latest != nil { // Restate prefers a snapshot even if the log is complete
 		if flaw := e.Snapshot.Flaw(latest); flaw != "" {
 			return FromNothing, message.New("the newest snapshot {}", flaw)
 		}
 	}
-	at, known := e.Place(partition.ID), e.Snapshot.Captured(documents.SnapshotRepository)
+	state, known := e.Place(partition.ID), e.Snapshot.Captured(documents.SnapshotRepository)
 	log := e.Snapshot.EffectiveMetadata().Logs.Get(partition.Log)
 	overdue, _ := e.Overdue(partition.ID)
 	switch covered := e.SnapshotCoversTrimPoint(partition); {
@@ -67,9 +76,9 @@ func bootstrapSource(e *sim.Evidence, now sim.Scenarios, partition *snapshots.Pa
 		return FromNothing, message.New("the log was trimmed further than the newest snapshot reaches")
 	case overdue != nil:
 		return FromNothing, message.New("new snapshots are overdue: the repository may not answer")
-	case at.CannotStart || len(at.Late) > 0:
+	case state.CannotStart || len(state.Late) > 0:
 		return FromNothing, message.New("a copy tries to start, and does not get ready")
-	case now.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.Readable(partition) }) == sim.No:
+	case scenarios.Unanimous(func(w *sim.Scenario) sim.Tristate { return w.Readable(partition) }) == sim.No:
 		return FromNothing, message.New("nodes that are down have the only copies of some records")
 	case covered == sim.Unknown:
 		return FromUndecided, message.New("the capture does not show the newest snapshot (restate-lint capture --snapshots BUCKET does)")

@@ -17,25 +17,26 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// In each of these clusters something half worked: a full disk, a cut link, a wrong clock, a copy that never started. What was true was measured with
-// requests to every partition. Which node or partition has which number makes no difference.
-func TestBrokenClustersAreSeenAsTheyWere(t *testing.T) {
+// Each of these clusters had a gray failure, such as a full disk, a broken link, clock skew, or a
+// replica that never started. The facts were measured by sending requests to every partition.
+// Renumbering nodes and partitions must not change the result.
+func TestAssess_MatchesMeasuredGrayFailures(t *testing.T) {
 	for _, folder := range []string{"gray", "network"} {
-		for i, s := range samples(t, folder) {
-			for _, turn := range []int{0, 1 + i%2} {
-				t.Run(fmt.Sprintf("%s/%d", s.name, turn), func(t *testing.T) { renumbered(t, s.path, turn).hold(t) })
+		for i, s := range loadSamples(t, folder) {
+			for _, offset := range []int{0, 1 + i%2} {
+				t.Run(fmt.Sprintf("%s/%d", s.name, offset), func(t *testing.T) { renumberedSample(t, s.path, offset).checkFacts(t) })
 			}
 		}
 	}
 }
 
-func (s *sample) hold(t *testing.T) {
+func (s *sample) checkFacts(t *testing.T) {
 	snapshot := s.read(t, false)
 	c := remediation.Diagnose(snapshot)
-	s.holdPartitions(t, c, "")
-	s.holdWords(t, c)
-	if want, known := s.facts["reserve"]; known && fmt.Sprint(hasReserve(c)) != want {
-		t.Errorf("want reserve: %s, got %s", want, c.Headline)
+	s.checkPartitions(t, c, "")
+	s.checkText(t, c)
+	if want, known := s.facts["reserve"]; known && fmt.Sprint(isFullyRedundant(c)) != want {
+		t.Errorf("want redundancy: %s, got %s", want, c.Headline)
 	}
 	if want, known := s.facts["data"]; known && !slices.Contains(strings.Fields(want), string(c.Data)) {
 		t.Errorf("data is %s, want %s", c.Data, want)
@@ -47,8 +48,8 @@ func (s *sample) hold(t *testing.T) {
 				unable = append(unable, start.Partitions...)
 			}
 		}
-		if slices.Sort(unable); numbers(unable) != want {
-			t.Errorf("partitions %q could not start anew, want %q", numbers(unable), want)
+		if slices.Sort(unable); formatIDs(unable) != want {
+			t.Errorf("partitions %q cannot bootstrap, want %q", formatIDs(unable), want)
 		}
 	}
 	for fact := range s.facts {
@@ -64,13 +65,15 @@ func (s *sample) hold(t *testing.T) {
 			}
 			killed = append(killed, id)
 		}
-		s.holdPartitions(t, remediation.Diagnose(snapshot, killed...), " "+fact)
+		s.checkPartitions(t, remediation.Diagnose(snapshot, killed...), " "+fact)
 	}
 }
 
-// holdPartitions compares the partitions that stopped with those that did. The fact "undecided" lists those that the capture cannot tell of: it was made
-// on one side of a cut. Of others, "unsure", the measurement itself could not tell.
-func (s *sample) holdPartitions(t *testing.T, c *remediation.Diagnosis, when string) {
+// checkPartitions compares the partitions assessed as stopped with those measured. The fact
+// "undecided" lists partitions that the capture cannot decide, because it was made on one side of a
+// network partition. The fact "unsure" lists partitions for which the measurement itself was
+// inconclusive.
+func (s *sample) checkPartitions(t *testing.T, c *remediation.Diagnosis, when string) {
 	t.Helper()
 	want, known := s.facts[strings.TrimSpace(cmp.Or(when, "stopped"))]
 	if !known {
@@ -90,13 +93,15 @@ func (s *sample) holdPartitions(t *testing.T, c *remediation.Diagnosis, when str
 	}
 	stopped = slices.DeleteFunc(stopped, func(id string) bool { return slices.Contains(undecided, id) || slices.Contains(unsure, id) })
 	if !slices.Equal(got[health.Stopped], stopped) || !slices.Equal(got[health.Undecided], undecided) {
-		t.Errorf("stopped%s: %v, undecided %v; want %v and %v: %s", when, got[health.Stopped], got[health.Undecided], stopped, undecided, c.Headline)
+		t.Errorf("stopped%s: %v, undecided %v; want %v and %v: %s", when, got[health.Stopped], got[health.Undecided],
+			stopped, undecided, c.Headline)
 	}
 }
 
-// holdWords looks for patterns in the headline and the steps: those that must be there, or in the first step, and those that never may. They name nodes by the
-// numbers that these have in the file.
-func (s *sample) holdWords(t *testing.T, c *remediation.Diagnosis) {
+// checkText matches the headline and the steps against the patterns in the facts: "says" must
+// match, "never" must not, and "first" must match the first step. The patterns use the node ids of
+// the file.
+func (s *sample) checkText(t *testing.T, c *remediation.Diagnosis) {
 	t.Helper()
 	first := ""
 	if len(c.Steps) > 0 {
@@ -104,28 +109,31 @@ func (s *sample) holdWords(t *testing.T, c *remediation.Diagnosis) {
 	}
 	for fact, want := range s.facts {
 		kind, _, _ := strings.Cut(fact, " ")
-		said, known := map[string]string{"says": words(c), "never": words(c), "first": first}[kind]
-		if known && regexp.MustCompile("(?i)"+want).MatchString(said) == (kind == "never") {
-			t.Errorf("%s %q: %s", kind, want, said)
+		text, known := map[string]string{"says": renderDiagnosis(c), "never": renderDiagnosis(c), "first": first}[kind]
+		if known && regexp.MustCompile("(?i)"+want).MatchString(text) == (kind == "never") {
+			t.Errorf("%s %q: %s", kind, want, text)
 		}
 	}
 }
 
-// nodeNumbers and partitionNumbers find the ids in the files of a sample. A log has the number of its partition.
+// These patterns match the node, partition and loglet ids in the files of a sample. A log has the
+// same id as its partition.
 var (
-	nodeNumbers = []string{
+	nodeIDPatterns = []string{
 		`\bN(\d+)\b`, `"(?:current_generation|node_id)":\[(\d+)`, `\[(\d+),(?:\{"Node"|"Tombstone")`, `"n[\w-]*":(\d+)`,
-		`(?:nodeset\\"|"replica_set"):\[(\d+)`, `(?:nodeset\\"|"replica_set"):\[\d+,(\d+)`, `(?:nodeset\\"|"replica_set"):\[(?:\d+,){2}(\d+)`,
+		`(?:nodeset\\"|"replica_set"):\[(\d+)`, `(?:nodeset\\"|"replica_set"):\[\d+,(\d+)`,
+		`(?:nodeset\\"|"replica_set"):\[(?:\d+,){2}(\d+)`,
 		`(?:nodeset\\"|"replica_set"):\[(?:\d+,){3}(\d+)`, `(?:nodeset\\"|"replica_set"):\[(?:\d+,){4}(\d+)`,
 	}
-	partitionNumbers = []string{`"(?:partition_id|log_id)": ?(\d+)`, `pp_epoch_(\d+)`, `"loglet_id":"(\d+)_`, `\[(\d+),\{"(?:chain|cf_name)"`, `/(\d+)/(?:lsn_|latest)`}
-	logletNumbers    = []string{`loglet_id\\":(\d+)`}
+	partitionIDPatterns = []string{`"(?:partition_id|log_id)": ?(\d+)`, `pp_epoch_(\d+)`, `"loglet_id":"(\d+)_`,
+		`\[(\d+),\{"(?:chain|cf_name)"`, `/(\d+)/(?:lsn_|latest)`}
+	logletIDPatterns = []string{`loglet_id\\":(\d+)`}
 )
 
-var aboutPartitions = regexp.MustCompile(`^(stopped|undecided|unsure|no fresh start)\b|^without `)
+var partitionFactPattern = regexp.MustCompile(`^(stopped|undecided|unsure|no fresh start)\b|^without `)
 
-// renumbered is a sample in which all nodes and partitions have the numbers of others.
-func renumbered(t *testing.T, path string, turn int) *sample {
+// renumberedSample loads the sample at path with all node and partition ids rotated by offset.
+func renumberedSample(t *testing.T, path string, offset int) *sample {
 	t.Helper()
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -133,10 +141,10 @@ func renumbered(t *testing.T, path string, turn int) *sample {
 	}
 	text := string(data)
 	nodes, partitions := strings.Count(text, `{"Node":`), strings.Count(text, `"cf_name":null`)
-	if nodes == 0 { // the store did not answer
+	if nodes == 0 { // the metadata store did not respond
 		nodes, partitions = strings.Count(text, `"has_admin_role"`), strings.Count(text, `"partition_table_version"`)
 	}
-	partition := func(id uint64) uint64 { return (id + uint64(turn)) % uint64(partitions) }
+	partition := func(id uint64) uint64 { return (id + uint64(offset)) % uint64(partitions) }
 	replace := func(patterns []string, to func(uint64) uint64) {
 		for _, pattern := range patterns {
 			var b strings.Builder
@@ -152,12 +160,12 @@ func renumbered(t *testing.T, path string, turn int) *sample {
 			text = b.String() + text[from:]
 		}
 	}
-	replace(nodeNumbers, func(id uint64) uint64 { return (id-1+uint64(turn))%uint64(nodes) + 1 })
-	replace(partitionNumbers, partition)
-	replace(logletNumbers, func(id uint64) uint64 { return partition(id>>32)<<32 | id&(1<<32-1) })
+	replace(nodeIDPatterns, func(id uint64) uint64 { return (id-1+uint64(offset))%uint64(nodes) + 1 })
+	replace(partitionIDPatterns, partition)
+	replace(logletIDPatterns, func(id uint64) uint64 { return partition(id>>32)<<32 | id&(1<<32-1) })
 	s := newSample(t, path, txtar.Parse([]byte(text)))
 	for fact, value := range s.facts {
-		if !aboutPartitions.MatchString(fact) {
+		if !partitionFactPattern.MatchString(fact) {
 			continue
 		}
 		var ids []cluster.PartitionID
@@ -169,15 +177,15 @@ func renumbered(t *testing.T, path string, turn int) *sample {
 			ids = append(ids, cluster.PartitionID(partition(id)))
 		}
 		slices.Sort(ids)
-		s.facts[fact] = numbers(ids)
+		s.facts[fact] = formatIDs(ids)
 	}
 	return s
 }
 
-func numbers(ids []cluster.PartitionID) string { return strings.Trim(fmt.Sprint(ids), "[]") }
+func formatIDs(ids []cluster.PartitionID) string { return strings.Trim(fmt.Sprint(ids), "[]") }
 
-// hasReserve reports whether a condition promises that any one node can be lost.
-func hasReserve(c *remediation.Diagnosis) bool {
+// isFullyRedundant reports whether the diagnosis claims that any single node can fail.
+func isFullyRedundant(c *remediation.Diagnosis) bool {
 	return c.Metadata.State == health.Works && len(c.Logs.Stopped)+len(c.Logs.NoRedundancy)+len(c.Logs.Undecided) == 0 &&
 		len(c.Partitions.Stopped)+len(c.Partitions.NoRedundancy)+len(c.Partitions.Undecided) == 0 && c.ToleratesNodeFailure()
 }

@@ -11,281 +11,301 @@ import (
 	"restate-lint/snapshots/cluster"
 )
 
-// addHeadline adds a statement to the headline. The most important one comes first.
-func (c *Status) addHeadline(row message.Template, about message.Args) {
-	c.Headline = append(c.Headline, about.Expand(row, c.evidence.Snapshot.EffectiveMetadata().Nodes)...)
+// addHeadline appends a statement to the headline. Callers add the most important statement first.
+func (st *Status) addHeadline(template message.Template, args message.Args) {
+	st.Headline = append(st.Headline, args.Expand(template, st.evidence.Snapshot.EffectiveMetadata().Nodes)...)
 }
 
-// addNodesHeadline says something of nodes, if there are any.
-func (c *Status) addNodesHeadline(nodes []cluster.NodeID, row message.Template) {
+// addNodesHeadline appends a statement about nodes to the headline, unless nodes is empty.
+func (st *Status) addNodesHeadline(nodes []cluster.NodeID, template message.Template) {
 	if len(nodes) > 0 {
-		c.addHeadline(row, message.Nodes(nodes...))
+		st.addHeadline(template, message.Nodes(nodes...))
 	}
 }
 
-// writeHeadline says what does not work, what is wrong with nodes, what the next failure would do, and what is wrong with the data.
-func (j *assessor) writeHeadline() {
-	if j.status.SelfProvisioned() {
-		j.status.addHeadline("{nodes} made a cluster of its own: no other node joined it.", message.Nodes(j.evidence.NodeStates[0].ID))
+// writeHeadline sets Headline and Topic. The headline covers, in this order: what is unavailable,
+// which nodes have problems, the effect of another failure, and risks to the data.
+func (a *assessor) writeHeadline() {
+	if a.status.SelfProvisioned() {
+		a.status.addHeadline("{nodes} made a cluster of its own: no other node joined it.", message.Nodes(a.evidence.NodeStates[0].ID))
 	}
-	j.status.addHeadline(j.mainProblem())
-	for _, kind := range j.unreadableDocuments() {
-		j.status.addHeadline("No server can read the {document} in the metadata store. All use the older one in their memory.", message.Args{Document: kind})
+	a.status.addHeadline(a.mainProblem())
+	for _, kind := range a.unreadableDocuments() {
+		a.status.addHeadline("No server can read the {document} in the metadata store. All use the older one in their memory.", message.Args{Document: kind})
 	}
-	j.describeUnresponsiveNodes()
-	if nodes, partitions := j.unreadyReplicas(); len(nodes) > 0 {
-		j.status.addHeadline("{Partition} {has|have} no copy on {nodes} yet.", message.Args{Nodes: nodes, Partitions: partitions})
+	a.describeUnresponsiveNodes()
+	if nodes, partitions := a.unreadyReplicas(); len(nodes) > 0 {
+		a.status.addHeadline("{Partition} {has|have} no copy on {nodes} yet.", message.Args{Nodes: nodes, Partitions: partitions})
 	}
-	j.describeImpairedNodes()
-	j.status.addNodesHeadline(j.startingNodes(), "{nodes} {is|are} still starting.")
-	j.status.addNodesHeadline(slices.DeleteFunc(sortedUnique(j.snapshot.Observations.Members()), func(id cluster.NodeID) bool { return j.evidence.EffectiveNodes.Class(id) != cluster.Removed }),
+	a.describeImpairedNodes()
+	a.status.addNodesHeadline(a.startingNodes(), "{nodes} {is|are} still starting.")
+	a.status.addNodesHeadline(slices.DeleteFunc(sortedUnique(a.snapshot.Observations.Members()), func(id cluster.NodeID) bool {
+		return a.evidence.EffectiveNodes.Class(id) != cluster.Removed
+	}),
 		"{nodes} {was|were} removed, and still {counts|count} in the metadata store.")
-	j.status.addNodesHeadline(j.isolatedSequencers(), "{nodes} {does|do} not reach enough log servers.")
-	if j.status.Service == Degraded || j.status.Service == Working && !j.hasOnlyDataDirs() {
-		j.describeRedundancy()
+	a.status.addNodesHeadline(a.isolatedSequencers(), "{nodes} {does|do} not reach enough log servers.")
+	if a.status.Service == Degraded || a.status.Service == Working && !a.hasOnlyDataDirs() {
+		a.describeRedundancy()
 	}
 	switch {
-	case j.status.Data == Lost:
-		j.status.addHeadline("Records are lost.", message.Args{})
-	case len(j.status.details.DataLoss.Nodes) > 0:
-		j.status.addNodesHeadline(j.status.details.DataLoss.Nodes, "Some records have fewer copies than configured: {nodes} {has|have} none.")
-	case len(j.status.SnapshotCoverage.Missing) > 0:
-		j.status.addHeadline("{Partition} {has|have} no usable snapshot.", message.Partitions(j.status.SnapshotCoverage.Missing...))
-	case len(j.status.Headline) == 0:
-		j.status.addHeadline("Every log and partition works.", message.Args{})
+	case a.status.Data == Lost:
+		a.status.addHeadline("Records are lost.", message.Args{})
+	case len(a.status.details.DataLoss.Nodes) > 0:
+		a.status.addNodesHeadline(a.status.details.DataLoss.Nodes,
+			"Some records have fewer copies than configured: {nodes} {has|have} none.")
+	case len(a.status.SnapshotCoverage.Missing) > 0:
+		a.status.addHeadline("{Partition} {has|have} no usable snapshot.", message.Partitions(a.status.SnapshotCoverage.Missing...))
+	case len(a.status.Headline) == 0:
+		a.status.addHeadline("Every log and partition works.", message.Args{})
 	}
 	switch {
-	case j.status.Service != Working || j.status.Basis != Observed || j.status.Topic != "":
-	case j.status.Headline.StartsWithNodes():
-		j.status.Topic = TopicNodes
+	case a.status.Service != Working || a.status.Basis != Observed || a.status.Topic != "":
+	case a.status.Headline.StartsWithNodes():
+		a.status.Topic = TopicNodes
 	default:
-		j.status.Topic = TopicOther
+		a.status.Topic = TopicOther
 	}
 }
 
-// downPhrases are what can be known of nodes that do not answer, in the order of saying it.
+// downPhrases describe unresponsive nodes. They are indexed by the constants in
+// describeUnresponsiveNodes, and appear in the headline in this order.
 var downPhrases = [...]message.Template{
 	"{is|are} dead.", "{is|are} silent.", "{is|are} without {its|their} log data.", "{does|do} not answer.",
 	"{does|do} not answer: {it is|they are} down, or the network to {it|them} is cut.",
 }
 
-// describeUnresponsiveNodes says which nodes do not answer, and what is known of them.
-func (j *assessor) describeUnresponsiveNodes() {
+// describeUnresponsiveNodes adds the missing nodes to the headline, grouped by what is known about
+// them.
+func (a *assessor) describeUnresponsiveNodes() {
 	const (
 		dead = iota
-		named
-		emptied
-		quiet
-		away
+		assumedDown
+		dataLost
+		unconfirmed
+		possiblyPartitioned
 	)
 	var nodes [len(downPhrases)][]cluster.NodeID
-	for _, id := range j.missingNodes() {
-		is := dead
-		switch node := j.evidence.Node(id); {
-		case j.status.IsImpaired(id): // said below
+	for _, id := range a.missingNodes() {
+		kind := dead
+		switch node := a.evidence.Node(id); {
+		case a.status.IsImpaired(id): // covered by describeImpairedNodes
 			continue
 		case node.Storage == cluster.StorageDataLoss:
-			is = emptied
-		case node.Runs == sim.Yes: // somebody asks what happens without it
-			is = named
+			kind = dataLost
+		case node.Runs == sim.Yes: // the caller assumed its failure
+			kind = assumedDown
 		case node.Runs == sim.Unknown:
-			is = away
-		case j.isPossiblyRunning(node):
-			is = quiet
+			kind = possiblyPartitioned
+		case a.isPossiblyRunning(node):
+			kind = unconfirmed
 		}
-		nodes[is] = append(nodes[is], id)
+		nodes[kind] = append(nodes[kind], id)
 	}
-	for is, says := range downPhrases {
-		if zone := j.wholeZoneName(nodes[is]); zone != "" {
-			j.status.addHeadline("All nodes of zone {} "+says, message.Args{Nodes: nodes[is], Text: zone})
+	for kind, template := range downPhrases {
+		if zone := a.wholeZoneName(nodes[kind]); zone != "" {
+			a.status.addHeadline("All nodes of zone {} "+template, message.Args{Nodes: nodes[kind], Text: zone})
 		} else {
-			j.status.addNodesHeadline(nodes[is], "{nodes} "+says)
+			a.status.addNodesHeadline(nodes[kind], "{nodes} "+template)
 		}
 	}
 }
 
-// describeImpairedNodes says what is wrong with nodes that run.
-func (j *assessor) describeImpairedNodes() {
+// describeImpairedNodes adds the faults of impaired nodes to the headline.
+func (a *assessor) describeImpairedNodes() {
 	for _, known := range faultTexts {
-		nodes := j.status.NodesWithFault(known.fault)
+		nodes := a.status.NodesWithFault(known.fault)
 		if len(nodes) == 0 {
 			continue
 		}
-		first, ends := j.evidence.Node(nodes[0]), j.brokenLinkPeers(nodes[0])
+		first, ends := a.evidence.Node(nodes[0]), a.brokenLinkPeers(nodes[0])
 		link := known.fault == FaultUnreachable && len(ends) == 1
 		switch {
 		case known.fault == FaultPartitioned:
-			j.status.addHeadline("{cut} All of them run.", message.Args{Groups: j.status.details.Components})
+			a.status.addHeadline("{cut} All of them run.", message.Args{Groups: a.status.details.Components})
 		case known.fault == FaultClockSkew && len(nodes) == 1 && first.Ahead > 0:
-			j.status.addHeadline("The clock of {nodes} is at least {count} s ahead: the others take it for dead.", message.Args{Nodes: nodes, Count: int(first.Ahead / time.Second)})
+			a.status.addHeadline("The clock of {nodes} is at least {count} s ahead: the others take it for dead.",
+				message.Args{Nodes: nodes, Count: int(first.Ahead / time.Second)})
 		case link && len(nodes) == 2 && slices.Contains(nodes, ends[0]):
-			j.status.addNodesHeadline(nodes, "{nodes} cannot connect to each other.")
+			a.status.addNodesHeadline(nodes, "{nodes} cannot connect to each other.")
 		case link && len(nodes) == 1 && nodes[0] != ends[0]:
-			j.status.addHeadline("{nodes alone} runs, but {then} does not reach it.", message.Args{Nodes: nodes, OtherNodes: ends})
+			a.status.addHeadline("{nodes alone} runs, but {then} does not reach it.", message.Args{Nodes: nodes, OtherNodes: ends})
 		default:
-			j.status.addNodesHeadline(nodes, "{nodes} "+known.description+".")
+			a.status.addNodesHeadline(nodes, "{nodes} "+known.description+".")
 		}
 	}
 }
 
-// describeRedundancy says what the next failure would do.
-func (j *assessor) describeRedundancy() {
-	critical, single := j.status.CriticalNodes(), len(j.evidence.NodeStates) == 1
-	members := j.nodesWhere(func(n *sim.Node) bool { return n.IsMetadataMember() })
-	if !single && len(members) == 1 && j.status.IsCritical(members[0]) {
-		j.status.addNodesHeadline(members, "{nodes} is the only metadata server.")
+// describeRedundancy adds the effect of one more node failure to the headline.
+func (a *assessor) describeRedundancy() {
+	critical, single := a.status.CriticalNodes(), len(a.evidence.NodeStates) == 1
+	members := a.nodesWhere(func(n *sim.Node) bool { return n.IsMetadataMember() })
+	if !single && len(members) == 1 && a.status.IsCritical(members[0]) {
+		a.status.addNodesHeadline(members, "{nodes} is the only metadata server.")
 	}
-	if ingress := j.upNodesWithRole(cluster.RoleHTTPIngress); !single && len(ingress) == 1 && j.status.IsCritical(ingress[0]) {
-		j.status.addNodesHeadline(ingress, "Only {nodes} accepts requests.")
+	if ingress := a.upNodesWithRole(cluster.RoleHTTPIngress); !single && len(ingress) == 1 && a.status.IsCritical(ingress[0]) {
+		a.status.addNodesHeadline(ingress, "Only {nodes} accepts requests.")
 	}
 	switch {
 	case len(critical) == 0:
-		j.describeFaultTolerance()
-	case len(critical) != len(j.upNodes(anyNode)) && slices.ContainsFunc(critical, func(id cluster.NodeID) bool { return !j.status.impacts[id].certain }):
-		j.status.addNodesHeadline(critical, "If {any} stops, a part of the cluster may stop.")
-	case len(critical) != len(j.upNodes(anyNode)):
-		j.status.addNodesHeadline(critical, "If {any} stops, a part of the cluster stops.")
-	case len(j.status.Impaired) > 0:
-		j.status.addNodesHeadline(critical, "{nodes} must keep running.")
+		a.describeFaultTolerance()
+	case len(critical) != len(a.upNodes(anyNode)) &&
+		slices.ContainsFunc(critical, func(id cluster.NodeID) bool { return !a.status.impacts[id].certain }):
+		a.status.addNodesHeadline(critical, "If {any} stops, a part of the cluster may stop.")
+	case len(critical) != len(a.upNodes(anyNode)):
+		a.status.addNodesHeadline(critical, "If {any} stops, a part of the cluster stops.")
+	case len(a.status.Impaired) > 0:
+		a.status.addNodesHeadline(critical, "{nodes} must keep running.")
 	case single:
-		if len(j.status.Headline) == 0 {
-			j.status.Topic = TopicSingleNode
+		if len(a.status.Headline) == 0 {
+			a.status.Topic = TopicSingleNode
 		}
-		j.status.addHeadline("It is a single node.", message.Args{})
-	case j.status.Basis == Configuration:
-		j.status.addHeadline("Every node is needed.", message.Args{})
+		a.status.addHeadline("It is a single node.", message.Args{})
+	case a.status.Basis == Configuration:
+		a.status.addHeadline("Every node is needed.", message.Args{})
 	default:
-		j.status.addHeadline("Every living node is needed.", message.Args{})
+		a.status.addHeadline("Every living node is needed.", message.Args{})
 	}
 }
 
-// describeFaultTolerance is for a cluster in which no node is known to be needed. It promises a reserve only where nothing speaks against one.
-func (j *assessor) describeFaultTolerance() {
+// describeFaultTolerance handles a cluster without critical nodes. The headline claims that any
+// node can fail only if no other evidence casts doubt on that.
+func (a *assessor) describeFaultTolerance() {
 	switch {
-	case j.status.Data == AtRisk || j.status.Data == Lost || len(j.unreadableDocuments()) > 0 || j.isRuledOut((*sim.Scenario).CanPlaceSegment):
+	case a.status.Data == AtRisk || a.status.Data == Lost || len(a.unreadableDocuments()) > 0 ||
+		a.isRuledOut((*sim.Scenario).CanPlaceSegment):
 		return
-	case j.hasUnknownPlacement, j.status.Basis == Observed && (j.snapshot.Live == nil || len(j.snapshot.Live.Processors) == 0):
-		j.status.addHeadline(partitionsUnobservedText, message.Args{})
+	case a.hasUnknownPlacement, a.status.Basis == Observed && (a.snapshot.Live == nil || len(a.snapshot.Live.Processors) == 0):
+		a.status.addHeadline(partitionsUnobservedText, message.Args{})
 		return
-	case len(j.status.details.DataLoss.PossiblyWiped) > 0:
-		j.status.addNodesHeadline(sortedIDs(j.status.details.DataLoss.PossiblyWiped), "{nodes} may have lost records.")
+	case len(a.status.details.DataLoss.PossiblyWiped) > 0:
+		a.status.addNodesHeadline(sortedIDs(a.status.details.DataLoss.PossiblyWiped), "{nodes} may have lost records.")
 		return
 	}
-	says := message.Template("Any one node can be lost")
-	if j.status.IsStoreAccessUnverified() {
-		says += " while all others reach the metadata store"
-	} else if j.status.Basis == Configuration {
-		says += " while all others live"
+	template := message.Template("Any one node can be lost")
+	if a.status.IsStoreAccessUnverified() {
+		template += " while all others reach the metadata store"
+	} else if a.status.Basis == Configuration {
+		template += " while all others live"
 	}
-	zone := j.criticalZone()
+	zone := a.criticalZone()
 	if zone != "" {
-		says += ", but not the whole zone {}"
+		template += ", but not the whole zone {}"
 	}
-	j.status.toleratesFailure = true
-	if len(j.status.Headline) == 0 {
-		j.status.Topic = TopicFaultTolerant
+	a.status.toleratesFailure = true
+	if len(a.status.Headline) == 0 {
+		a.status.Topic = TopicFaultTolerant
 	}
-	j.status.addHeadline(says+".", message.Args{Text: zone})
+	a.status.addHeadline(template+".", message.Args{Text: zone})
 }
 
 const partitionsUnobservedText = "The capture does not show how the partitions are."
 
-// criticalZone is a zone whose loss stops a part of the cluster, though the cluster has others; empty where there is none.
-func (j *assessor) criticalZone() string {
+// criticalZone returns the first zone whose loss would cause an outage. It returns "" if there is
+// none, if the cluster has only one zone or too many, or if the caller assumed failures.
+func (a *assessor) criticalZone() string {
 	zones := make(map[cluster.Location][]cluster.NodeID)
-	for _, id := range j.upNodes(anyNode) {
-		if zone, located := j.evidence.Node(id).Location.Domain(cluster.ZoneScope); located {
+	for _, id := range a.upNodes(anyNode) {
+		if zone, located := a.evidence.Node(id).Location.Domain(cluster.ZoneScope); located {
 			zones[zone] = append(zones[zone], id)
 		}
 	}
-	if len(zones) < 2 || len(zones) > maxSimulatedZones || j.hasAssumedFailures {
+	if len(zones) < 2 || len(zones) > maxSimulatedZones || a.hasAssumedFailures {
 		return ""
 	}
 	for _, zone := range slices.SortedFunc(maps.Keys(zones), cluster.Location.Compare) {
-		if j.status.HasOutageIn(j.status.details.Scenarios.Without(zones[zone]...)) {
+		if a.status.HasOutageIn(a.status.details.Scenarios.Without(zones[zone]...)) {
 			return zone.String()
 		}
 	}
 	return ""
 }
 
-// maxSimulatedZones bounds the zones that are tried.
+// maxSimulatedZones is the largest number of zones for which zone failures are simulated.
 const maxSimulatedZones = 16
 
-// mainProblem says what does not work: logs before partitions, unless more of those stop.
-func (j *assessor) mainProblem() (says message.Template, about message.Args) {
-	logs, partitions := j.status.Logs, j.status.Partitions
+// mainProblem returns the statement about the most severe problem, or an empty template if there is
+// none. Unavailable logs take precedence over partitions, unless more partitions are affected. The
+// statements about logs are added to the headline directly.
+func (a *assessor) mainProblem() (template message.Template, args message.Args) {
+	logs, partitions := a.status.Logs, a.status.Partitions
 	stopped := message.Args{Count: len(partitions.Stopped), Total: partitions.Total}
-	all := func(are func(cluster.PartitionID) bool) bool {
-		return stopped.Count > 0 && !slices.ContainsFunc(partitions.Stopped, func(id cluster.PartitionID) bool { return !are(id) })
+	allStopped := func(match func(cluster.PartitionID) bool) bool {
+		return stopped.Count > 0 && !slices.ContainsFunc(partitions.Stopped, func(id cluster.PartitionID) bool { return !match(id) })
 	}
-	unasked := j.status.Metadata.State == Stopped && j.snapshot.Manifest.MetadataStoreUnresponsive() && j.status.Metadata.Members == 0
+	storeUnresponsive := a.status.Metadata.State == Stopped && a.snapshot.Manifest.MetadataStoreUnresponsive() &&
+		a.status.Metadata.Members == 0
 	switch {
-	case j.status.Basis == SingleObserver:
-		return j.observedOutage()
+	case a.status.Basis == SingleObserver:
+		return a.observedOutage()
 	case len(logs.Stopped) > 0 && len(logs.Stopped) >= stopped.Count:
-		j.describeStoppedLogs()
-	case stopped.Count > 0 && !j.snapshot.ReadsSchema(j.evidence.Release()):
-		stopped.Text = j.evidence.Release().String()
+		a.describeStoppedLogs()
+	case stopped.Count > 0 && !a.snapshot.ReadsSchema(a.evidence.Release()):
+		stopped.Text = a.evidence.Release().String()
 		return "{count} of {total} partitions cannot answer: Restate {} cannot read the service registry.", stopped
-	case stopped.Count > 0 && j.isRuledOut((*sim.Scenario).HasIngress) && len(j.upNodes(anyNode)) > 0:
-		says = "No request comes in: no node that accepts them is up."
-	case all(j.status.IsBlockedByFreeze):
+	case stopped.Count > 0 && a.isRuledOut((*sim.Scenario).HasIngress) && len(a.upNodes(anyNode)) > 0:
+		template = "No request comes in: no node that accepts them is up."
+	case allStopped(a.status.IsBlockedByFreeze):
 		return "{count} of {total} partitions cannot answer: leader election is frozen.", stopped
-	case j.hasForeignSnapshots() && all(func(id cluster.PartitionID) bool { return j.evidence.Place(id).CannotStart }):
+	case a.hasForeignSnapshots() && allStopped(func(id cluster.PartitionID) bool { return a.evidence.Place(id).CannotStart }):
 		return "{count} of {total} partitions cannot answer: the snapshots belong to another cluster.", stopped
 	case stopped.Count > 0:
 		return "{count} of {total} partitions cannot answer.", stopped
-	case unasked && j.externalStoreName() != "":
-		return "All partitions answer. But the metadata store ({}) does not: no node can restart, and nothing can be changed.", message.Args{Text: j.externalStoreName()}
-	case unasked:
-		says = "The metadata store did not answer: nothing in the cluster can be changed. Nodes may be down that the others still take for alive."
-	case j.status.Metadata.State == Stopped:
-		says = "The metadata store has no majority: nothing in the cluster can be changed."
-	case j.status.Metadata.State == Undecided:
-		says = "The capture does not show whether the metadata store has a majority."
-	case len(j.missingDataDirs()) > 0:
-		return "The log data of {nodes} is missing here. Nobody can tell whether it is intact.", message.Nodes(j.missingDataDirs()...)
-	case j.status.Service == UndecidedService && j.status.PartitionsUnobserved && len(logs.Undecided)+len(partitions.Undecided) == 0:
-		says = partitionsUnobservedText
-	case j.status.Service == UndecidedService:
-		says = "The capture does not show whether every log and partition works."
-	case j.isRuledOut((*sim.Scenario).CanPlaceSegment):
-		says = "There are too few log servers for the log replication. Logs can stop at any time."
-	case len(j.sealedLogs()) > 0:
-		return "{count} of {total} logs are sealed. The next write reopens them.", message.Args{Count: len(j.sealedLogs()), Total: logs.Total}
-	case j.hasOnlyDataDirs():
-		j.status.Topic = TopicDataDirs
-		says = "These are data directories. If the cluster is down, start all its nodes."
-	case j.status.Basis == Configuration:
-		says = "This capture cannot tell which nodes are up."
+	case storeUnresponsive && a.externalStoreName() != "":
+		return "All partitions answer. But the metadata store ({}) does not: no node can restart, and nothing can be changed.", message.Args{Text: a.externalStoreName()}
+	case storeUnresponsive:
+		template = "The metadata store did not answer: nothing in the cluster can be changed. Nodes may be down that the others still take for alive."
+	case a.status.Metadata.State == Stopped:
+		template = "The metadata store has no majority: nothing in the cluster can be changed."
+	case a.status.Metadata.State == Undecided:
+		template = "The capture does not show whether the metadata store has a majority."
+	case len(a.missingDataDirs()) > 0:
+		return "The log data of {nodes} is missing here. Nobody can tell whether it is intact.", message.Nodes(a.missingDataDirs()...)
+	case a.status.Service == UndecidedService && a.status.PartitionsUnobserved && len(logs.Undecided)+len(partitions.Undecided) == 0:
+		template = partitionsUnobservedText
+	case a.status.Service == UndecidedService:
+		template = "The capture does not show whether every log and partition works."
+	case a.isRuledOut((*sim.Scenario).CanPlaceSegment):
+		template = "There are too few log servers for the log replication. Logs can stop at any time."
+	case len(a.sealedLogs()) > 0:
+		return "{count} of {total} logs are sealed. The next write reopens them.", message.Args{
+			Count: len(a.sealedLogs()),
+			Total: logs.Total,
+		}
+	case a.hasOnlyDataDirs():
+		a.status.Topic = TopicDataDirs
+		template = "These are data directories. If the cluster is down, start all its nodes."
+	case a.status.Basis == Configuration:
+		template = "This capture cannot tell which nodes are up."
 	}
-	return says, message.Args{}
+	return template, message.Args{}
 }
 
-// observedOutage says what the nodes that answer cannot do. Others may do it, behind a cut.
-func (j *assessor) observedOutage() (message.Template, message.Args) {
-	logs, partitions := j.status.StoppedIn(j.status.details.Scenarios[:1])
+// observedOutage returns the statement about the outage that the responsive nodes see. Nodes behind
+// a network partition may still be serving.
+func (a *assessor) observedOutage() (message.Template, message.Args) {
+	logs, partitions := a.status.StoppedIn(a.status.details.Scenarios[:1])
 	switch {
 	case len(partitions) > 0:
-		return "{count} of {total} partitions cannot answer here.", message.Args{Count: len(partitions), Total: j.status.Partitions.Total}
+		return "{count} of {total} partitions cannot answer here.", message.Args{Count: len(partitions), Total: a.status.Partitions.Total}
 	case len(logs) > 0:
-		return "{count} of {total} logs cannot be written from here.", message.Args{Count: len(logs), Total: j.status.Logs.Total}
+		return "{count} of {total} logs cannot be written from here.", message.Args{Count: len(logs), Total: a.status.Logs.Total}
 	}
 	return "The metadata store has no majority here.", message.Args{}
 }
 
-// describeStoppedLogs says how many logs cannot be written, and why if no node is missing.
-func (j *assessor) describeStoppedLogs() {
-	if logs := j.status.Logs; len(logs.Stopped) == logs.Total && logs.Total > 1 {
-		j.status.addHeadline("No log can be written.", message.Args{})
+// describeStoppedLogs adds the number of unwritable logs to the headline. If no node is missing, it
+// also explains an unsatisfiable replication property.
+func (a *assessor) describeStoppedLogs() {
+	if logs := a.status.Logs; len(logs.Stopped) == logs.Total && logs.Total > 1 {
+		a.status.addHeadline("No log can be written.", message.Args{})
 	} else {
-		j.status.addHeadline("{count} of {total} logs cannot be written.", message.Args{Count: len(logs.Stopped), Total: logs.Total})
+		a.status.addHeadline("{count} of {total} logs cannot be written.", message.Args{Count: len(logs.Stopped), Total: logs.Total})
 	}
-	if j.isRuledOut((*sim.Scenario).CanPlaceSegment) && len(j.missingNodes()) == 0 {
-		servers, copies := j.upNodes((*snapshots.Node).IsNodesetCandidate), j.snapshot.Logs.DefaultProvider.Replication.Copies()
+	if a.isRuledOut((*sim.Scenario).CanPlaceSegment) && len(a.missingNodes()) == 0 {
+		servers, copies := a.upNodes((*snapshots.Node).IsNodesetCandidate), a.snapshot.Logs.DefaultProvider.Replication.Copies()
 		if copies > len(servers) {
-			j.status.addHeadline("Replication needs {total} nodes, there {is|are} {count}.", message.Args{Nodes: servers, Count: len(servers), Total: copies})
+			a.status.addHeadline("Replication needs {total} nodes, there {is|are} {count}.",
+				message.Args{Nodes: servers, Count: len(servers), Total: copies})
 		}
 	}
 }

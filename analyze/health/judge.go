@@ -15,87 +15,90 @@ import (
 
 func anyNode(*snapshots.Node) bool { return true }
 
-// A assessor finds out how a cluster is: it asks the worlds, which know each node and each way between two.
+// An assessor fills in a Status by evaluating the scenarios of package sim, each of which fixes the
+// state of every node and link.
 type assessor struct {
 	snapshot *snapshots.Snapshot
 	evidence *sim.Evidence
 	status   *Status
-	// unresponsive are the nodes that do not answer. Besides those that the capture shows as down, the caller may have named some.
+	// unresponsive is Status.Unresponsive as a set.
 	unresponsive       nodeSet
-	hasAssumedFailures bool // the caller did
-	// scenariosByLostNode remembers the worlds without one more node.
+	hasAssumedFailures bool // the caller assumed a running node to be down
+	// scenariosByLostNode caches the results of scenariosWithout.
 	scenariosByLostNode map[cluster.NodeID]sim.Scenarios
 	simulations         int
-	hasUnknownPlacement bool // it is not known where some partition runs
+	hasUnknownPlacement bool // the replicas of some partition are unknown
 }
 
-// A scenarioQuery is about one world.
+// A scenarioQuery evaluates one property, such as the availability of a log, in a scenario.
 type scenarioQuery = func(*sim.Scenario) sim.Tristate
 
-// isRuledOut reports whether all worlds deny something.
-func (j *assessor) isRuledOut(asks scenarioQuery) bool {
-	return j.status.details.Scenarios.Unanimous(asks) == sim.No
+// isRuledOut reports whether query is false in every scenario.
+func (a *assessor) isRuledOut(query scenarioQuery) bool {
+	return a.status.details.Scenarios.Unanimous(query) == sim.No
 }
 
-// scenariosWithout are the worlds without one more node.
-func (j *assessor) scenariosWithout(id cluster.NodeID) sim.Scenarios {
-	if j.scenariosByLostNode[id] == nil {
-		j.scenariosByLostNode[id] = j.status.details.Scenarios.Without(id)
+// scenariosWithout returns the scenarios in which the given node has also failed.
+func (a *assessor) scenariosWithout(id cluster.NodeID) sim.Scenarios {
+	if a.scenariosByLostNode[id] == nil {
+		a.scenariosByLostNode[id] = a.status.details.Scenarios.Without(id)
 	}
-	return j.scenariosByLostNode[id]
+	return a.scenariosByLostNode[id]
 }
 
-// nodesWhere are those that belong to the cluster, and of which something holds.
-func (j *assessor) nodesWhere(holds func(*sim.Node) bool) (ids []cluster.NodeID) {
-	for i := range j.evidence.NodeStates {
-		if holds(&j.evidence.NodeStates[i]) {
-			ids = append(ids, j.evidence.NodeStates[i].ID)
+// nodesWhere returns the registered nodes for which match is true, in ascending order.
+func (a *assessor) nodesWhere(match func(*sim.Node) bool) (ids []cluster.NodeID) {
+	for i := range a.evidence.NodeStates {
+		if match(&a.evidence.NodeStates[i]) {
+			ids = append(ids, a.evidence.NodeStates[i].ID)
 		}
 	}
 	return ids
 }
 
-// logsWhere are those in use of which something holds, in ascending order.
-func (j *assessor) logsWhere(holds func(cluster.LogID) bool) (ids []cluster.LogID) {
-	for log := range j.snapshot.EffectiveMetadata().Logs.All() {
-		if holds(log.ID) {
+// logsWhere returns the logs of the effective metadata for which match is true, in ascending order.
+func (a *assessor) logsWhere(match func(cluster.LogID) bool) (ids []cluster.LogID) {
+	for log := range a.snapshot.EffectiveMetadata().Logs.All() {
+		if match(log.ID) {
 			ids = append(ids, log.ID)
 		}
 	}
 	return ids
 }
 
-// upNodes are the wanted nodes that run.
-func (j *assessor) upNodes(want func(*snapshots.Node) bool) []cluster.NodeID {
-	return j.nodesWhere(func(n *sim.Node) bool { return j.status.IsUp(n.ID) && want(n.Node) })
+// upNodes returns the nodes that are up and for which match is true, in ascending order.
+func (a *assessor) upNodes(match func(*snapshots.Node) bool) []cluster.NodeID {
+	return a.nodesWhere(func(n *sim.Node) bool { return a.status.IsUp(n.ID) && match(n.Node) })
 }
 
-func (j *assessor) upNodesWithRole(role cluster.Role) []cluster.NodeID {
-	return j.upNodes(func(n *snapshots.Node) bool { return n.Has(role) })
+func (a *assessor) upNodesWithRole(role cluster.Role) []cluster.NodeID {
+	return a.upNodes(func(n *snapshots.Node) bool { return n.Has(role) })
 }
 
-// isDownOrImpaired reports whether a node is down, or does not do its part.
-func (j *assessor) isDownOrImpaired(id cluster.NodeID) bool {
-	return !j.status.IsUp(id) || j.status.IsImpaired(id)
+// isDownOrImpaired reports whether a node is either not up or not dependable.
+func (a *assessor) isDownOrImpaired(id cluster.NodeID) bool {
+	return !a.status.IsUp(id) || a.status.IsImpaired(id)
 }
 
-// brokenLinkPeers are the nodes that one misses. If only restatectl missed it, that is the node beside which it ran.
-func (j *assessor) brokenLinkPeers(id cluster.NodeID) []cluster.NodeID {
-	ends := j.status.UnreachablePeers(id)
-	if len(ends) == 0 && j.evidence.Node(id).Flaky && j.snapshot.Manifest != nil && j.snapshot.Manifest.Node != 0 {
-		return []cluster.NodeID{j.snapshot.Manifest.Node}
+// brokenLinkPeers returns the peers to which a node's link is broken. If only requests from
+// restatectl failed, it returns the node on which restatectl ran.
+func (a *assessor) brokenLinkPeers(id cluster.NodeID) []cluster.NodeID {
+	ends := a.status.UnreachablePeers(id)
+	if len(ends) == 0 && a.evidence.Node(id).Flaky && a.snapshot.Manifest != nil && a.snapshot.Manifest.Node != 0 {
+		return []cluster.NodeID{a.snapshot.Manifest.Node}
 	}
 	return ends
 }
 
-// singleBrokenLink are the two nodes that cannot connect, if that is the only reason why nodes are unreached.
-func (j *assessor) singleBrokenLink() (ends []cluster.NodeID) {
-	for _, id := range j.status.NodesWithFault(FaultUnreachable) {
-		missed := j.brokenLinkPeers(id)
-		if len(missed) != 1 {
+// singleBrokenLink returns the two nodes that cannot connect to each other, if that link is the
+// only reason for FaultUnreachable. Otherwise it returns nil.
+func (a *assessor) singleBrokenLink() (ends []cluster.NodeID) {
+	for _, id := range a.status.NodesWithFault(FaultUnreachable) {
+		peers := a.brokenLinkPeers(id)
+		if len(peers) != 1 {
 			return nil
 		}
-		ends = append(ends, id, missed[0])
+		ends = append(ends, id, peers[0])
 	}
 	ends = sortedUnique(ends)
 	if len(ends) != 2 {
@@ -104,166 +107,194 @@ func (j *assessor) singleBrokenLink() (ends []cluster.NodeID) {
 	return ends
 }
 
-// maxSimulations bounds the questions what would happen without one more node. Real clusters need some ten for each partition. The first question
-// about a node looks at all others.
+// maxSimulations limits the work spent on simulating one more node failure. Real clusters need
+// about ten simulations per partition. The first simulation for a node costs time in proportion to
+// the number of nodes, so that product has the same limit.
 const maxSimulations = 1 << 20
 
-// assessAvailability fills in what each part of the cluster can do, and which living nodes it needs.
-func (j *assessor) assessAvailability() {
-	j.status.impacts = make(map[cluster.NodeID]*Impact)
-	central := j.assessMetadataStore()
+// assessAvailability determines the state of the metadata store and of each log and partition, and
+// finds the critical nodes.
+func (a *assessor) assessAvailability() {
+	a.status.impacts = make(map[cluster.NodeID]*Impact)
+	sharedDependencies := a.assessMetadataStore()
 	for _, role := range []cluster.Role{cluster.RoleAdmin, cluster.RoleHTTPIngress} {
-		if only := j.upNodesWithRole(role); len(only) == 1 {
-			central = append(central, only[0])
+		if only := a.upNodesWithRole(role); len(only) == 1 {
+			sharedDependencies = append(sharedDependencies, only[0])
 		}
 	}
-	if j.status.details.Scenarios.HasNetworkPartition() { // a node may be the only way between two others
-		central = append(central, j.upNodes(anyNode)...)
+	// any node may be the only path between two others
+	if a.status.details.Scenarios.HasNetworkPartition() {
+		sharedDependencies = append(sharedDependencies, a.upNodes(anyNode)...)
 	}
-	writers := j.upNodes((*snapshots.Node).IsNodesetCandidate)
+	writers := a.upNodes((*snapshots.Node).IsNodesetCandidate)
 	nodeset := func(id cluster.LogID) []cluster.NodeID {
-		if placement := j.evidence.Tail(id).Placement; placement != nil {
+		if placement := a.evidence.Tail(id).Placement; placement != nil {
 			return placement.Nodeset[:min(len(placement.Nodeset), cluster.MaxNodesetSize)]
 		}
-		return writers // one of them may be needed for a new segment
+		return writers // a new segment may need any of them
 	}
-	// If all is known but whether a partition could start anew, nobody should count on that.
-	sure := j.status.details.Scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.Unknown && j.status.details.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Unknown
-	for log := range j.snapshot.EffectiveMetadata().Logs.All() {
-		asks := func(w *sim.Scenario) sim.Tristate { return w.LogWritable(log.ID) }
-		j.status.Logs.add(log.ID, j.assessRedundancy(j.evidence.PartitionOfLog(log.ID), sure, asks, central, nodeset(log.ID)))
+	// If quorum and placement are both known, an unknown outcome after a failure means that a
+	// partition may not be able to bootstrap. That does not count as redundancy.
+	unknownIsCritical := a.status.details.Scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum) != sim.Unknown &&
+		a.status.details.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.Unknown
+	for log := range a.snapshot.EffectiveMetadata().Logs.All() {
+		query := func(scenario *sim.Scenario) sim.Tristate { return scenario.LogWritable(log.ID) }
+		a.status.Logs.add(log.ID, a.assessRedundancy(a.evidence.PartitionOfLog(log.ID), unknownIsCritical, query,
+			sharedDependencies, nodeset(log.ID)))
 	}
-	cut := j.isolatedSequencers()
-	for i := range j.evidence.EffectivePartitions {
-		partition := &j.evidence.EffectivePartitions[i]
-		at := j.evidence.Place(partition.ID)
-		j.hasUnknownPlacement = j.hasUnknownPlacement || !at.Known
-		asks := func(w *sim.Scenario) sim.Tristate { return w.PartitionAvailable(partition.ID) }
-		needed := [][]cluster.NodeID{central, nodeset(partition.Log), at.Replicas, {at.Leader}}
-		if !slices.ContainsFunc(at.Replicas, j.status.IsUp) { // it reads its old records again
-			needed = append(needed, j.evidence.Sources(partition))
+	isolated := a.isolatedSequencers()
+	for i := range a.evidence.EffectivePartitions {
+		partition := &a.evidence.EffectivePartitions[i]
+		partitionState := a.evidence.Place(partition.ID)
+		a.hasUnknownPlacement = a.hasUnknownPlacement || !partitionState.Known
+		query := func(scenario *sim.Scenario) sim.Tristate { return scenario.PartitionAvailable(partition.ID) }
+		needed := [][]cluster.NodeID{sharedDependencies, nodeset(partition.Log), partitionState.Replicas, {partitionState.Leader}}
+		// a new replica has to read the old segments
+		if !slices.ContainsFunc(partitionState.Replicas, a.status.IsUp) {
+			needed = append(needed, a.evidence.Sources(partition))
 		}
-		state := j.assessRedundancy(partition.ID, sure && at.Known, asks, needed...)
-		if state != Stopped && slices.ContainsFunc(at.Replicas, func(id cluster.NodeID) bool { return slices.Contains(cut, id) }) {
-			state = Undecided // it may lead at any moment, and cannot write
+		state := a.assessRedundancy(partition.ID, unknownIsCritical && partitionState.Known, query, needed...)
+		if state != Stopped && slices.ContainsFunc(partitionState.Replicas, func(id cluster.NodeID) bool {
+			return slices.Contains(isolated, id)
+		}) {
+			state = Undecided // that replica may become leader at any time, and cannot write
 		}
-		j.status.Partitions.add(partition.ID, state)
+		a.status.Partitions.add(partition.ID, state)
 	}
 }
 
-// stateByAvailability are what answers mean for a part of the cluster.
+// stateByAvailability maps the result of an availability query to a State.
 var stateByAvailability = [...]State{sim.No: Stopped, sim.Unknown: Undecided, sim.Yes: Works}
 
-// assessRedundancy is that of one part of the cluster. The nodes are those that may matter to it.
-func (j *assessor) assessRedundancy(of cluster.PartitionID, sure bool, asks scenarioQuery, nodes ...[]cluster.NodeID) State {
-	state := stateByAvailability[j.status.details.Scenarios.Unanimous(asks)]
-	for _, id := range slices.Concat(nodes...) {
-		j.simulations++
-		if j.simulations > maxSimulations || len(j.scenariosByLostNode)*len(j.evidence.NodeStates) > maxSimulations || state == Stopped || state == Undecided {
+// assessRedundancy returns the state of the log or partition whose availability query evaluates. It
+// simulates the failure of each of candidates, and records the critical ones as affecting
+// partition. If unknownIsCritical is set, a failure with an unknown outcome counts as critical.
+func (a *assessor) assessRedundancy(
+	partition cluster.PartitionID, unknownIsCritical bool, query scenarioQuery, candidates ...[]cluster.NodeID,
+) State {
+	state := stateByAvailability[a.status.details.Scenarios.Unanimous(query)]
+	for _, id := range slices.Concat(candidates...) {
+		a.simulations++
+		if a.simulations > maxSimulations || len(a.scenariosByLostNode)*len(a.evidence.NodeStates) > maxSimulations ||
+			state == Stopped || state == Undecided {
 			break
 		}
-		if !j.status.IsUp(id) {
+		if !a.status.IsUp(id) {
 			continue
 		}
-		if worst := j.scenariosWithout(id).Worst(asks); worst == sim.No || worst == sim.Unknown && sure {
+		if worst := a.scenariosWithout(id).Worst(query); worst == sim.No || worst == sim.Unknown && unknownIsCritical {
 			state = NoRedundancy
-			needs := j.recordCritical(id, j.scenariosWithout(id).Unanimous(asks))
-			needs.Partitions = append(needs.Partitions, of)
+			impact := a.recordCritical(id, a.scenariosWithout(id).Unanimous(query))
+			impact.Partitions = append(impact.Partitions, partition)
 		}
 	}
 	return state
 }
 
-// recordCritical notes that something stops without a node, or may. goesOn is what the worlds say of it.
-func (j *assessor) recordCritical(id cluster.NodeID, goesOn sim.Tristate) *Impact {
-	if j.status.impacts[id] == nil {
-		j.status.impacts[id] = new(Impact)
+// recordCritical marks a node as critical and returns its Impact for the caller to fill in.
+// available is the availability after the node's failure, over all scenarios.
+func (a *assessor) recordCritical(id cluster.NodeID, available sim.Tristate) *Impact {
+	if a.status.impacts[id] == nil {
+		a.status.impacts[id] = new(Impact)
 	}
-	j.status.impacts[id].certain = j.status.impacts[id].certain || goesOn == sim.No
-	return j.status.impacts[id]
+	a.status.impacts[id].certain = a.status.impacts[id].certain || available == sim.No
+	return a.status.impacts[id]
 }
 
-// assessMetadataStore fills in how the metadata store is. It returns the members that it cannot do without: they matter to everything.
-func (j *assessor) assessMetadataStore() (central []cluster.NodeID) {
-	alive, members := j.status.details.Scenarios[0].Votes()
-	now := Metadata{State: Works, Alive: alive, Members: members}
+// assessMetadataStore sets Status.Metadata. It returns the members that the quorum depends on,
+// whose failure can affect every log and partition.
+func (a *assessor) assessMetadataStore() (sharedDependencies []cluster.NodeID) {
+	alive, members := a.status.details.Scenarios[0].Votes()
+	store := Metadata{State: Works, Alive: alive, Members: members}
 	if members > 0 {
-		now.Quorum = cluster.Majority(members)
+		store.Quorum = cluster.Majority(members)
 	}
-	switch works := j.status.details.Scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum); {
-	case works == sim.Unknown:
-		now.State = Undecided
-	case works == sim.No && alive >= now.Quorum: // the nodes have not noticed yet who is down
-		now = Metadata{State: Stopped}
-	case works == sim.No:
-		now.State = Stopped
-	case members > 0 && (alive <= now.Quorum || j.status.details.Scenarios.HasNetworkPartition()):
-		for _, member := range j.upNodes((*snapshots.Node).IsMetadataMember) {
-			if j.scenariosWithout(member).Worst((*sim.Scenario).HasMetadataQuorum) != sim.Yes {
-				now.State, central = NoRedundancy, append(central, member)
-				j.recordCritical(member, j.scenariosWithout(member).Unanimous((*sim.Scenario).HasMetadataQuorum)).Metadata = true
+	switch hasQuorum := a.status.details.Scenarios.Unanimous((*sim.Scenario).HasMetadataQuorum); {
+	case hasQuorum == sim.Unknown:
+		store.State = Undecided
+	// the failure detectors have not caught up yet
+	case hasQuorum == sim.No && alive >= store.Quorum:
+		store = Metadata{State: Stopped}
+	case hasQuorum == sim.No:
+		store.State = Stopped
+	case members > 0 && (alive <= store.Quorum || a.status.details.Scenarios.HasNetworkPartition()):
+		for _, member := range a.upNodes((*snapshots.Node).IsMetadataMember) {
+			if a.scenariosWithout(member).Worst((*sim.Scenario).HasMetadataQuorum) != sim.Yes {
+				store.State, sharedDependencies = NoRedundancy, append(sharedDependencies, member)
+				a.recordCritical(member, a.scenariosWithout(member).Unanimous((*sim.Scenario).HasMetadataQuorum)).Metadata = true
 			}
 		}
 	}
-	j.status.Metadata = now
-	return central
+	a.status.Metadata = store
+	return sharedDependencies
 }
 
-// isOutageOneSided reports whether the nodes that answer see an outage, and silent ones may run behind a cut. Nobody can tell then how the cluster is.
-func (j *assessor) isOutageOneSided() bool {
-	away := slices.ContainsFunc(j.evidence.NodeStates, func(n sim.Node) bool { return n.Runs == sim.Unknown })
-	return away && !j.status.HasOutageIn(j.status.details.Scenarios) && j.status.HasOutageIn(j.status.details.Scenarios[:1])
+// isOutageOneSided reports whether the responsive nodes see an outage that may not exist for
+// unresponsive nodes running behind a network partition. The capture then cannot show the state of
+// the whole cluster.
+func (a *assessor) isOutageOneSided() bool {
+	anyMayRun := slices.ContainsFunc(a.evidence.NodeStates, func(n sim.Node) bool { return n.Runs == sim.Unknown })
+	return anyMayRun && !a.status.HasOutageIn(a.status.details.Scenarios) && a.status.HasOutageIn(a.status.details.Scenarios[:1])
 }
 
-// sealedLogs are the logs whose next write has to open a new segment, in ascending order.
-func (j *assessor) sealedLogs() []cluster.LogID {
-	return j.logsWhere(func(id cluster.LogID) bool { return j.evidence.Tail(id).Kind == snapshots.SealMarker })
+// sealedLogs returns the logs whose next write has to open a new segment, in ascending order.
+func (a *assessor) sealedLogs() []cluster.LogID {
+	return a.logsWhere(func(id cluster.LogID) bool { return a.evidence.Tail(id).Kind == snapshots.SealMarker })
 }
 
-// missingNodes are the silent nodes that the cluster still counts on: not those that were drained and are about to be removed.
-func (j *assessor) missingNodes() []cluster.NodeID {
-	return j.nodesWhere(func(n *sim.Node) bool {
-		drains := n.Has(cluster.RoleLogServer) || n.Has(cluster.RoleWorker)
-		works := n.Has(cluster.RoleWorker) && (n.Worker == cluster.WorkerActive || !n.Worker.Known())
-		stores := n.IsNodesetCandidate() || n.Storage == cluster.StorageReadOnly || n.Storage == cluster.StorageDataLoss
-		return j.unresponsive[n.ID] && (n.Has(cluster.RoleLogServer) && stores || works || n.IsMetadataMember() || !drains)
+// missingNodes returns the unresponsive nodes that the cluster still depends on. It omits nodes
+// that were drained for removal.
+func (a *assessor) missingNodes() []cluster.NodeID {
+	return a.nodesWhere(func(n *sim.Node) bool {
+		drainable := n.Has(cluster.RoleLogServer) || n.Has(cluster.RoleWorker)
+		runsPartitions := n.Has(cluster.RoleWorker) && (n.Worker == cluster.WorkerActive || !n.Worker.Known())
+		storesRecords := n.IsNodesetCandidate() || n.Storage == cluster.StorageReadOnly || n.Storage == cluster.StorageDataLoss
+		return a.unresponsive[n.ID] && (n.Has(cluster.RoleLogServer) && storesRecords || runsPartitions ||
+			n.IsMetadataMember() || !drainable)
 	})
 }
 
-// overallService says whether the cluster serves requests. What one side of a cut sees of an outage counts until somebody asks the other side.
-func (j *assessor) overallService() Service {
-	unready, _ := j.unreadyReplicas()
-	c := j.status
+// overallService derives the availability of the cluster from that of its parts. An outage seen
+// from one side of a possible network partition counts as an outage.
+func (a *assessor) overallService() Service {
+	unready, _ := a.unreadyReplicas()
+	st := a.status
 	switch {
-	case c.Metadata.State == Stopped || len(c.Logs.Stopped)+len(c.Partitions.Stopped) > 0 || j.status.Basis == SingleObserver:
+	case st.Metadata.State == Stopped || len(st.Logs.Stopped)+len(st.Partitions.Stopped) > 0 || a.status.Basis == SingleObserver:
 		return Outage
-	case c.Metadata.State == Undecided || c.Logs.Total == 0 || len(c.Logs.Undecided)+len(c.Partitions.Undecided)+len(j.missingDataDirs()) > 0:
+	case st.Metadata.State == Undecided || st.Logs.Total == 0 ||
+		len(st.Logs.Undecided)+len(st.Partitions.Undecided)+len(a.missingDataDirs()) > 0:
 		return UndecidedService
-	case len(j.sealedLogs()) > 0 || len(j.missingNodes()) > 0 || len(j.status.Impaired)+len(unready) > 0 || j.isRuledOut((*sim.Scenario).CanPlaceSegment):
+	case len(a.sealedLogs()) > 0 || len(a.missingNodes()) > 0 || len(a.status.Impaired)+len(unready) > 0 ||
+		a.isRuledOut((*sim.Scenario).CanPlaceSegment):
 		return Degraded
-	case c.PartitionsUnobserved:
+	case st.PartitionsUnobserved:
 		return UndecidedService
 	}
 	return Working
 }
 
-// isPossiblyRunning reports whether a silent node may run: behind a cut, or nobody called it dead, or nobody tried to connect.
-func (j *assessor) isPossiblyRunning(node *sim.Node) bool {
-	quiet := j.snapshot.Live.Node(node.ID) == nil || node.FailureReason == snapshots.Throttled && j.status.RenamedNode(node.Node) == nil
-	return node.Runs == sim.Unknown || node.Runs == sim.No && quiet
+// isPossiblyRunning reports whether an unresponsive node may still be running: it may be behind a
+// network partition, no peer reported it dead, or the connection attempt was throttled.
+func (a *assessor) isPossiblyRunning(node *sim.Node) bool {
+	unconfirmed := a.snapshot.Live.Node(node.ID) == nil ||
+		node.FailureReason == snapshots.Throttled && a.status.RenamedNode(node.Node) == nil
+	return node.Runs == sim.Unknown || node.Runs == sim.No && unconfirmed
 }
 
-// unreadyReplicas are the living nodes whose copies of partitions do not get ready, and the partitions that miss them.
-func (j *assessor) unreadyReplicas() (nodes []cluster.NodeID, partitions []cluster.PartitionID) {
-	if !j.snapshot.ReadsSchema(j.evidence.Release()) {
-		return nil, nil // no copy starts, with a snapshot or without
+// unreadyReplicas returns the healthy nodes whose replicas do not become ready, and the partitions
+// that are unavailable or without redundancy and have such a replica.
+func (a *assessor) unreadyReplicas() (nodes []cluster.NodeID, partitions []cluster.PartitionID) {
+	if !a.snapshot.ReadsSchema(a.evidence.Release()) {
+		return nil, nil // no replica can start, with or without a snapshot
 	}
-	for i := range j.evidence.EffectivePartitions {
-		partition := &j.evidence.EffectivePartitions[i]
-		if state := j.status.Partitions.State(partition.ID); state != NoRedundancy && state != Stopped || j.evidence.TrimPoint(partition.Log) == 0 {
+	for i := range a.evidence.EffectivePartitions {
+		partition := &a.evidence.EffectivePartitions[i]
+		if state := a.status.Partitions.State(partition.ID); state != NoRedundancy && state != Stopped ||
+			a.evidence.TrimPoint(partition.Log) == 0 {
 			continue
 		}
-		late := slices.DeleteFunc(slices.Clone(j.evidence.Place(partition.ID).Late), j.isDownOrImpaired)
+		late := slices.DeleteFunc(slices.Clone(a.evidence.Place(partition.ID).Late), a.isDownOrImpaired)
 		if len(late) > 0 {
 			nodes, partitions = append(nodes, late...), append(partitions, partition.ID)
 		}
@@ -271,48 +302,55 @@ func (j *assessor) unreadyReplicas() (nodes []cluster.NodeID, partitions []clust
 	return sortedUnique(nodes), partitions
 }
 
-// missingDataDirs are the log servers whose disks are missing among captured data directories. Nobody can tell what they hold.
-func (j *assessor) missingDataDirs() []cluster.NodeID {
-	if len(j.snapshot.Markers) == 0 || j.evidence.Observed || j.snapshot.Live != nil && len(j.snapshot.Live.Nodes) > 0 {
+// missingDataDirs returns the log servers that are absent from a capture of data directories. Their
+// records cannot be checked.
+func (a *assessor) missingDataDirs() []cluster.NodeID {
+	if len(a.snapshot.Markers) == 0 || a.evidence.Observed || a.snapshot.Live != nil && len(a.snapshot.Live.Nodes) > 0 {
 		return nil
 	}
-	disks := filter(j.snapshot.Stores, func(s *stores.Store) bool { return s.Kind == stores.LogServer })
-	servers := j.nodesWhere(func(n *sim.Node) bool {
+	disks := filter(a.snapshot.Stores, func(s *stores.Store) bool { return s.Kind == stores.LogServer })
+	servers := a.nodesWhere(func(n *sim.Node) bool {
 		return n.Storage == cluster.StorageReadWrite || n.Storage == cluster.StorageReadOnly
 	})
 	if len(disks) >= len(servers) {
 		return nil
 	}
-	there := make(nodeSet)
-	if j.snapshot.Live != nil {
-		for _, loglet := range j.snapshot.Live.Loglets {
-			there[loglet.Node.ID] = true
+	captured := make(nodeSet)
+	if a.snapshot.Live != nil {
+		for _, loglet := range a.snapshot.Live.Loglets {
+			captured[loglet.Node.ID] = true
 		}
 	}
-	return slices.DeleteFunc(servers, func(id cluster.NodeID) bool { return there[id] })
+	return slices.DeleteFunc(servers, func(id cluster.NodeID) bool { return captured[id] })
 }
 
-// startingNodes are the nodes of a cluster in trouble that do not serve yet, and of which nothing else is known.
-func (j *assessor) startingNodes() []cluster.NodeID {
-	return j.nodesWhere(func(n *sim.Node) bool { return n.Starting && !j.isDownOrImpaired(n.ID) && j.status.Service == Outage })
+// startingNodes returns the nodes that are still starting and have no known fault. It returns nil
+// unless there is an outage.
+func (a *assessor) startingNodes() []cluster.NodeID {
+	return a.nodesWhere(func(n *sim.Node) bool { return n.Starting && !a.isDownOrImpaired(n.ID) && a.status.Service == Outage })
 }
 
-// unreadableDocuments are the documents in the metadata store that no server can read.
-func (j *assessor) unreadableDocuments() []documents.Kind {
-	return filter([]documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}, j.snapshot.Unreadable)
+// unreadableDocuments returns the documents in the metadata store that no server can decode.
+func (a *assessor) unreadableDocuments() []documents.Kind {
+	return filter([]documents.Kind{documents.NodesConfig, documents.BifrostConfig, documents.PartitionTable}, a.snapshot.Unreadable)
 }
 
-// hasOnlyDataDirs reports whether the capture has databases of servers, and nothing that they said. People copy those when no node answers.
-func (j *assessor) hasOnlyDataDirs() bool {
-	return (j.snapshot.Live == nil || len(j.snapshot.Live.Nodes) == 0) && slices.ContainsFunc(j.snapshot.Stores, func(s *stores.Store) bool { return s.Kind == stores.MetadataServer || s.Kind == stores.LogServer })
+// hasOnlyDataDirs reports whether the capture has server databases but no live node state.
+// Operators copy data directories when no node responds.
+func (a *assessor) hasOnlyDataDirs() bool {
+	return (a.snapshot.Live == nil || len(a.snapshot.Live.Nodes) == 0) &&
+		slices.ContainsFunc(a.snapshot.Stores, func(s *stores.Store) bool {
+			return s.Kind == stores.MetadataServer || s.Kind == stores.LogServer
+		})
 }
 
-// externalStoreNames are the names of the places for metadata outside the cluster.
+// externalStoreNames maps the configured types of external metadata stores to display names.
 var externalStoreNames = map[string]string{"etcd": "etcd", "object-store": "an object store", "dynamo-db": "DynamoDB"}
 
-// externalStoreName names where the metadata is kept outside the cluster; empty where it is not, or that is not known.
-func (j *assessor) externalStoreName() string {
-	for _, setting := range j.snapshot.Live.SettingsOf(snapshots.MetadataStore) {
+// externalStoreName returns the display name of the external metadata store, or "" if the store is
+// built in or its type is unknown.
+func (a *assessor) externalStoreName() string {
+	for _, setting := range a.snapshot.Live.SettingsOf(snapshots.MetadataStore) {
 		if name, known := externalStoreNames[setting.Value]; known {
 			return name
 		}
@@ -320,13 +358,14 @@ func (j *assessor) externalStoreName() string {
 	return ""
 }
 
-// wholeZoneName names the zone whose nodes these are, all of them and several; empty otherwise.
-func (j *assessor) wholeZoneName(nodes []cluster.NodeID) string {
+// wholeZoneName returns the name of the zone that consists of exactly the given nodes. It returns
+// "" if there is no such zone, or if there are fewer than two nodes.
+func (a *assessor) wholeZoneName(nodes []cluster.NodeID) string {
 	if len(nodes) < 2 {
 		return ""
 	}
-	zone, located := j.evidence.Node(nodes[0]).Location.Domain(cluster.ZoneScope)
-	all := j.nodesWhere(func(n *sim.Node) bool {
+	zone, located := a.evidence.Node(nodes[0]).Location.Domain(cluster.ZoneScope)
+	all := a.nodesWhere(func(n *sim.Node) bool {
 		other, _ := n.Location.Domain(cluster.ZoneScope)
 		return other == zone
 	})
@@ -336,102 +375,113 @@ func (j *assessor) wholeZoneName(nodes []cluster.NodeID) string {
 	return zone.String()
 }
 
-// findImpairedNodes finds the nodes that run, or that are down because they restart all the time, and do not do their part. Nothing is wrong with those that the caller
-// named: somebody asks what happens without them.
-func (j *assessor) findImpairedNodes(named []cluster.NodeID) {
-	listed := make(nodeSet)
-	for log := range j.snapshot.EffectiveMetadata().Logs.All() {
-		if placement := j.evidence.Tail(log.ID).Placement; placement != nil {
+// findImpairedNodes sets Status.Impaired to the running or crash-looping nodes that have a fault.
+// It skips the nodes in assumedDown, which count as failed instead.
+func (a *assessor) findImpairedNodes(assumedDown []cluster.NodeID) {
+	inOpenNodeset := make(nodeSet)
+	for log := range a.snapshot.EffectiveMetadata().Logs.All() {
+		if placement := a.evidence.Tail(log.ID).Placement; placement != nil {
 			for _, id := range placement.Nodeset {
-				listed[id] = true
+				inOpenNodeset[id] = true
 			}
 		}
 	}
-	// While the metadata is migrated, all nodes are without their other roles.
-	servers := slices.ContainsFunc(j.evidence.NodeStates, func(n sim.Node) bool { return n.Has(cluster.RoleLogServer) })
-	shaky := len(j.nodesWhere(func(n *sim.Node) bool { return n.Flaky }))
-	for i := range j.evidence.NodeStates {
-		node := &j.evidence.NodeStates[i]
+	flakyCount := len(a.nodesWhere(func(n *sim.Node) bool { return n.Flaky }))
+	for i := range a.evidence.NodeStates {
+		node := &a.evidence.NodeStates[i]
 		fault := Fault("")
 		switch {
-		case slices.Contains(named, node.ID):
+		case slices.Contains(assumedDown, node.ID):
 		case node.CrashLooping:
 			fault = FaultCrashLoop
 		case node.Runs != sim.Yes:
 		case node.ClockSkewed:
 			fault = FaultClockSkew
-		case len(j.status.details.Components) > 1 && !slices.Contains(j.status.details.Components[0], node.ID):
+		case len(a.status.details.Components) > 1 && !slices.Contains(a.status.details.Components[0], node.ID):
 			fault = FaultPartitioned
-			if len(j.status.details.Components) == 2 && len(j.status.details.Components[1]) == 1 { // its address may be wrong
+			// a single isolated node may have a wrong address
+			if len(a.status.details.Components) == 2 && len(a.status.details.Components[1]) == 1 {
 				fault = FaultUnreachable
 			}
-		case len(j.status.UnreachablePeers(node.ID)) > 0:
+		case len(a.status.UnreachablePeers(node.ID)) > 0:
 			fault = FaultUnreachable
-		case j.snapshot.Live.IsClosed(node.ID):
+		case a.snapshot.Live.IsClosed(node.ID):
 			fault = FaultWritesRejected
-		case listed[node.ID] && servers && len(node.Roles) > 0 && !node.Has(cluster.RoleLogServer) && node.Storage != cluster.StorageDisabled:
+		case inOpenNodeset[node.ID] && node.LacksLogServerRole && node.Storage != cluster.StorageDisabled:
 			fault = FaultNoLogServerRole
-		case node.IsMetadataMember() && j.snapshot.Observations.Standby(node.ID):
+		case node.IsMetadataMember() && a.snapshot.Observations.Standby(node.ID):
 			fault = FaultMetadataStandby
 		case node.NoStore:
 			fault = FaultStoreUnreachable
 		case node.Flaky && node.FailureReason == snapshots.TimedOut:
 			fault = FaultHanging
-		case node.Flaky && node.FailureReason == snapshots.Unreachable && shaky == 1: // each attempt failed; where several nodes are lost, packets are
+		// several flaky nodes would indicate packet loss instead
+		case node.Flaky && node.FailureReason == snapshots.Unreachable && flakyCount == 1:
 			fault = FaultUnreachable
 		case node.Flaky:
 			fault = FaultFlaky
 		case node.UnreachableFromClient:
 			fault = FaultUnreachableFromClient
-		case node.UnexplainedFailure && len(j.status.details.Components) < 2: // a cut is reason enough
+		// a network partition would explain the failure
+		case node.UnexplainedFailure && len(a.status.details.Components) < 2:
 			fault = FaultUnexplained
 		}
 		if fault != "" {
-			j.status.Impaired = append(j.status.Impaired, Impairment{node.ID, fault})
+			a.status.Impaired = append(a.status.Impaired, Impairment{node.ID, fault})
 		}
 	}
 }
 
-// needsRestart reports whether it takes a restart to mend a node, or may: the address of one that nobody reaches may be wrong.
-func (j *assessor) needsRestart(id cluster.NodeID) bool {
-	return slices.ContainsFunc(j.status.Impaired, func(w Impairment) bool {
-		return w.Node == id && (w.Fault == FaultCrashLoop || w.Fault == FaultWritesRejected || w.Fault == FaultNoLogServerRole || w.Fault == FaultUnreachable && len(j.status.UnreachablePeers(id)) != 1)
+// needsRestart reports whether repairing an impaired node takes, or may take, a restart. An
+// unreachable node may need one to correct its address, unless only one of its links is broken.
+func (a *assessor) needsRestart(id cluster.NodeID) bool {
+	return slices.ContainsFunc(a.status.Impaired, func(scenario Impairment) bool {
+		return scenario.Node == id && (scenario.Fault == FaultCrashLoop || scenario.Fault == FaultWritesRejected ||
+			scenario.Fault == FaultNoLogServerRole || scenario.Fault == FaultUnreachable && len(a.status.UnreachablePeers(id)) != 1)
 	})
 }
 
-// backoffLogs are the logs whose sequencers wait before they try again.
-func (j *assessor) backoffLogs() []cluster.LogID {
-	return j.logsWhere(func(id cluster.LogID) bool { return j.evidence.Waits(id) && j.status.Basis != SingleObserver })
+// backoffLogs returns the logs whose sequencers are waiting to retry a write. It returns nil if the
+// basis is SingleObserver.
+func (a *assessor) backoffLogs() []cluster.LogID {
+	return a.logsWhere(func(id cluster.LogID) bool { return a.evidence.Waits(id) && a.status.Basis != SingleObserver })
 }
 
-// isolatedSequencers are the nodes whose logs wait though all their log servers are well: the network between them must be cut. A sequencer beside a log server
-// may wait because others were away just now.
-func (j *assessor) isolatedSequencers() (nodes []cluster.NodeID) {
-	for _, log := range j.backoffLogs() {
-		tail := j.evidence.Tail(log)
-		by := j.evidence.Node(tail.Sequencer.ID)
-		if by != nil && !by.Has(cluster.RoleLogServer) && !slices.ContainsFunc(tail.Placement.Nodeset, j.isDownOrImpaired) {
-			nodes = append(nodes, by.ID)
+// isolatedSequencers returns the nodes whose sequencers are backing off although all their log
+// servers are healthy, which indicates a network partition between them. It omits nodes that are
+// log servers themselves, whose backoff may stem from a recent outage of their peers.
+func (a *assessor) isolatedSequencers() (nodes []cluster.NodeID) {
+	for _, log := range a.backoffLogs() {
+		tail := a.evidence.Tail(log)
+		sequencer := a.evidence.Node(tail.Sequencer.ID)
+		if sequencer != nil && !sequencer.Has(cluster.RoleLogServer) && !slices.ContainsFunc(tail.Placement.Nodeset, a.isDownOrImpaired) {
+			nodes = append(nodes, sequencer.ID)
 		}
 	}
 	return sortedUnique(nodes)
 }
 
-// hasForeignSnapshots reports whether a server logged that it found the snapshots of another cluster.
-func (j *assessor) hasForeignSnapshots() bool {
-	return slices.ContainsFunc(j.snapshot.UnresolvedErrors, func(t serverlog.Message) bool { return t.Reason == serverlog.ForeignSnapshots })
+// hasForeignSnapshots reports whether a server logged that it found snapshots of another cluster.
+func (a *assessor) hasForeignSnapshots() bool {
+	return slices.ContainsFunc(a.snapshot.UnresolvedErrors, func(t serverlog.Message) bool {
+		return t.Reason == serverlog.ForeignSnapshots
+	})
 }
 
-// unjoinedPeerAddresses are the other metadata servers that the only node of a cluster was told of. With auto-provision it has made a cluster of its own, and each of the others
-// may have done so, too.
-func (j *assessor) unjoinedPeerAddresses() (others []string) {
-	provisions := slices.ContainsFunc(j.snapshot.Live.SettingsOf("auto-provision"), func(s *snapshots.Setting) bool { return s.Value == "true" })
-	if len(j.evidence.NodeStates) != 1 || !provisions {
+// unjoinedPeerAddresses returns the addresses of the other metadata servers that the only node of a
+// cluster is configured with, if auto-provision is on. That node provisioned its own cluster, and
+// each of the other servers may have done the same.
+func (a *assessor) unjoinedPeerAddresses() (others []string) {
+	autoProvisions := slices.ContainsFunc(a.snapshot.Live.SettingsOf("auto-provision"), func(s *snapshots.Setting) bool {
+		return s.Value == "true"
+	})
+	if len(a.evidence.NodeStates) != 1 || !autoProvisions {
 		return nil
 	}
-	for _, setting := range j.snapshot.Live.SettingsOf(snapshots.MetadataAddresses) {
+	for _, setting := range a.snapshot.Live.SettingsOf(snapshots.MetadataAddresses) {
 		for _, address := range setting.Texts() {
-			if strings.TrimSuffix(address, "/") != strings.TrimSuffix(string(j.evidence.NodeStates[0].Address), "/") && message.IsShellSafeAddress(address) {
+			if strings.TrimSuffix(address, "/") != strings.TrimSuffix(string(a.evidence.NodeStates[0].Address), "/") &&
+				message.IsShellSafeAddress(address) {
 				others = append(others, address)
 			}
 		}

@@ -11,91 +11,109 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// Assess says what a cluster can do while the given nodes are silent, besides those that the capture shows as down. Nodes that do not belong to
-// the cluster make no difference.
+// Assess returns the status of a captured cluster. The nodes assumedDown are treated as failed, in
+// addition to those that the capture shows as down. Ids that are not registered are ignored.
 //
-// More silent nodes make nothing better, with one exception that was measured: a partition whose log can be written and not sealed stops where the
-// cluster controller can replace dead replicas, and goes on where it cannot: without a metadata majority, or without enough workers.
-func Assess(s *snapshots.Snapshot, silent ...cluster.NodeID) *Status {
-	return AssessEvidence(sim.NewEvidence(s), silent...)
+// Additional failures never improve the status, with one measured exception. A partition whose log
+// is writable but cannot be sealed becomes unavailable if the cluster controller can replace its
+// dead replicas, and stays available if the controller cannot, for lack of a metadata quorum or of
+// workers.
+func Assess(s *snapshots.Snapshot, assumedDown ...cluster.NodeID) *Status {
+	return AssessEvidence(sim.NewEvidence(s), assumedDown...)
 }
 
-// AssessEvidence is Of for evidence that was gathered before.
-func AssessEvidence(e *sim.Evidence, silent ...cluster.NodeID) *Status {
-	c := &Status{
-		Service: UndecidedService, Data: UndecidedData, Basis: Configuration,
-		Unresponsive: []cluster.NodeID{}, Impaired: []Impairment{}, Metadata: Metadata{State: Undecided}, Logs: newGroup[cluster.LogID](), Partitions: newGroup[cluster.PartitionID](),
-		SnapshotCoverage: SnapshotCoverage{[]cluster.PartitionID{}, []cluster.PartitionID{}}, evidence: e,
+// AssessEvidence is like Assess, but reuses the evidence that was already derived from a capture.
+func AssessEvidence(e *sim.Evidence, assumedDown ...cluster.NodeID) *Status {
+	st := &Status{
+		Service:          UndecidedService,
+		Data:             UndecidedData,
+		Basis:            Configuration,
+		Unresponsive:     []cluster.NodeID{},
+		Impaired:         []Impairment{},
+		Metadata:         Metadata{State: Undecided},
+		Logs:             newGroup[cluster.LogID](),
+		Partitions:       newGroup[cluster.PartitionID](),
+		SnapshotCoverage: SnapshotCoverage{Missing: []cluster.PartitionID{}, Unknown: []cluster.PartitionID{}},
+		evidence:         e,
 	}
 	_, listed := e.EffectiveNodes.Unreadable()
 	switch {
 	case e.Snapshot.Nodes == nil:
-		c.assessWithoutNodes(e.Snapshot)
+		st.assessWithoutNodes(e.Snapshot)
 	case e.Snapshot.ClusterMismatch() != nil:
-		c.Headline = message.New("The capture has documents of two clusters. It does not show how either of them is.")
-		c.details.MixedClusters = true
+		st.Headline = message.New("The capture has documents of two clusters. It does not show how either of them is.")
+		st.details.MixedClusters = true
 	case !listed:
-		c.Headline = message.New("Only a part of the list of nodes can be read. Capture the cluster again.")
+		st.Headline = message.New("Only a part of the list of nodes can be read. Capture the cluster again.")
 	default:
-		c.assessCluster(e, silent)
+		st.assessCluster(e, assumedDown)
 	}
-	return c
+	return st
 }
 
-// assessWithoutNodes says what there is instead of a cluster.
-func (c *Status) assessWithoutNodes(s *snapshots.Snapshot) {
-	if alone := serverlog.UnjoinedServers(s.ServerLogs); len(alone) > 0 {
-		c.Service, c.Headline = Outage, message.New("{} not joined a cluster.", wording.Say(alone, "has", "have"))
-		c.details.UnjoinedServers = alone
-	} else if why := s.Unanswered(); why != "" {
-		c.assessFailedCapture(s, why)
+// assessWithoutNodes handles a capture without a nodes configuration. The headline describes what
+// the capture contains instead.
+func (st *Status) assessWithoutNodes(s *snapshots.Snapshot) {
+	if unjoined := serverlog.UnjoinedServers(s.ServerLogs); len(unjoined) > 0 {
+		st.Service, st.Headline = Outage, message.New("{} not joined a cluster.", wording.Say(unjoined, "has", "have"))
+		st.details.UnjoinedServers = unjoined
+	} else if reason := s.Unanswered(); reason != "" {
+		st.assessFailedCapture(s, reason)
 	} else if s.OnlyRepository() {
-		c.Headline = message.New("These are snapshots of partitions. They do not show how the cluster is.")
-		c.details.OnlyRepository = true
+		st.Headline = message.New("These are snapshots of partitions. They do not show how the cluster is.")
+		st.details.OnlyRepository = true
 	} else if s.OnlySettings() {
-		c.Basis, c.Headline = Settings, settingsHeadline(s)
+		st.Basis, st.Headline = Settings, settingsHeadline(s)
 	} else {
-		c.Headline = message.New("The capture does not show which nodes the cluster has.")
+		st.Headline = message.New("The capture does not show which nodes the cluster has.")
 	}
 }
 
-func (c *Status) assessCluster(e *sim.Evidence, silent []cluster.NodeID) {
+// assessCluster handles a capture with a complete nodes configuration. Each step uses the results
+// of the steps before it.
+func (st *Status) assessCluster(e *sim.Evidence, assumedDown []cluster.NodeID) {
 	if e.Observed {
-		c.Basis = Observed
+		st.Basis = Observed
 	}
-	c.details.Scenarios = e.Scenarios().Without(silent...)
-	j := &assessor{snapshot: e.Snapshot, evidence: e, status: c, unresponsive: make(nodeSet), scenariosByLostNode: make(map[cluster.NodeID]sim.Scenarios)}
+	st.details.Scenarios = e.Scenarios().Without(assumedDown...)
+	a := &assessor{
+		snapshot:            e.Snapshot,
+		evidence:            e,
+		status:              st,
+		unresponsive:        make(nodeSet),
+		scenariosByLostNode: make(map[cluster.NodeID]sim.Scenarios),
+	}
 	for i := range e.NodeStates {
-		if node := &e.NodeStates[i]; node.Runs != sim.Yes || slices.Contains(silent, node.ID) {
-			j.unresponsive[node.ID], j.hasAssumedFailures = true, j.hasAssumedFailures || node.Runs == sim.Yes
-			c.Unresponsive = append(c.Unresponsive, node.ID)
+		if node := &e.NodeStates[i]; node.Runs != sim.Yes || slices.Contains(assumedDown, node.ID) {
+			a.unresponsive[node.ID], a.hasAssumedFailures = true, a.hasAssumedFailures || node.Runs == sim.Yes
+			st.Unresponsive = append(st.Unresponsive, node.ID)
 		}
 	}
-	c.PossiblyRunning = j.nodesWhere(func(n *sim.Node) bool { return j.unresponsive[n.ID] && j.isPossiblyRunning(n) })
+	st.PossiblyRunning = a.nodesWhere(func(n *sim.Node) bool { return a.unresponsive[n.ID] && a.isPossiblyRunning(n) })
 	for _, group := range e.Groups() {
-		if slices.ContainsFunc(group, j.status.IsUp) {
-			j.status.details.Components = append(j.status.details.Components, filter(group, j.status.IsUp))
+		if slices.ContainsFunc(group, a.status.IsUp) {
+			a.status.details.Components = append(a.status.details.Components, filter(group, a.status.IsUp))
 		}
 	}
-	j.findImpairedNodes(silent)
-	j.assessAvailability()
-	c.PartitionsUnobserved = e.Observed && c.Partitions.Total > 0 && (e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0)
-	if living := j.upNodes(anyNode); !j.hasAssumedFailures && len(living) > 0 && j.isOutageOneSided() {
-		c.Basis, c.Observer = SingleObserver, living[0]
-		if e.Snapshot.Manifest != nil && j.status.IsUp(e.Snapshot.Manifest.Node) {
-			c.Observer = e.Snapshot.Manifest.Node
+	a.findImpairedNodes(assumedDown)
+	a.assessAvailability()
+	st.PartitionsUnobserved = e.Observed && st.Partitions.Total > 0 && (e.Snapshot.Live == nil || len(e.Snapshot.Live.Processors) == 0)
+	if living := a.upNodes(anyNode); !a.hasAssumedFailures && len(living) > 0 && a.isOutageOneSided() {
+		st.Basis, st.Observer = SingleObserver, living[0]
+		if e.Snapshot.Manifest != nil && a.status.IsUp(e.Snapshot.Manifest.Node) {
+			st.Observer = e.Snapshot.Manifest.Node
 		}
 	}
-	j.assessData()
-	c.Service = j.overallService()
-	j.recordDetails()
-	j.writeHeadline()
-	if c.Service == Working && e.Snapshot.Damaged() {
-		c.Service, c.Headline = UndecidedService, message.New("A part of the capture cannot be read. What is left shows no outage.")
+	a.assessData()
+	st.Service = a.overallService()
+	a.recordDetails()
+	a.writeHeadline()
+	if st.Service == Working && e.Snapshot.Damaged() {
+		st.Service, st.Headline = UndecidedService, message.New("A part of the capture cannot be read. What is left shows no outage.")
 	}
 }
 
-// settingsHeadline says whose settings there are.
+// settingsHeadline returns the headline for a capture that has only server configuration.
 func settingsHeadline(s *snapshots.Snapshot) message.Message {
 	servers := 0
 	for _, config := range s.Configs {
@@ -108,5 +126,6 @@ func settingsHeadline(s *snapshots.Snapshot) message.Message {
 	if servers == 0 {
 		return message.New("Nothing here starts a Restate server.")
 	}
-	return message.New("This is the configuration of {}. How the cluster is, only a capture shows.", wording.Agree(servers, "a server", wording.Count(servers, "server")))
+	return message.New("This is the configuration of {}. How the cluster is, only a capture shows.",
+		wording.Agree(servers, "a server", wording.Count(servers, "server")))
 }

@@ -12,8 +12,9 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// People capture by hand what they think of, at different times. Less is known then, and nothing else.
-func TestPartsOfCapturesSayNothingElse(t *testing.T) {
+// Operators who capture by hand omit files, and collect the others at different times. That may
+// leave more undecided, but must not lead to different conclusions.
+func TestAssess_PartialCaptures(t *testing.T) {
 	const status = ` NODE-ID  NAME  UPTIME   ROLES
  N1:2     n1    7m 59s   admin
  N2       n2    offline  admin
@@ -24,23 +25,26 @@ func TestPartsOfCapturesSayNothingElse(t *testing.T) {
 	for _, test := range []struct {
 		capture string
 		keep    func(name string) bool
-		change  []string // patterns, each with its replacement
-		want    string   // how the headline begins
+		change  []string // pairs of a pattern and its replacement
+		want    string   // prefix of the headline
 		silent  string
 	}{
 		{"faults-1.8.1-1-n2-killed", whole, nil, "N2 is dead.", "N2"},
-		{"faults-1.8.1-1-n2-killed", func(name string) bool { return strings.HasPrefix(name, "metadata/") }, nil, "N2 does not answer.", "N2"},
+		{"faults-1.8.1-1-n2-killed", func(name string) bool { return strings.HasPrefix(name, "metadata/") }, nil,
+			"N2 does not answer.", "N2"},
 		{"removed-node-1.7.12-0-before", whole, nil, "Any one node can be lost.", ""},
 		{"removed-node-1.7.12-0-before", func(name string) bool {
 			return whole(name) && !strings.Contains(name, "pp_epoch") && !strings.Contains(name, "sql-partition")
 		}, nil, "The capture does not show how the partitions are.", ""},
-		{"removed-node-1.7.12-0-before", whole, []string{ // the list of nodes was captured before N4 joined
+		// the nodes configuration was captured before N4 joined
+		{"removed-node-1.7.12-0-before", whole, []string{
 			`\[4,\{"Node".*?"worker_state":"active"\}\}\}\],`, "", `,"n4":4`, "", `"version":17,"cluster`, `"version":13,"cluster`,
 		}, "Any one node can be lost.", ""},
-		{"removed-node-1.7.12-0-before", whole, []string{`("name":"n[2-9]","roles":\[)"http-ingress",`, "$1"}, "Only N1 accepts requests.", ""},
+		{"removed-node-1.7.12-0-before", whole, []string{`("name":"n[2-9]","roles":\[)"http-ingress",`, "$1"},
+			"Only N1 accepts requests.", ""},
 	} {
 		files := make(fstest.MapFS)
-		capture := captureOf(t, "testdata/captures/"+test.capture+".txtar")
+		capture := archiveFS(t, "testdata/captures/"+test.capture+".txtar")
 		err := fs.WalkDir(capture, ".", func(name string, entry fs.DirEntry, err error) error {
 			if err == nil && !entry.IsDir() && test.keep(name) {
 				data, err := fs.ReadFile(capture, name)
@@ -73,8 +77,9 @@ func TestPartsOfCapturesSayNothingElse(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := remediation.Diagnose(s); !strings.HasPrefix(c.Headline.String(), test.want) || wording.Joined(c.Unresponsive, ",") != test.silent || len(c.Impaired) > 0 {
-			t.Errorf("%s: want %q, got %q, silent %v, weak %v", test.capture, test.want, c.Headline, c.Unresponsive, c.Impaired)
+		if c := remediation.Diagnose(s); !strings.HasPrefix(c.Headline.String(), test.want) ||
+			wording.Joined(c.Unresponsive, ",") != test.silent || len(c.Impaired) > 0 {
+			t.Errorf("%s: want %q, got %q, unresponsive %v, impaired %v", test.capture, test.want, c.Headline, c.Unresponsive, c.Impaired)
 		}
 	}
 }

@@ -20,7 +20,8 @@ import (
 	"restate-lint/snapshots/load"
 )
 
-// networkSample is a capture of a cluster with a bad network, with files that it lacks, or that are changed.
+// networkSample loads a capture from testdata/network, after change has added, edited or removed
+// files.
 func networkSample(t *testing.T, name string, change func(files fstest.MapFS)) *snapshots.Snapshot {
 	t.Helper()
 	data, err := os.ReadFile("testdata/network/" + name + ".txtar")
@@ -32,7 +33,7 @@ func networkSample(t *testing.T, name string, change func(files fstest.MapFS)) *
 		t.Fatal(err)
 	}
 	changed := make(fstest.MapFS)
-	for _, file := range files(archive) {
+	for _, file := range listFiles(archive) {
 		content, err := fs.ReadFile(archive, file)
 		if err != nil {
 			t.Fatal(err)
@@ -40,15 +41,16 @@ func networkSample(t *testing.T, name string, change func(files fstest.MapFS)) *
 		changed[file] = &fstest.MapFile{Data: content}
 	}
 	change(changed)
-	s, err := load.Read(name, changed, files(changed)...)
+	s, err := load.Read(name, changed, listFiles(changed)...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return s
 }
 
-// N4 became a tombstone while it was a member of the metadata store. With N3 killed as well, the store had no leader: three of its four members are needed.
-func TestTheMetadataStoreSaysWhoItsMembersAre(t *testing.T) {
+// N4 was removed from the cluster while it was a member of the metadata store. After N3 was killed
+// too, the store had no leader, because its quorum is three of four members.
+func TestAssess_UsesMembersReportedByMetadataStore(t *testing.T) {
 	const servers = `Metadata service
  NODE  STATUS  VERSION  LEADER  MEMBERS       APPLIED  COMMITTED  TERM  LOG-LENGTH  SNAP-INDEX  SNAP-SIZE
  N1    Member  v5       N1      [N1,N2,N3,N4] 83       83         3     83          0           0 B
@@ -59,23 +61,26 @@ func TestTheMetadataStoreSaysWhoItsMembersAre(t *testing.T) {
 	if now := remediation.Diagnose(s).Metadata; now.State != health.NoRedundancy || now.Members != 4 || now.Quorum != 3 {
 		t.Errorf("the metadata store is %+v", now)
 	}
-	if said := remediation.Diagnose(s).Headline.String(); !strings.Contains(said, "N4 was removed, and still counts in the metadata store.") {
-		t.Errorf("the headline is %q", said)
+	if headline := remediation.Diagnose(s).Headline.String(); !strings.Contains(headline,
+		"N4 was removed, and still counts in the metadata store.") {
+		t.Errorf("the headline is %q", headline)
 	}
 	if then := remediation.Diagnose(s, 3).Metadata; then.State != health.Stopped {
 		t.Errorf("without N3 it is %+v", then)
 	}
 }
 
-// N1 does not reach etcd, and the others do. When N2 was killed, the partitions that it led did not go on through N1.
-func TestNodesWithoutTheMetadataStoreTakeOverNothing(t *testing.T) {
+// N1 cannot reach etcd, while the other nodes can. When N2 was killed, N1 did not take over the
+// partitions that N2 led.
+func TestAssess_NodeWithoutStoreAccessCannotTakeOver(t *testing.T) {
 	answeredAfter := func(n1Seconds string) *snapshots.Snapshot {
 		return networkSample(t, "etcd-cut-off-from-n1", func(files fstest.MapFS) {
 			var answers strings.Builder
 			for node, seconds := range map[string]string{"N1": n1Seconds, "N2": "0", "N3": "0"} {
 				answers.WriteString(`{"command":"restatectl metadata get --key nodes_config","at":"2026-12-23T04:00:00Z","through":"` + node + `","exit":0,"seconds":` + seconds + "},")
 			}
-			files["capture.json"].Data = bytes.Replace(files["capture.json"].Data, []byte(`"asked":[`), []byte(`"asked":[`+answers.String()), 1)
+			files["capture.json"].Data = bytes.Replace(files["capture.json"].Data, []byte(`"asked":[`),
+				[]byte(`"asked":[`+answers.String()), 1)
 		})
 	}
 	if reached := remediation.Diagnose(answeredAfter("0")); reached.Headline.String() != "Any one node can be lost." {
@@ -84,15 +89,16 @@ func TestNodesWithoutTheMetadataStoreTakeOverNothing(t *testing.T) {
 	s := answeredAfter("13")
 	now := remediation.Diagnose(s)
 	if len(now.Impaired) != 1 || now.Impaired[0].Node != 1 || now.Impaired[0].Fault != health.FaultStoreUnreachable {
-		t.Errorf("weak are %+v", now.Impaired)
+		t.Errorf("impaired nodes are %+v", now.Impaired)
 	}
 	if then := remediation.Diagnose(s, 2); !slices.Equal(then.Partitions.Stopped, []cluster.PartitionID{1, 3}) {
 		t.Errorf("without N2, partitions %v stop, and %v are undecided", then.Partitions.Stopped, then.Partitions.Undecided)
 	}
 }
 
-// In a large cluster with many cuts, nobody tries what each of them means for each partition.
-func TestManyCutsInALargeCluster(t *testing.T) {
+// With many broken links in a large cluster, the assessment must not simulate every link for every
+// partition.
+func TestAssess_BoundsWorkForManyBrokenLinks(t *testing.T) {
 	const nodes = 200
 	made := testcluster.Cluster{Nodes: nodes, Logs: 64}.FS().(fstest.MapFS)
 	var rows, asked []string
@@ -109,8 +115,9 @@ func TestManyCutsInALargeCluster(t *testing.T) {
 			by, strings.Join(missed, " ")))
 	}
 	made["seen.json"] = &fstest.MapFile{Data: []byte("[" + strings.Join(rows, ",\n") + "]")}
-	made["capture.json"] = &fstest.MapFile{Data: []byte(`{"captured_at":"2026-12-23T02:39:15Z","node":"N1","asked":[` + strings.Join(asked, ",\n") + "]}")}
-	s, err := load.Read("large", made, files(made)...)
+	made["capture.json"] = &fstest.MapFile{Data: []byte(`{"captured_at":"2026-12-23T02:39:15Z","node":"N1","asked":[` +
+		strings.Join(asked, ",\n") + "]}")}
+	s, err := load.Read("large", made, listFiles(made)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,6 +126,6 @@ func TestManyCutsInALargeCluster(t *testing.T) {
 		t.Errorf("it takes %.0f allocations", made)
 	}
 	if len(c.Impaired) < nodes/2 || c.Service == health.Working {
-		t.Errorf("%d nodes miss each other: %s", len(c.Impaired), c.Headline)
+		t.Errorf("%d nodes are impaired: %s", len(c.Impaired), c.Headline)
 	}
 }

@@ -7,10 +7,11 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// obstacles say why a capture has nothing of its cluster, and what to do about it. {} are the addresses that were asked.
-var obstacles = map[snapshots.FailureReason]struct {
-	service Service
-	says    message.Template
+// captureFailures maps each reason why a capture got no metadata to the resulting availability and
+// headline. {} stands for the addresses that were queried.
+var captureFailures = map[snapshots.FailureReason]struct {
+	service  Service
+	headline message.Template
 }{
 	snapshots.Refused:       {Outage, "No server answers at {}."},
 	snapshots.TimedOut:      {Outage, "A server takes connections at {}, and does not answer."},
@@ -24,35 +25,37 @@ var obstacles = map[snapshots.FailureReason]struct {
 	snapshots.OtherReason:   {UndecidedService, "restatectl got no answer at {}. What it said stands in capture.json."},
 }
 
-// assessFailedCapture says why no node told anything.
-func (c *Status) assessFailedCapture(s *snapshots.Snapshot, why snapshots.FailureReason) {
-	c.details.CaptureFailure = why
-	if why == snapshots.NoControlPlane {
-		c.assessWithoutControlPlane(s)
+// assessFailedCapture handles a capture in which no node returned metadata. An unlisted reason is
+// treated like a refused connection.
+func (st *Status) assessFailedCapture(s *snapshots.Snapshot, reason snapshots.FailureReason) {
+	st.details.CaptureFailure = reason
+	if reason == snapshots.NoControlPlane {
+		st.assessWithoutControlPlane(s)
 		return
 	}
-	found, known := obstacles[why]
+	found, known := captureFailures[reason]
 	if !known {
-		found = obstacles[snapshots.Refused]
+		found = captureFailures[snapshots.Refused]
 	}
-	all := message.Args{Text: "this address"}
+	args := message.Args{Text: "this address"}
 	if m := s.Manifest; m != nil && len(m.Addresses) > 0 {
-		all.Text = wording.Or(m.Addresses)
+		args.Text = wording.Or(m.Addresses)
 	}
-	c.Service, c.Headline = found.service, all.Expand(found.says, nil)
+	st.Service, st.Headline = found.service, args.Expand(found.headline, nil)
 }
 
-// assessWithoutControlPlane says what is known where some nodes run, and neither a metadata server nor a node with the role admin answers: only those tell of the cluster.
-func (c *Status) assessWithoutControlPlane(s *snapshots.Snapshot) {
-	c.Service, c.Metadata.State = Outage, Stopped
-	var away []cluster.NodeID
+// assessWithoutControlPlane handles a capture in which some nodes are running, but no metadata
+// server and no admin node responded. Only those can report on the cluster.
+func (st *Status) assessWithoutControlPlane(s *snapshots.Snapshot) {
+	st.Service, st.Metadata.State = Outage, Stopped
+	var offline []cluster.NodeID
 	for i := range s.Observations {
 		if s.Observations[i].State == snapshots.Offline {
-			away = append(away, s.Observations[i].Target.ID)
+			offline = append(offline, s.Observations[i].Target.ID)
 		}
 	}
-	away = sortedUnique(away)
-	c.addHeadline("The metadata store does not answer, nor does a node with the role admin.", message.Args{})
-	c.addNodesHeadline(away, "{nodes} {is|are} down, or the network is cut.")
-	c.details.OfflineNodes = away
+	offline = sortedUnique(offline)
+	st.addHeadline("The metadata store does not answer, nor does a node with the role admin.", message.Args{})
+	st.addNodesHeadline(offline, "{nodes} {is|are} down, or the network is cut.")
+	st.details.OfflineNodes = offline
 }

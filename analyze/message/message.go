@@ -1,3 +1,8 @@
+// Package message is the template language for headlines, findings and remediation steps.
+//
+// A Message keeps a constant Template and its arguments as data until it is printed. Callers can
+// therefore compare and deduplicate messages by meaning, and escape the values that come from a
+// capture.
 package message
 
 import (
@@ -15,119 +20,153 @@ import (
 	"restate-lint/snapshots/wording"
 )
 
-// Args is what an action is done to, or what a statement is made of. Logs and partitions are in ascending order.
+// Args are the values for the named placeholders of a Template: the nodes, logs and partitions that
+// a statement or an action is about. Logs and Partitions must be in ascending order.
 type Args struct {
 	Nodes []cluster.NodeID
-	// OtherNodes are more nodes: those that come after the others, or the ends of a cut link.
+	// OtherNodes is a second list of nodes: those that are started after Nodes, or the two ends of
+	// a broken link.
 	OtherNodes []cluster.NodeID
-	// Groups are nodes that a cut of the network parts, the largest group first.
+	// Groups are the components of a network partition, the largest first.
 	Groups     [][]cluster.NodeID
 	Logs       []cluster.LogID
 	Partitions []cluster.PartitionID
-	// Count of Total is what a statement counts.
+	// Count and Total are the values of {count} and {total}.
 	Count, Total int
 	Document     documents.Kind
-	// Text is the value for {}, such as a replication or an address.
+	// Text is the value of {} in Expand, such as a replication property or an address.
 	Text string
 }
 
-// Nodes are what an action is done to.
+// Nodes returns Args that list only the given nodes.
 func Nodes(ids ...cluster.NodeID) Args { return Args{Nodes: ids} }
 
-// Logs are what an action is done to.
+// Logs returns Args that list only the given logs.
 func Logs(ids ...cluster.LogID) Args { return Args{Logs: ids} }
 
-// Partitions are what an action is done to.
+// Partitions returns Args that list only the given partitions.
 func Partitions(ids ...cluster.PartitionID) Args { return Args{Partitions: ids} }
 
-// A Template is a constant sentence or command with placeholders. {} stands for the next value, and subject.expand has the others.
+// A Template is a constant sentence or command with placeholders. {} stands for the next positional
+// value. The named placeholders are filled in from Args:
+//
+//	{nodes}        "N1 and N2", followed by " first, then N3" if there are OtherNodes
+//	{nodes alone}  "N1 and N2", without OtherNodes
+//	{any}          "N1 or N2"
+//	{then}         OtherNodes, as "N3 and N4"
+//	{one end}      the first of OtherNodes
+//	{other end}    the second of OtherNodes
+//	{ids}          Nodes as a command argument: "N1,N2"
+//	{cut}          a sentence that describes the network partition between Groups
+//	{logs}         Logs as --log-id options (see RangeArgs)
+//	{log ids}      Logs as positional arguments (see RangeArgs)
+//	{log names}    "logs 1, 3"
+//	{partitions}   Partitions as positional arguments (see RangeArgs)
+//	{exactly}      like {partitions}, but a long list is truncated instead of widened
+//	{partition}    "partitions 1, 3"; {Partition} is the capitalized form
+//	{count}        Count
+//	{total}        Total
+//	{document}     the name of Document
+//	{table}        the SQL table that shows the cached copy of Document
+//	{is|are}       the singular or plural, by the first nonempty of Partitions, Nodes and Count
 type Template string
 
-// A Message is what will be said, as data: rows, and what stands for their placeholders. String makes the words. nil says nothing.
+// A Message is a sequence of templates with their arguments. String renders it as text. A nil
+// Message renders as the empty string.
 type Message []statement
 
+// A statement is one template with its arguments.
 type statement struct {
 	template Template
-	// Values may come from a capture. They are exported, so that whoever escapes the texts of an answer finds them.
+	// Values are the positional values, which may come from a capture. The field is exported so
+	// that report writers can find and escape them by reflection.
 	Values []string
-	// args is nil for a row that says nothing of it: such rows are the same, whatever they are meant for.
+	// args is nil if the template has no named placeholders, so that such statements are equal
+	// regardless of the Args that they were formatted with.
 	args *boundArgs
 }
 
-// A boundArgs is what a statement is about. Nodes have their names, since people look for machines by these.
+// boundArgs are Args together with the display names of their nodes. Messages include node names
+// because operators find machines by name.
 type boundArgs struct {
 	Args
 	names map[cluster.NodeID]string
 }
 
-// New is a row with the values for its {}.
-func New(row Template, values ...any) Message {
-	said := statement{template: row}
+// New returns a message for a template that has only {} placeholders, with one value for each.
+// Values are formatted with fmt.Sprint and are never interpreted as templates.
+func New(template Template, values ...any) Message {
+	msg := statement{template: template}
 	for _, value := range values {
-		said.Values = append(said.Values, fmt.Sprint(value))
+		msg.Values = append(msg.Values, fmt.Sprint(value))
 	}
-	return Message{said}
+	return Message{msg}
 }
 
-// Verbatim is a text of which nothing is known but its words, such as one in a saved report.
-func Verbatim(words string) Message {
-	if words == "" {
+// Verbatim returns a message for text that is already rendered, such as text from a saved report.
+// It returns nil for the empty string.
+func Verbatim(rendered string) Message {
+	if rendered == "" {
 		return nil
 	}
-	return New("{}", words)
+	return New("{}", rendered)
 }
 
-// Format is a row with what it is about, and the values for its {}. The nodes tell the names, and may be nil.
-func (a Args) Format(nodes *snapshots.NodesConfiguration, row Template, values ...any) Message {
-	said := New(row, values...)
-	if strings.Count(string(row), "{") == len(values) {
-		return said
+// Format returns a message whose named placeholders are filled in from a, and whose {} placeholders
+// from values. nodes provides the node names. If it is nil, nodes are shown by id only.
+func (a Args) Format(nodes *snapshots.NodesConfiguration, template Template, values ...any) Message {
+	msg := New(template, values...)
+	if strings.Count(string(template), "{") == len(values) {
+		return msg
 	}
-	said[0].args = &boundArgs{a, make(map[cluster.NodeID]string)}
+	msg[0].args = &boundArgs{a, make(map[cluster.NodeID]string)}
 	for _, id := range slices.Concat(a.Nodes, a.OtherNodes, slices.Concat(a.Groups...)) {
 		if node := nodes.Get(id); node != nil {
-			said[0].args.names[id] = node.String()
+			msg[0].args.names[id] = node.String()
 		}
 	}
-	return said
+	return msg
 }
 
-// Expand is a row of a table, which may be empty, and has at most one value.
-func (a Args) Expand(row Template, nodes *snapshots.NodesConfiguration) Message {
+// Expand is like Format for a template with at most one {}, which stands for a.Text. It returns nil
+// for an empty template.
+func (a Args) Expand(template Template, nodes *snapshots.NodesConfiguration) Message {
 	switch {
-	case row == "":
+	case template == "":
 		return nil
-	case strings.Contains(string(row), "{}"):
-		return a.Format(nodes, row, a.Text)
+	case strings.Contains(string(template), "{}"):
+		return a.Format(nodes, template, a.Text)
 	}
-	return a.Format(nodes, row)
+	return a.Format(nodes, template)
 }
 
-// Append is a text with others behind it.
-func (t Message) Append(others ...Message) Message { return slices.Concat(t, slices.Concat(others...)) }
+// Append returns a new message that consists of m followed by others.
+func (m Message) Append(others ...Message) Message { return slices.Concat(m, slices.Concat(others...)) }
 
-// Equal reports whether two texts have the same rows, about the same things.
-func (t Message) Equal(other Message) bool {
-	return slices.EqualFunc(t, other, func(a, b statement) bool {
+// Equal reports whether two messages have the same templates and arguments. Messages that differ
+// can still render as the same text, because long lists are abbreviated.
+func (m Message) Equal(other Message) bool {
+	return slices.EqualFunc(m, other, func(a, b statement) bool {
 		return a.template == b.template && slices.Equal(a.Values, b.Values) && reflect.DeepEqual(a.args, b.args)
 	})
 }
 
-// Key is equal for texts that are the same, so that a map can have them.
-func (t Message) Key() (key string) {
-	for _, s := range t {
+// Key returns a string that is the same for equal messages, for use as a map key.
+func (m Message) Key() (key string) {
+	for _, s := range m {
 		key += fmt.Sprintf("%q %q %v;", s.template, s.Values, s.args)
 	}
 	return key
 }
 
-// StartsWithNodes reports whether the first word will be the id of a node.
-func (t Message) StartsWithNodes() bool { return strings.HasPrefix(string(t[0].template), "{nodes") }
+// StartsWithNodes reports whether the rendered text begins with a list of nodes. The message must
+// not be empty.
+func (m Message) StartsWithNodes() bool { return strings.HasPrefix(string(m[0].template), "{nodes") }
 
 var placeholderPattern = text.LazyRegexp(`\{[A-Za-z |]*\}`)
 
-// String makes the words, for whoever prints them.
-func (t Message) String() string { return wording.Joined(t, " ") }
+// String renders the message, with a space between its statements.
+func (m Message) String() string { return wording.Joined(m, " ") }
 
 func (s statement) String() string {
 	values := s.Values
@@ -140,16 +179,16 @@ func (s statement) String() string {
 	})
 }
 
-// MarshalText prints the words in reports.
-func (t Message) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
+// MarshalText encodes the message as its rendered text.
+func (m Message) MarshalText() ([]byte, error) { return []byte(m.String()), nil }
 
-// UnmarshalText reads the words of a saved report.
-func (t *Message) UnmarshalText(words []byte) error {
-	*t = Verbatim(string(words))
+// UnmarshalText decodes rendered text as a Verbatim message.
+func (m *Message) UnmarshalText(rendered []byte) error {
+	*m = Verbatim(string(rendered))
 	return nil
 }
 
-// expand is what stands for a placeholder. {is|are} agrees with the partitions, or else with the nodes, or else with the count.
+// expand returns the text for a named placeholder. Template lists the placeholders.
 func (a *boundArgs) expand(placeholder string) string {
 	switch placeholder {
 	case "{nodes}":
@@ -179,7 +218,7 @@ func (a *boundArgs) expand(placeholder string) string {
 		return wording.Numbered("log", a.Logs)
 	case "{partitions}":
 		return RangeArgs(" ", a.Partitions)
-	case "{exactly}": // others may be frozen on purpose
+	case "{exactly}": // never widen the range: other partitions may be frozen on purpose
 		ranges := cluster.Ranges(a.Partitions)
 		return " " + strings.Join(ranges[:min(len(ranges), maxRanges)], " ")
 	case "{partition}":
@@ -205,20 +244,21 @@ func (a *boundArgs) nodeNames(ids []cluster.NodeID) (names []string) {
 	return names
 }
 
-// agree chooses one of the forms in "{is|are}".
-func chooseForm(things int, forms string) string {
-	one, several, _ := strings.Cut(strings.Trim(forms, "{}"), "|")
-	return wording.Agree(things, one, several)
+// chooseForm returns the singular or the plural of a choice such as "{is|are}", depending on count.
+func chooseForm(count int, forms string) string {
+	singular, plural, _ := strings.Cut(strings.Trim(forms, "{}"), "|")
+	return wording.Agree(count, singular, plural)
 }
 
-// cachedDocuments are the metadata documents that servers keep in memory, with the tables that show them.
+// cachedDocuments maps the metadata documents that servers cache in memory to their display names,
+// and to the SQL tables that show the cached copies.
 var cachedDocuments = map[documents.Kind]struct{ name, table string }{
 	documents.NodesConfig:    {"list of nodes", "nodes"},
 	documents.BifrostConfig:  {"log metadata", "logs"},
 	documents.PartitionTable: {"partition table", "partitions"},
 }
 
-// describeNetworkPartition says where the network is cut.
+// describeNetworkPartition returns a sentence that names the components in Groups.
 func (a *boundArgs) describeNetworkPartition() string {
 	var names []string
 	for _, group := range a.Groups {
@@ -230,14 +270,15 @@ func (a *boundArgs) describeNetworkPartition() string {
 	return "These groups are cut off from each other: " + strings.Join(names, "; ") + "."
 }
 
-// safeAddressPattern is an address that can be typed as it is.
+// safeAddressPattern matches the node addresses that need no quoting in a shell.
 var safeAddressPattern = text.LazyRegexp(`^(https?://[A-Za-z0-9][A-Za-z0-9.-]*(:\d{1,5})?/?|unix:/[A-Za-z0-9._/-]+)$`)
 
-// maxRanges bounds the arguments of a command.
+// maxRanges is the largest number of id ranges in a command.
 const maxRanges = 24
 
-// RangeArgs are ascending numbers as restatectl takes them, each range behind a prefix: " 0-3 7". Instead of very many ranges there is one, with
-// numbers that are not in the list: use it where others do no harm.
+// RangeArgs formats ascending ids as restatectl arguments, with prefix before each range: " 0-3 7"
+// for the prefix " ". If there are too many ranges, it returns a single range from the first id to
+// the last, so use it only for commands that are harmless for the ids in between.
 func RangeArgs[ID ~uint32](prefix string, ids []ID) string {
 	ranges := cluster.Ranges(ids)
 	if len(ranges) > maxRanges {

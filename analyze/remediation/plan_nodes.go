@@ -93,7 +93,9 @@ func (p *planner) redirectRequests() (tasks []task) {
 		// the others lead all partitions
 		tasks = append(tasks, task{stopRequests, message.Nodes(partitioned...)})
 	}
-	unreachable := filter(p.status.NodesWithFault(health.FaultUnreachable), func(id cluster.NodeID) bool { return !p.evidence.Node(id).Flaky })
+	unreachable := filter(p.status.NodesWithFault(health.FaultUnreachable), func(id cluster.NodeID) bool {
+		return !p.evidence.Node(id).Flaky
+	})
 	if len(unreachable) == 0 {
 		return tasks
 	}
@@ -160,7 +162,8 @@ func (p *planner) startNodes() []task {
 	}
 	if p.status.Service != health.Outage {
 		tasks = append(tasks, taskIfAny(StartNodes, startOrder)...)
-		return append(tasks, task{VerifyNodesOnline, message.Nodes(p.status.CriticalNodes()...)}, task{ReplaceLostNode, message.Nodes(startable...)})
+		return append(tasks, task{VerifyNodesOnline, message.Nodes(p.status.CriticalNodes()...)},
+			task{ReplaceLostNode, message.Nodes(startable...)})
 	}
 	tasks = append(tasks, task{id: VerifyNodesOnline})
 	if store := p.status.Metadata.State; store == health.Stopped || store == health.Undecided || len(p.status.Logs.Stopped) > 0 {

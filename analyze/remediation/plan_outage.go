@@ -17,7 +17,8 @@ import (
 // do not, the next capture results in a different plan.
 func (p *planner) repairRemainingOutage() []task {
 	status := p.status
-	if len(status.Logs.Stopped)+len(status.Partitions.Stopped) == 0 && p.details.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No {
+	if len(status.Logs.Stopped)+len(status.Partitions.Stopped) == 0 &&
+		p.details.Scenarios.Unanimous((*sim.Scenario).CanPlaceSegment) != sim.No {
 		return nil
 	}
 	impaired := p.nodesWhere(func(n *sim.Node) bool { return status.IsImpaired(n.ID) })
@@ -80,7 +81,10 @@ func (p *planner) killCrashingInvocations(stopped []cluster.PartitionID) (tasks 
 		}
 		crashing, invocations = append(crashing, id), append(invocations, p.snapshot.UnresolvedErrors[i].About)
 	}
-	return taskIfAny(KillInvocation, message.Args{Partitions: crashing, Text: strings.Join(invocations, " && "+killInvocationCommand)}), others
+	return taskIfAny(KillInvocation, message.Args{
+		Partitions: crashing,
+		Text:       strings.Join(invocations, " && "+killInvocationCommand),
+	}), others
 }
 
 // diagnoseFailedStarts returns the tasks for those of the stopped partitions that no node can

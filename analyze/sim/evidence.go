@@ -121,6 +121,9 @@ type Node struct {
 	CrashLooping bool
 	// AcceptsRecords is true if the node's log server can store records.
 	Stores bool
+	// LacksLogServerRole is true if the node is known to run without the log-server role. It is false
+	// if no node has that role, which is the case during a metadata migration.
+	LacksLogServerRole bool
 	// MetadataStoreUnreachable is true if the node cannot reach an external metadata store, such as
 	// etcd, that other nodes can reach. The node keeps the partitions that it leads, but cannot
 	// take over others.

@@ -97,7 +97,7 @@ func (e *Evidence) inferRoleStates() {
 			node.Votes = min(node.Votes, Unknown)
 		}
 		node.NoStore = len(e.metadataMembers) == 0 && slices.Contains(e.Snapshot.Manifest.WithoutStore(), node.ID)
-		node.Stores = !node.Starting && !e.Snapshot.Live.IsClosed(node.ID) &&
-			(!hasLogServers || len(node.Roles) == 0 || node.Has(cluster.RoleLogServer))
+		node.LacksLogServerRole = hasLogServers && len(node.Roles) > 0 && !node.Has(cluster.RoleLogServer)
+		node.Stores = !node.Starting && !e.Snapshot.Live.IsClosed(node.ID) && !node.LacksLogServerRole
 	}
 }

@@ -1,0 +1,149 @@
+package remediation_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"restate-lint/analyze/message"
+	"restate-lint/analyze/remediation"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+)
+
+var (
+	// startActions start nodes with their existing data. retireActions apply to nodes that must
+	// never start with that data again.
+	startActions  = []remediation.ActionID{remediation.StartNodes, remediation.StartAnyNode, remediation.StartIfExited}
+	retireActions = []remediation.ActionID{remediation.RemoveDisabledNode, remediation.RemoveLeftoverNode,
+		remediation.ReplaceRestoredNode, remediation.StartEmptyAfterTrim, remediation.StartEmptyBeforeTrim}
+	// restartActions restart running nodes: all of them, if the step names none.
+	restartActions = []remediation.ActionID{
+		remediation.FreeDiskSpace, remediation.AddLogServerRole, remediation.RestoreNodeName,
+		remediation.FixAddressPlaceholder, remediation.RestartNodes, remediation.CheckSnapshotDestination,
+		remediation.ChangeSnapshotDestination,
+		remediation.ConfigureSnapshotsBeforeDrain, remediation.ConfigureSnapshots, remediation.StartNewerRelease, remediation.UndoDowngrade,
+	}
+	// connectivityActions must be complete before any node restarts.
+	connectivityActions = []remediation.ActionID{remediation.ProbeNodes, remediation.RestoreNetwork, remediation.RestoreMetadataStore}
+)
+
+// Every node, log and partition that a step names exists, and no step contradicts another one.
+func TestPlan_StepsAreConsistent(t *testing.T) {
+	for _, s := range testcapture.FindAll(t, "../../snapshots/testdata/captures",
+		"../../snapshots/testdata/series/*.txtar", "../health/testdata/*/*.txtar", "../../rules/testdata/*/*.txtar") {
+		diagnosis := remediation.Diagnose(s)
+		checkStepsConsistent(t, s, diagnosis)
+		if s.EffectiveMetadata().Nodes == nil {
+			continue
+		}
+		for _, node := range s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool {
+			return !diagnosis.IsUnresponsive(n.ID)
+		}) {
+			checkStepsConsistent(t, s, remediation.Diagnose(s, node.ID))
+		}
+	}
+}
+
+func TestActionSet_ConnectivityPrecedesRestarts(t *testing.T) {
+	for _, restart := range restartActions {
+		for _, first := range connectivityActions {
+			if steps := (remediation.ActionSet{restart: message.Nodes(1), first: message.Nodes(1)}).Steps(new(snapshots.Snapshot)); steps[0].Action != first {
+				t.Errorf("action %s restarts nodes, but precedes action %s", restart, first)
+			}
+		}
+	}
+}
+
+// checkStepsConsistent fails the test if a step names something that does not exist, or contradicts
+// another step.
+func checkStepsConsistent(t *testing.T, s *snapshots.Snapshot, diagnosis *remediation.Diagnosis) {
+	t.Helper()
+	fail := func(step *remediation.Step, why string) {
+		t.Errorf("%s without %v: %s: %q\n%s", s.Name, diagnosis.Unresponsive, why, step.Do,
+			strings.Join(remediation.FormatSteps(diagnosis.Steps, "# "), "\n"))
+	}
+	for i := range diagnosis.Steps {
+		step := &diagnosis.Steps[i]
+		if missing := findUnknownReference(t, s, step); missing != "" && !strings.Contains(diagnosis.Headline.String(), missing) {
+			fail(step, "there is no "+missing)
+		}
+		for k := range diagnosis.Steps {
+			other := &diagnosis.Steps[k]
+			switch {
+			case slices.Contains(startActions, step.Action) && slices.Contains(retireActions, other.Action) &&
+				haveCommonNode(step.Args.Nodes, other.Args.Nodes):
+				fail(step, "a node starts that must not")
+			case slices.Contains(restartActions, step.Action) && i < k &&
+				haveCommonNode(step.Args.Nodes, nodesKeptRunning(t, other)) && !strings.Contains(step.Warning.String(), "While "):
+				fail(step, "a node restarts that must keep running")
+			case strings.HasPrefix(step.Command.String(), "restatectl provision") &&
+				(other.Action == remediation.PreserveRemainingData ||
+					strings.Contains(other.Warning.String(), "Never run restatectl provision")):
+				fail(step, "one step provisions the cluster, another forbids it")
+			}
+		}
+	}
+}
+
+func haveCommonNode(a, b []cluster.NodeID) bool {
+	return slices.ContainsFunc(a, func(id cluster.NodeID) bool { return slices.Contains(b, id) })
+}
+
+// nodesKeptRunning returns the nodes that, according to the step's warning, must keep running until
+// the step is done.
+func nodesKeptRunning(t *testing.T, step *remediation.Step) []cluster.NodeID {
+	t.Helper()
+	_, kept, _ := strings.Cut(step.Warning.String(), "Until then ")
+	kept, _, _ = strings.Cut(kept, " must keep running")
+	return parseNodeIDs(t, kept)
+}
+
+// findUnknownReference returns a node, log or partition that the step names and the capture does
+// not have, or "" if there is none.
+func findUnknownReference(t *testing.T, s *snapshots.Snapshot, step *remediation.Step) string {
+	t.Helper()
+	for _, id := range slices.Concat(step.Args.Nodes, step.Args.OtherNodes,
+		parseNodeIDs(t, step.Do.String()+step.Warning.String()+step.Command.String())) {
+		if s.EffectiveMetadata().Nodes.Class(id) != cluster.Active && s.Nodes.Class(id) != cluster.Active {
+			return id.String()
+		}
+	}
+	logs := s.EffectiveMetadata().Logs
+	for _, id := range step.Args.Logs {
+		if logs.Get(id) == nil {
+			return fmt.Sprint("log ", id)
+		}
+	}
+	for _, id := range step.Args.Partitions {
+		if s.EffectiveMetadata().Partitions.Get(id) == nil && logs.Get(cluster.LogID(id)) == nil {
+			return fmt.Sprint("partition ", id)
+		}
+	}
+	return ""
+}
+
+func TestStep_EqualComparesArguments(t *testing.T) {
+	step := func(action remediation.ActionID, args message.Args) remediation.Step {
+		return remediation.ActionSet{action: args}.Steps(new(snapshots.Snapshot))[0]
+	}
+	reopen, wait := step(remediation.ReopenLogs, message.Logs(1, 2)), step(remediation.EndSequencerBackoff, message.Logs(1, 2))
+	if !reopen.Equal(step(remediation.ReopenLogs, message.Logs(1, 2))) ||
+		reopen.Equal(step(remediation.ReopenLogs, message.Logs(1))) || reopen.Equal(wait) {
+		t.Error("steps must be equal exactly if their actions and arguments are")
+	}
+	if !reopen.Command.Equal(wait.Command) || reopen.Command.Equal(remediation.ReopenLogs.Command(message.Logs(1))) {
+		t.Error("commands are the same if their templates and their arguments are")
+	}
+	// Rendered text lists at most eight nodes.
+	some, others := step(remediation.StopNodes, message.Nodes(1, 2, 3, 4, 5, 6, 7, 8, 9)), step(remediation.StopNodes,
+		message.Nodes(1, 2, 3, 4, 5, 6, 7, 8, 10))
+	if some.Text() != others.Text() || some.Do.Equal(others.Do) {
+		t.Errorf("%q and %q read alike, and are about other nodes", some.Do, others.Do)
+	}
+	if got := message.New("Set {} to {}.", "{}", "{nodes}").String(); got != "Set {} to {nodes}." {
+		t.Errorf("a value was taken for a placeholder: %s", got)
+	}
+}

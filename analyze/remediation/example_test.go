@@ -1,0 +1,30 @@
+package remediation_test
+
+import (
+	"fmt"
+	"log"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
+	"restate-lint/snapshots/load"
+)
+
+func ExamplePlan() {
+	captures, err := load.Find("../../snapshots/testdata/captures/healthy-3node-1.7.12")
+	if err != nil {
+		log.Fatal(err)
+	}
+	snapshot, err := captures[0].Read()
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	status := health.Assess(snapshot, 3) // assume that N3 has failed
+	for _, step := range remediation.Plan(status) {
+		fmt.Println(step.Action)
+	}
+	// Output:
+	// start
+	// see-back
+	// replace
+}

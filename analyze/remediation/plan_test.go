@@ -1,0 +1,260 @@
+package remediation_test
+
+import (
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"golang.org/x/tools/txtar"
+	"pgregory.net/rapid"
+
+	"restate-lint/analyze/health"
+	"restate-lint/analyze/remediation"
+	"restate-lint/analyze/sim"
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/internal/testing/testcluster"
+	"restate-lint/snapshots"
+	"restate-lint/snapshots/cluster"
+	"restate-lint/snapshots/load"
+)
+
+// repairActions bring nodes back or remove their faults.
+var repairActions = []remediation.ActionID{
+	remediation.StartNodes, remediation.StartAnyNode, remediation.StartIfExited, remediation.DiagnoseCrashLoop,
+	remediation.FixNodeReachability, remediation.FreeDiskSpace, remediation.AddLogServerRole,
+	remediation.DiagnoseUnreadyReplicas, remediation.RestartNodes,
+}
+
+// openEndedActions have an outcome that cannot be simulated: the operator has to investigate and
+// capture again. The empty id stands for steps that are not in the catalog.
+var openEndedActions = []remediation.ActionID{
+	"", remediation.ProbeNodes, remediation.RestoreNetwork, remediation.DiagnosePartitionStart,
+	remediation.RepairLogMetadata, remediation.CaptureSeparately, remediation.CollectDataDirs, remediation.FindOfflineNodes,
+	remediation.UndoDowngrade, remediation.StartNewerRelease, remediation.RestoreNodeName,
+	remediation.RestoreMetadataStore, remediation.CreateMissingSnapshots, remediation.RestoreOldDisk, remediation.LowerLogReplication,
+	remediation.UnfreezeLeadership, remediation.EnableLogServerReads, remediation.KillInvocation,
+	remediation.AwaitStartup, remediation.SaveCachedMetadata, remediation.RepairStoredDocument,
+}
+
+// repairsWithRestart are the repairs that restart a running node.
+var repairsWithRestart = []remediation.ActionID{remediation.FreeDiskSpace, remediation.AddLogServerRole, remediation.RestoreNodeName}
+
+var nodeIDPattern = regexp.MustCompile(`\bN(\d+)\b`)
+
+func parseNodeIDs(t testing.TB, text string) (ids []cluster.NodeID) {
+	t.Helper()
+	for _, name := range nodeIDPattern.FindAllString(text, -1) {
+		id, err := cluster.ParseNodeID(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ids = append(ids, id)
+	}
+	return ids
+}
+
+// Following the plan results in a working cluster, unless the plan asks the operator to
+// investigate.
+func TestPlan_RestoresService(t *testing.T) {
+	for _, s := range findSamples(t, "captures", "trials", "gray") {
+		t.Run(s.name, func(t *testing.T) {
+			snapshot := s.read(t)
+			simulatePlan(t, snapshot)
+			for _, node := range snapshot.EffectiveMetadata().Nodes.Registered(func(*snapshots.Node) bool { return true }) {
+				simulatePlan(t, snapshot, node.ID)
+			}
+		})
+	}
+}
+
+// Plans also restore service if several nodes fail at once in clusters with other faults: full
+// disks, broken links, unready replicas, or lost data.
+func TestPlan_RestoresServiceAfterMultipleFailures(t *testing.T) {
+	all := findSamples(t, "captures", "trials", "gray")
+	rapid.Check(t, func(r *rapid.T) {
+		s := rapid.SampledFrom(all).Draw(r, "cluster")
+		snapshot := s.read(t)
+		var assumedDown []cluster.NodeID
+		for _, node := range snapshot.EffectiveMetadata().Nodes.Registered(func(*snapshots.Node) bool { return true }) {
+			if rapid.Bool().Draw(r, node.ID.String()) {
+				assumedDown = append(assumedDown, node.ID)
+			}
+		}
+		t.Run(s.name, func(t *testing.T) { simulatePlan(t, snapshot, assumedDown...) })
+	})
+}
+
+func TestPlan_RestoresServiceInGeneratedClusters(t *testing.T) {
+	rapid.Check(t, func(r *rapid.T) {
+		number := func(limit int, name string) int { return rapid.IntRange(0, limit).Draw(r, name) }
+		generated := testcluster.Cluster{
+			Seed: uint64(number(1000, "seed")), Nodes: 1 + number(7, "nodes"), Removed: number(2, "removed"), Zones: number(3, "zones"),
+			Members: 1 + number(6, "members"), SealedEvery: number(3, "sealed"), Unknown: number(2, "unknown"),
+		}
+		snapshot, err := load.Read("generated", generated.FS(), slices.Sorted(maps.Keys(generated.FS().(fstest.MapFS)))...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var assumedDown []cluster.NodeID
+		for _, i := range rapid.Permutation([]int{1, 2, 3, 4, 5, 6, 7, 8}).Draw(r, "silent")[:number(8, "dead")] {
+			assumedDown = append(assumedDown, cluster.NodeID(i))
+		}
+		simulatePlan(t, snapshot, assumedDown...)
+	})
+}
+
+// simulatePlan simulates the plan for a cluster in which the nodes assumedDown failed. It checks
+// the warnings of the steps, and that service is restored at the end.
+func simulatePlan(t *testing.T, s *snapshots.Snapshot, assumedDown ...cluster.NodeID) {
+	t.Helper()
+	diagnosis := remediation.Diagnose(s, assumedDown...)
+	checkStepsConsistent(t, s, diagnosis)
+	repair, isConclusive := sim.Repair{}, true
+	for _, step := range diagnosis.Steps {
+		nodes := parseNodeIDs(t, step.Do.String())
+		if step.Action == remediation.StartAnyNode {
+			for _, id := range nodes {
+				if repairedState := applyRepair(sim.Repair{Nodes: []cluster.NodeID{id}}, s, assumedDown...); !isFullyAvailable(s, repairedState) {
+					t.Errorf("without %v, %s is not enough", diagnosis.Unresponsive, id)
+				}
+			}
+		}
+		if _, needed, found := strings.Cut(step.Warning.String(), "Do not stop "); found &&
+			strings.Contains(needed, "while another node is down") {
+			for _, id := range responsiveNodes(s, diagnosis) {
+				if !slices.Contains(parseNodeIDs(t, needed), id) &&
+					remediation.Diagnose(s, append(slices.Clone(assumedDown), id)...).Service == health.Outage {
+					t.Errorf("without %v, no warning states that %v must keep running: %s", assumedDown, id, step.Warning)
+				}
+			}
+		}
+		if slices.Contains(repairsWithRestart, step.Action) && !strings.Contains(step.Warning.String(), "While ") {
+			before := applyRepair(repair, s, assumedDown...)
+			for _, id := range nodes {
+				meanwhile := applyRepair(repair, s, append(slices.Clone(assumedDown), id)...)
+				for partition := range s.EffectiveMetadata().Partitions.All() {
+					if before.isPartitionAvailable(partition.ID) && !meanwhile.isPartitionAvailable(partition.ID) {
+						t.Errorf("without %v, no warning states that partition %d stops while %v restarts", assumedDown, partition.ID, id)
+					}
+				}
+			}
+		}
+		switch {
+		case slices.Contains(openEndedActions, step.Action):
+			isConclusive = false
+		case slices.Contains(repairActions, step.Action):
+			repair.Nodes = append(repair.Nodes, nodes...)
+		case strings.HasPrefix(step.Command.String(), "restatectl logs reconfigure"):
+			repair.Logs = diagnosis.Logs.Stopped
+		case step.Action == remediation.StartOtherNodes:
+			repair.Nodes = append(repair.Nodes, diagnosis.Unresponsive...)
+		}
+	}
+	repairedState := applyRepair(repair, s, assumedDown...)
+	if repairedState == nil || !isConclusive {
+		return
+	}
+	for _, id := range diagnosis.Logs.Stopped {
+		if !repairedState.isLogWritable(id) {
+			t.Errorf("without %v, log %d is still unwritable after the last step: %+v", assumedDown, id, diagnosis.Steps)
+		}
+	}
+	for _, id := range diagnosis.Partitions.Stopped {
+		if !repairedState.isPartitionAvailable(id) {
+			t.Errorf("without %v, partition %d is still unavailable after the last step: %+v", assumedDown, id, diagnosis.Steps)
+		}
+	}
+}
+
+// isFullyAvailable reports whether the metadata store and all logs and partitions are available.
+func isFullyAvailable(s *snapshots.Snapshot, c *repairedCluster) bool {
+	for log := range s.EffectiveMetadata().Logs.All() {
+		if !c.isLogWritable(log.ID) {
+			return false
+		}
+	}
+	for partition := range s.EffectiveMetadata().Partitions.All() {
+		if !c.isPartitionAvailable(partition.ID) {
+			return false
+		}
+	}
+	return c.hasMetadataQuorum()
+}
+
+func responsiveNodes(s *snapshots.Snapshot, diagnosis *remediation.Diagnosis) (ids []cluster.NodeID) {
+	for _, node := range s.EffectiveMetadata().Nodes.Registered(func(n *snapshots.Node) bool { return !diagnosis.IsUnresponsive(n.ID) }) {
+		ids = append(ids, node.ID)
+	}
+	return ids
+}
+
+// N1 has the only ready replicas of two partitions. The test also makes its disk full.
+func TestPlan_SnapshotPrecedesRestart(t *testing.T) {
+	path := "../health/testdata/gray/last-ready-copy.txtar"
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	full := regexp.MustCompile(`("plain_node_id":"N1".*"accepting_writes":)true`).ReplaceAll(data, []byte("${1}false"))
+	snapshot := testcapture.ReadArchive(t, path, txtar.Parse(full))
+	simulatePlan(t, snapshot)
+	var order []string
+	for _, step := range remediation.Diagnose(snapshot).Steps {
+		order = append(order, strings.Fields(step.Do.String())[0])
+		if step.Action == remediation.FreeDiskSpace &&
+			!strings.Contains(step.Warning.String(), "While N1 restarts, partitions 1, 3 do not answer.") {
+			t.Errorf("no warning states what stops while N1 restarts: %q", step.Warning)
+		}
+	}
+	if !slices.Equal(order, []string{"Create", "Free"}) {
+		t.Errorf("the steps are %q", order)
+	}
+}
+
+// N2 lacks records that it acknowledged before its restart.
+func TestPlan_ReplacesNodeRestoredFromBackup(t *testing.T) {
+	path := "../health/testdata/gray/no-log-server-role-1-running.txtar"
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	older := regexp.MustCompile(`("gen_node_id":"N2:3".*"local_tail":)4(\d\d,.*"sequencer":"N2:2")`).ReplaceAll(data, []byte("${1}1${2}"))
+	for text, want := range map[string]bool{string(data): false, string(older): true} {
+		steps := remediation.Diagnose(testcapture.ReadArchive(t, path, txtar.Parse([]byte(text)))).Steps
+		if got := slices.ContainsFunc(steps, func(s remediation.Step) bool {
+			return strings.Contains(s.Do.String(), "N2, whose disk was restored")
+		}); got != want {
+			t.Errorf("a step to replace N2: %t, want %t: %+v", got, want, steps)
+		}
+	}
+}
+
+// A node without the records of older segments either was down while they were written, or lost its
+// disk. If it was the sequencer of one of these segments, it cannot have been down.
+func TestPlan_LocatesRecordsOfPossiblyWipedNode(t *testing.T) {
+	path := "../../rules/testdata/log-server-data-loss/emptied.txtar"
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	lost := testcapture.ReadArchive(t, path, txtar.Parse(data))
+	emptied, _ := lost.WipedLogServers()
+	if len(emptied) != 1 || remediation.Diagnose(lost).Data != health.AtRisk {
+		t.Fatalf("wiped log servers are %v, data is %s", emptied, remediation.Diagnose(lost).Data)
+	}
+	for id := range emptied {
+		others := regexp.MustCompile(`(sequencer[\\]*": ?[\\]*")`+id.String()+`:`).ReplaceAll(data, []byte("${1}N99:"))
+		c := remediation.Diagnose(testcapture.ReadArchive(t, path, txtar.Parse(others)))
+		asks := slices.ContainsFunc(c.Steps, func(s remediation.Step) bool {
+			return strings.HasPrefix(s.Do.String(), id.String()) &&
+				strings.HasPrefix(s.Command.String(), "restatectl replicated-loglet digest ")
+		})
+		if c.Data != health.UndecidedData || !asks {
+			t.Errorf("data is %s: %+v", c.Data, c.Steps)
+		}
+	}
+}

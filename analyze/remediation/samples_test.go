@@ -1,0 +1,33 @@
+package remediation_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"restate-lint/internal/testing/testcapture"
+	"restate-lint/snapshots"
+)
+
+// A sample is a capture of a real cluster from the test data of package health.
+type sample struct{ name, path string }
+
+// findSamples returns the samples in the given subdirectories of ../health/testdata.
+func findSamples(t *testing.T, dirs ...string) (samples []sample) {
+	t.Helper()
+	for _, dir := range dirs {
+		paths, err := filepath.Glob("../health/testdata/" + dir + "/*.txtar")
+		if err != nil || len(paths) == 0 {
+			t.Fatal("no samples in", dir, err)
+		}
+		for _, path := range paths {
+			samples = append(samples, sample{strings.TrimSuffix(filepath.Base(path), ".txtar"), path})
+		}
+	}
+	return samples
+}
+
+func (s sample) read(t *testing.T) *snapshots.Snapshot {
+	t.Helper()
+	return testcapture.ReadFile(t, s.path)
+}
