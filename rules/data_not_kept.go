@@ -48,7 +48,8 @@ func checkDataVolume(pass *lint.Pass, config *serverconfig.Server) {
 		directory, _ := config.Get("base-dir").(string)
 		f.Steps = manualStep("Mount a volume at the data directory, {}.", text.Untrusted(path.Join("/", cmp.Or(directory, "restate-data"))))
 	case c.Volume != "" && c.Renamed && !c.Open && !config.Has("node-name"):
-		f.Title, f.Why = serverName(config)+" does not find its data again in a new container", "The node is called like its host, which gets another name each time. It starts an empty cluster beside the old data."
+		f.Title = serverName(config) + " does not find its data again in a new container"
+		f.Why = "The node is called like its host, which gets another name each time. It starts an empty cluster beside the old data."
 		f.Expected, f.At = "a name that stays", config.At("node-name")
 		f.Steps = manualStep("Set {}. If there is data already, use the name of its directory on the volume.", config.Written("node-name"))
 		if c.Nodes > 1 {

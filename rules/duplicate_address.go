@@ -35,7 +35,10 @@ var _ = register(lint.Rule{
 				Expected: "an address of its own for every node",
 				Why:      "Only one of them answers there.",
 				At:       same[0].AddressAt,
-				Steps:    []lint.Step{{Do: message.New("See which of them runs."), Command: message.New("restatectl status")}, restartStep(pass, message.New("Set advertised-address of {} to its own address and restart it.", same[1]), same[1])},
+				Steps: []lint.Step{
+					{Do: message.New("See which of them runs."), Command: message.New("restatectl status")},
+					restartStep(pass, message.New("Set advertised-address of {} to its own address and restart it.", same[1]), same[1]),
+				},
 			}
 			down := filter(same, func(n *snapshots.Node) bool { return pass.Condition.IsUnresponsive(n.ID) })
 			if newest := same[len(same)-1]; len(down) == len(same)-1 && !pass.Condition.IsUnresponsive(newest.ID) &&

@@ -60,7 +60,10 @@ var _ = register(lint.Rule{
 				Why:     "Or the cluster was set up anew under its old name.",
 				At:      first.FingerprintAt,
 				Related: lint.See(own.FingerprintAt, "the cluster"),
-				Steps:   []lint.Step{{Do: message.New("Do not start a server with this data directory: give the node its own.")}, {Do: message.New("Find out whose it is, and keep it: it may be the only copy of its cluster.")}},
+				Steps: []lint.Step{
+					{Do: message.New("Do not start a server with this data directory: give the node its own.")},
+					{Do: message.New("Find out whose it is, and keep it: it may be the only copy of its cluster.")},
+				},
 			}
 			if fingerprint == 0 {
 				f.Subject.Part = "cluster-name"

@@ -51,7 +51,8 @@ var _ = register(lint.Rule{
 				segments := emptied[node.ID]
 				f.Phrase, f.PluralPhrase = "runs, but its older log data is gone", "run, but their older log data is gone"
 				f.Observed = fmt.Sprintf("no record of %s: %s", wording.Count(len(segments), "sealed segment"), wording.And(segments))
-				f.Why = fmt.Sprintf("%s still count on it, and Restate does not notice. If another node stops now, records can be lost.", wording.Count(len(segments), "log segment"))
+				f.Why = fmt.Sprintf("%s still count on it, and Restate does not notice. If another node stops now, records can be lost.",
+					wording.Count(len(segments), "log segment"))
 				actions = remediation.ActionSet{}
 				actions.AddTrim(remediation.TrimUnderReplicatedLogs, pass.Snapshot,
 					sortedUnion(mapSlice(segments, cluster.LogletID.Log))...)

@@ -51,7 +51,10 @@ func reportInvalidValues(pass *lint.Pass) {
 			f.Severity = lint.Warning
 			f.Title = what + " is " + anomaly.Value + ", which is not known"
 			f.Why = "A newer Restate may have written it. Releases that do not know it cannot read the document."
-			f.Steps = []lint.Step{{Do: message.New("Check with a newer restate-lint, if the cluster runs a newer Restate.")}, {Command: recaptureCommand(anomaly.Document)}}
+			f.Steps = []lint.Step{
+				{Do: message.New("Check with a newer restate-lint, if the cluster runs a newer Restate.")},
+				{Command: recaptureCommand(anomaly.Document)},
+			}
 		default:
 			return
 		}

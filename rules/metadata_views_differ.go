@@ -160,7 +160,8 @@ func uncommittedEntriesFinding(pass *lint.Pass, store *stores.Store) lint.Findin
 		At:       pass.Snapshot.ProblemAt(store, stores.Problem{Source: used.Directory}),
 		Steps: []lint.Step{
 			{Do: message.New("Copy the directories of all metadata servers while they are stopped, and keep the copies.")},
-			{Do: message.New("Start at least {} of {}, each with its own directory: they settle the end of the log among themselves.", cluster.Majority(len(used.Voters)), formatVoters(used.Voters))},
+			{Do: message.New("Start at least {} of {}, each with its own directory: they settle the end of the log among themselves.",
+				cluster.Majority(len(used.Voters)), formatVoters(used.Voters))},
 		},
 	}
 	if keys := keysChangedAfter(store, raft.Committed); len(keys) > 0 {

@@ -52,7 +52,8 @@ var _ = register(lint.Rule{
 				}
 				if shared {
 					f.Title = name + " would not find each other"
-					f.Steps = manualStep("Set {} to the addresses of all metadata servers, or to one name that leads to all of them.", written)
+					f.Steps = manualStep("Set {} to the addresses of all metadata servers, or to one name that leads to all of them.",
+						written)
 				}
 				pass.Report(f)
 			}

@@ -51,7 +51,8 @@ var _ = register(lint.Rule{
 				f.Why = "If its leader stops, no other node may take over."
 				if why := leaderLossReason(pass, epoch); why != "" {
 					f.Severity = lint.Warning
-					f.Phrase, f.PluralPhrase = "is down: leader election is frozen, and "+why, "are down: leader election is frozen, and "+why
+					f.Phrase = "is down: leader election is frozen, and " + why
+					f.PluralPhrase = "are down: leader election is frozen, and " + why
 					f.Why = "No other node may take over."
 				}
 				pass.Report(f)

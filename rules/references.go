@@ -28,7 +28,8 @@ func referencesTo(pass *lint.Pass, nodes []*snapshots.Node) *noderefs.Index {
 func formatDependents(pass *lint.Pass, n *noderefs.Node, pronoun string) string {
 	count, noun := len(n.Nodesets.Only(noderefs.Untrimmed)), "log segment"
 	if count == 0 {
-		count, noun = cmp.Or(max(len(n.Current), len(n.Next), len(n.Pinned), len(n.Frozen)), len(n.Sequences.Only(noderefs.Open))), "partition"
+		count = cmp.Or(max(len(n.Current), len(n.Next), len(n.Pinned), len(n.Frozen)), len(n.Sequences.Only(noderefs.Open)))
+		noun = "partition"
 	}
 	actions := wording.Counted(count, noun, "still needs ", "still need ") + pronoun
 	if !pass.IsComplete(documents.BifrostConfig) || !pass.IsComplete(documents.EpochMetadata) {

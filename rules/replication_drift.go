@@ -50,7 +50,9 @@ func checkDeclaredReplication(pass *lint.Pass) {
 			Why:      "Restate reads this setting only when it creates a cluster. New records have fewer copies than somebody relies on.",
 			At:       at,
 			Related:  lint.See(pass.Snapshot.Logs.DefaultProvider.At, "the default log replication is %v", configured),
-			Steps:    []lint.Step{{Command: message.New("restatectl config set --log-replication {} --partition-replication {}", argument, argument)}},
+			Steps: []lint.Step{
+				{Command: message.New("restatectl config set --log-replication {} --partition-replication {}", argument, argument)},
+			},
 		})
 		return true
 	}

@@ -38,10 +38,11 @@ var _ = register(lint.Rule{
 				Nodeset:  cluster.Describe(members),
 				Observed: have + " with its records",
 				Expected: "at least " + want,
-				Why:      fmt.Sprintf("The segment needs replication %v. The next lost disk may take the last copy of a record.", placement.Replication),
-				At:       log.ReplicationAt(i),
-				Related:  relatedMembers(pass, members, cluster.Member.Lost),
-				Steps:    replaceSegmentSteps(pass, log, i),
+				Why: fmt.Sprintf("The segment needs replication %v. The next lost disk may take the last copy of a record.",
+					placement.Replication),
+				At:      log.ReplicationAt(i),
+				Related: relatedMembers(pass, members, cluster.Member.Lost),
+				Steps:   replaceSegmentSteps(pass, log, i),
 			}
 			if len(left) == 0 {
 				f.Severity = lint.Error

@@ -53,9 +53,11 @@ var _ = register(lint.Rule{
 				if len(settings) == 0 {
 					continue
 				}
-				sentence := message.New("Restart {} to apply the file. If nothing changes, it reads another file (see --config-file and RESTATE_CONFIG), or a variable or flag sets the value.", id)
+				sentence := message.New("Restart {} to apply the file. If nothing changes, it reads another file (see --config-file and RESTATE_CONFIG), or a variable or flag sets the value.",
+					id)
 				if file := loggedConfigFile(pass.Snapshot, id); file != "" {
-					sentence = message.New("{} reads {}. If that is this file, restart it. If not, change that one. If nothing changes then, a variable or flag sets the value.", id, file)
+					sentence = message.New("{} reads {}. If that is this file, restart it. If not, change that one. If nothing changes then, a variable or flag sets the value.",
+						id, file)
 				}
 				pass.Report(lint.Finding{
 					Subject:      lint.Subject{Node: &id, NodeName: config.NodeName},

@@ -35,7 +35,10 @@ var _ = register(lint.Rule{
 				}
 				f.Subject = lint.Subject{Partition: &id}
 				f.Why = "No new copy can start from it, or it starts with wrong data."
-				f.Steps = []lint.Step{{Do: message.New("Check worker.snapshots.destination: each cluster needs a prefix of its own.")}, {Command: createSnapshotCommand(id)}}
+				f.Steps = []lint.Step{
+					{Do: message.New("Check worker.snapshots.destination: each cluster needs a prefix of its own.")},
+					{Command: createSnapshotCommand(id)},
+				}
 				if name, fingerprint := s.Foreign(o); name || fingerprint {
 					f.Steps[0] = lint.Step{
 						Do:      message.New("Give this cluster a worker.snapshots.destination of its own, and restart its nodes."),
@@ -163,7 +166,8 @@ func reportMissingSnapshots(pass *lint.Pass, latest *repository.LatestSnapshot) 
 		pass.Report(finding("latest", "is without its newest snapshot", "are without their newest snapshots", &latest.PartitionSnapshot))
 	} else if of, file, size := repo.Cut(latest.Partition, latest.Path); of != nil {
 		f := finding("latest", "has a damaged newest snapshot", "have damaged newest snapshots", &latest.PartitionSnapshot)
-		f.Observed, f.Expected = fmt.Sprintf("%s has %d bytes", file.Name, size), fmt.Sprintf("%d bytes, as its metadata.json says", file.Size)
+		f.Observed = fmt.Sprintf("%s has %d bytes", file.Name, size)
+		f.Expected = fmt.Sprintf("%d bytes, as its metadata.json says", file.Size)
 		if size == 0 {
 			f.Observed = fmt.Sprintf("%s is missing or empty", file.Name)
 		}

@@ -46,7 +46,8 @@ var _ = register(lint.Rule{
 		}
 		switch apart := newest.Minor - oldest.Minor; {
 		case len(nodes.Features) > 0 && oldest.Major == 1 && oldest.Minor < 7:
-			f.Why = fmt.Sprintf("Restate %v deletes the feature %s when it writes metadata. Requests that ran once can then run again.", oldest, strings.Join(nodes.Features, ", "))
+			f.Why = fmt.Sprintf("Restate %v deletes the feature %s when it writes metadata. Requests that ran once can then run again.",
+				oldest, strings.Join(nodes.Features, ", "))
 			f.AddRelated(nodes.FeaturesAt, "the features of the cluster")
 			old := releases[0]
 			f.Steps = []lint.Step{restartStep(pass,
