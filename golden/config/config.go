@@ -22,6 +22,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
+	"github.com/hashicorp/go-multierror"
 
 	"restate-lint/analyze"
 	"restate-lint/analyze/lint"
@@ -91,14 +92,21 @@ type Suppression struct {
 	Expires string `json:"expires,omitempty"`
 }
 
-// Parse decodes and validates a configuration file. name identifies the file in messages. The error
-// wraps one *Problem per mistake.
+// Parse decodes and validates a configuration file. name identifies the file in messages.
+//
+// The error is a *multierror.Error with one *Problem per mistake, sorted by position and printed
+// one per line. Unknown keys and values of the wrong type do not hide other mistakes; a YAML syntax
+// error does.
 func Parse(name string, text []byte) (*File, error) {
 	f := &File{Name: name}
-	if err := decode(text, f); err != nil {
-		return nil, newDecodeProblem(name, err)
-	}
 	c := &validator{file: f}
+	usable, errs := decode(text, f)
+	for _, err := range errs {
+		c.problems = append(c.problems, newDecodeProblem(name, err))
+	}
+	if !usable {
+		return nil, c.err()
+	}
 	if f.Version != FormatVersion {
 		c.addProblem(Position{}, "the file must say \"version: %d\"", FormatVersion)
 	}
@@ -130,16 +138,19 @@ func (c *validator) addProblem(pos Position, message string, args ...any) {
 	c.problems = append(c.problems, &Problem{c.file.Name, pos, fmt.Sprintf(message, args...)})
 }
 
-// err returns the first maxReportedProblems problems, sorted by position, as one error.
+// err returns the problems, sorted by position. Beyond maxReportedProblems, it only counts them.
 func (c *validator) err() error {
 	slices.SortFunc(c.problems, func(a, b *Problem) int {
 		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column), cmp.Compare(a.Message, b.Message))
 	})
-	problems := make([]error, min(len(c.problems), maxReportedProblems))
-	for i := range problems {
-		problems[i] = c.problems[i]
+	errs := &multierror.Error{ErrorFormat: func(list []error) string { return errors.Join(list...).Error() }}
+	for _, problem := range c.problems[:min(len(c.problems), maxReportedProblems)] {
+		errs = multierror.Append(errs, problem)
 	}
-	return errors.Join(problems...)
+	if omitted := len(c.problems) - maxReportedProblems; omitted > 0 {
+		errs = multierror.Append(errs, &Problem{File: c.file.Name, Message: fmt.Sprintf("and %d more", omitted)})
+	}
+	return errs.ErrorOrNil()
 }
 
 // checkOneOf adds a problem if value is not in allowed. kind describes the allowed values in the

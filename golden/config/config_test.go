@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/go-multierror"
 	"golang.org/x/tools/txtar"
 
 	"restate-lint/analyze"
@@ -229,13 +230,20 @@ func TestParse_KeepsNumbersVerbatimInStrings(t *testing.T) {
 
 func TestParse_ErrorWrapsProblems(t *testing.T) {
 	_, err := config.Parse("my.yaml", []byte("version: 1\nrules: {x: off}\nprofile: none\n"))
-	all, ok := err.(interface{ Unwrap() []error })
-	if !ok || len(all.Unwrap()) != 2 {
+	all, ok := errors.AsType[*multierror.Error](err)
+	if !ok || len(all.Errors) != 2 {
 		t.Fatalf("got %#v", err)
 	}
 	var first *config.Problem
-	if !errors.As(all.Unwrap()[0], &first) || first.File != "my.yaml" || first.Line != 2 {
+	if !errors.As(err, &first) || first.File != "my.yaml" || first.Line != 2 {
 		t.Errorf("got %+v", first)
+	}
+}
+
+func TestParse_CountsProblemsBeyondTheLimit(t *testing.T) {
+	_, err := config.Parse("f", []byte("version: 1\nsuppressions:\n"+strings.Repeat("- x\n", 16000)))
+	if err == nil || strings.Count(err.Error(), "\n") != 20 || !strings.HasSuffix(err.Error(), "\nf: and 15980 more") {
+		t.Errorf("got %v", err)
 	}
 }
 
@@ -243,6 +251,7 @@ func TestParse_RejectsMalformedFiles(t *testing.T) {
 	for want, text := range map[string][]byte{
 		"is not UTF-8":          []byte("version: 1 # \xff"),
 		"is larger than":        bytes.Repeat([]byte("#\n"), 200<<10),
+		"must say":              []byte("null\n"),
 		"is empty":              {},
 		"nested too deeply":     bytes.Repeat([]byte("["), 50<<10),
 		"merge-conflict marker": []byte("version: 1\n<<<<<<< HEAD\nprofile: ci\n=======\n>>>>>>> theirs\n"),

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/goccy/go-yaml"
@@ -40,62 +41,116 @@ type Position struct{ Line, Column int }
 // Error returns "file:line:column: message", with control characters escaped. The position is
 // omitted if it is zero.
 func (p *Problem) Error() string {
-	place := ""
+	position := ""
 	if p.Line > 0 {
-		place = fmt.Sprintf(":%d:%d", p.Line, p.Column)
+		position = fmt.Sprintf(":%d:%d", p.Line, p.Column)
 	}
-	return format.Clean(text.Untrusted(p.File).String() + place + ": " + p.Message)
+	return format.Clean(text.Untrusted(p.File).String() + position + ": " + p.Message)
 }
 
 func newDecodeProblem(file string, err error) *Problem {
-	p := &Problem{File: file, Message: err.Error()}
-	if yamlErr, ok := errors.AsType[yaml.Error](err); ok {
-		p.Position, p.Message = positionOf(yamlErr.GetToken()), yamlErr.GetMessage()
+	yamlErr, ok := errors.AsType[yaml.Error](err)
+	if !ok {
+		return &Problem{File: file, Message: err.Error()}
 	}
+	p := &Problem{File: file, Position: positionOf(yamlErr.GetToken()), Message: yamlErr.GetMessage()}
 	if typeErr, ok := errors.AsType[*yaml.TypeError](err); ok {
 		p.Message = fmt.Sprintf("a value of type %v is expected here", typeErr.DstType.Kind())
 	}
 	return p
 }
 
-// decode strictly decodes the single YAML document in text, after checking the size and nesting
-// limits.
-func decode(text []byte, into any) (err error) {
+// decode strictly decodes the single YAML document in text into f, after checking the size and
+// nesting limits. usable reports whether f was filled in. If it was, errs holds the errors of the
+// entries that were left out.
+func decode(text []byte, f *File) (usable bool, errs []error) {
 	if len(text) > maxFileBytes {
-		return fmt.Errorf("is larger than %d KiB", maxFileBytes>>10)
+		return false, []error{fmt.Errorf("is larger than %d KiB", maxFileBytes>>10)}
 	}
 	if !utf8.Valid(text) {
-		return errors.New("is not UTF-8")
+		return false, []error{errors.New("is not UTF-8")}
 	}
 	if line := safefile.FindConflictMarker(text); line > 0 {
-		return fmt.Errorf("line %d: %w", line, safefile.ErrConflict)
+		return false, []error{fmt.Errorf("line %d: %w", line, safefile.ErrConflict)}
 	}
 	defer func() {
 		if recover() != nil {
-			err = errors.New("cannot be read as YAML")
+			usable, errs = false, []error{errors.New("cannot be read as YAML")}
 		}
 	}()
 	// the YAML parser miscounts lines that end in CRLF
 	text = bytes.ReplaceAll(safefile.TrimBOM(text), []byte("\r\n"), []byte("\n"))
-	if err := checkTokenLimits(lexer.Tokenize(string(text))); err != nil {
-		return err
+	if errs := checkTokenLimits(lexer.Tokenize(string(text))); errs != nil {
+		return false, errs
 	}
 	decoder := yaml.NewDecoder(bytes.NewReader(text), yaml.Strict())
-	if err := decoder.Decode(into); errors.Is(err, io.EOF) {
-		return errors.New("is empty")
+	var document ast.Node
+	if err := decoder.Decode(&document); errors.Is(err, io.EOF) {
+		return false, []error{errors.New("is empty")}
 	} else if err != nil {
-		return err
+		return false, []error{err}
+	}
+	usable, errs = pruneInvalid(document, func(root ast.Node) error { return yaml.NodeToValue(root, new(File), yaml.Strict()) })
+	if !usable {
+		return false, errs
+	}
+	if err := yaml.NodeToValue(document, f, yaml.Strict()); err != nil {
+		return false, append(errs, err)
 	}
 	var another any
 	if !errors.Is(decoder.Decode(&another), io.EOF) && another != nil {
-		return errors.New("has a second document; only one is allowed")
+		errs = append(errs, errors.New("has a second document; only one is allowed"))
 	}
-	return nil
+	return true, errs
 }
 
-// checkTokenLimits rejects nesting that would be slow to parse. It also rejects YAML aliases, which
-// are usually unquoted patterns that start with "*".
-func checkTokenLimits(tokens token.Tokens) error {
+// pruneInvalid removes the entries that cannot be decoded from the YAML tree at node, and returns
+// their errors. It is needed because the YAML library stops at the first error.
+//
+// tryDecode decodes a document that contains nothing but its argument, in the place of node. keep
+// is false if node is invalid as a whole, so that the caller has to remove it.
+func pruneInvalid(node ast.Node, tryDecode func(ast.Node) error) (keep bool, errs []error) {
+	err := tryDecode(node)
+	if err == nil {
+		return true, nil
+	}
+	shouldRemove := func(child ast.Node, tryChild func(ast.Node) error) bool {
+		keepChild, childErrs := pruneInvalid(child, tryChild)
+		errs = append(errs, childErrs...)
+		return !keepChild
+	}
+	switch node := node.(type) {
+	case *ast.MappingNode:
+		tryEntries := func(entries ...*ast.MappingValueNode) error {
+			return tryDecode(ast.Mapping(node.Start, node.IsFlowStyle, entries...))
+		}
+		if tryEntries() == nil {
+			node.Values = slices.DeleteFunc(slices.Clone(node.Values), func(entry *ast.MappingValueNode) bool {
+				return shouldRemove(entry.Value, func(value ast.Node) error {
+					return tryEntries(ast.MappingValue(entry.Start, entry.Key, value))
+				})
+			})
+			return true, errs
+		}
+	case *ast.SequenceNode:
+		tryElements := func(elements ...ast.Node) error {
+			sequence := ast.Sequence(node.Start, node.IsFlowStyle)
+			sequence.Values = elements
+			return tryDecode(sequence)
+		}
+		if tryElements() == nil {
+			node.Values = slices.DeleteFunc(slices.Clone(node.Values), func(element ast.Node) bool {
+				return shouldRemove(element, func(value ast.Node) error { return tryElements(value) })
+			})
+			return true, errs
+		}
+	}
+	return false, []error{err}
+}
+
+// checkTokenLimits rejects nesting that would be slow to parse. It also returns an error for each
+// YAML alias, which is usually an unquoted pattern that starts with "*".
+func checkTokenLimits(tokens token.Tokens) (errs []error) {
 	var depth, line, indicators int
 	for _, t := range tokens {
 		if t.Position.Line != line {
@@ -109,13 +164,19 @@ func checkTokenLimits(tokens token.Tokens) error {
 		case token.SequenceEntryType, token.MappingKeyType, token.MappingValueType:
 			indicators++
 		case token.AliasType:
-			return &yaml.SyntaxError{Message: "put a text that starts with * into quotes; aliases are not supported", Token: t}
+			if t.Prev != nil && t.Prev.Type == token.AliasType {
+				continue // the second character of "**"
+			}
+			errs = append(errs, &yaml.SyntaxError{
+				Message: "put a text that starts with * into quotes; aliases are not supported",
+				Token:   t,
+			})
 		}
 		if depth > maxFlowDepth || indicators > maxIndicatorsPerLine {
-			return &yaml.SyntaxError{Message: "is nested too deeply", Token: t}
+			return append(errs, &yaml.SyntaxError{Message: "is nested too deeply", Token: t})
 		}
 	}
-	return nil
+	return errs
 }
 
 // A Located is a configuration value with its source position. It is zero if the file omits the
