@@ -2,12 +2,15 @@ package golden_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp/syntax"
 	"strings"
 	"testing"
 
+	"github.com/hashicorp/go-multierror"
 	"pgregory.net/rapid"
 
 	"restate-lint/analyze"
@@ -103,6 +106,29 @@ func TestDecodeRedactions_RejectsInvalidEntries(t *testing.T) {
 		if _, err := golden.DecodeRedactions([]byte(text)); err != nil {
 			t.Error(err)
 		}
+	}
+}
+
+func TestStoreReadRedactions_ReportsAllMistakes(t *testing.T) {
+	store := golden.Store{Dir: t.TempDir()}
+	path := filepath.Join(store.Dir, golden.RedactionsFile)
+	const text = "redactions:\n- {mach: x}\n- {match: x, placeholder: y, reason: z}\n- {match: '('}\n"
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, err := store.ReadRedactions()
+	all, ok := errors.AsType[*multierror.Error](err)
+	want := []string{`1: [2:4] unknown field "mach"`, "3: match: error parsing", "3: it has no reason", "3: it has no placeholder"}
+	if !ok || len(all.Errors) != len(want) {
+		t.Fatalf("got %v", err)
+	}
+	for i, err := range all.Errors {
+		if !strings.HasPrefix(err.Error(), path+": redaction "+want[i]) {
+			t.Errorf("got %q, want %q", err, want[i])
+		}
+	}
+	if _, ok := errors.AsType[*syntax.Error](err); !ok {
+		t.Error("the prefixes hide the wrapped errors")
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
+	"github.com/hashicorp/go-multierror"
 
 	"restate-lint/analyze"
 	"restate-lint/golden/safefile"
@@ -34,13 +35,16 @@ type Redaction struct {
 
 	pattern         *regexp.Regexp // Match or any placeholder; placeholders are left intact
 	allPlaceholders []string       // placeholders of all redactions in the file
+	decodeErr       error          // set by UnmarshalYAML, reported by validate
 	used            atomic.Bool
 }
 
-// UnmarshalYAML decodes a redaction strictly, keeping values that look like numbers verbatim.
+// UnmarshalYAML decodes a redaction strictly, keeping values that look like numbers verbatim. It
+// stores an error for DecodeRedactions instead of returning it, so that later entries are decoded.
 func (r *Redaction) UnmarshalYAML(node ast.Node) error {
 	type plain Redaction
-	return yaml.NodeToValue(safefile.NumbersAsStrings(node), (*plain)(r), yaml.Strict())
+	r.decodeErr = yaml.NodeToValue(safefile.NumbersAsStrings(node), (*plain)(r), yaml.Strict())
+	return nil
 }
 
 // Redactions are applied to every report before it is compared or written. Applying them is
@@ -114,14 +118,27 @@ func (s Store) ReadRedactions() (Redactions, error) {
 	if err == nil {
 		r, err = DecodeRedactions(text)
 	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", s.fullPath(RedactionsFile), err)
+	return r, prefixErrors(s.fullPath(RedactionsFile), err)
+}
+
+// prefixErrors returns a *multierror.Error with prefix before each error in errs, printed one per
+// line, or nil if all are nil. Unlike multierror.Prefix, it keeps errors.Is working.
+func prefixErrors(prefix string, errs ...error) error {
+	prefixed := newErrorList()
+	for _, err := range multierror.Append(nil, errs...).Errors {
+		prefixed = multierror.Append(prefixed, fmt.Errorf("%s: %w", prefix, err))
 	}
-	return r, nil
+	return prefixed.ErrorOrNil()
+}
+
+// newErrorList returns an empty *multierror.Error that prints one error per line.
+func newErrorList() *multierror.Error {
+	return &multierror.Error{ErrorFormat: func(list []error) string { return errors.Join(list...).Error() }}
 }
 
 // DecodeRedactions parses and validates the content of a RedactionsFile: a YAML mapping with the
 // key "redactions" and a list of Redaction entries.
+// The error for invalid entries is a *multierror.Error that lists all of them.
 func DecodeRedactions(text []byte) (r Redactions, err error) {
 	defer func() {
 		if recover() != nil { // the YAML library panics on some malformed input
@@ -132,11 +149,15 @@ func DecodeRedactions(text []byte) (r Redactions, err error) {
 	if err := yaml.UnmarshalWithOptions(text, &file, yaml.Strict()); err != nil {
 		return nil, err
 	}
-	var placeholders, quoted []string
+	errs := newErrorList()
 	for i, redaction := range file.Redactions {
-		if err := redaction.validate(); err != nil {
-			return nil, fmt.Errorf("redaction %d: %w", i+1, err)
-		}
+		errs = multierror.Append(errs, prefixErrors(fmt.Sprintf("redaction %d", i+1), redaction.validate()...))
+	}
+	if err := errs.ErrorOrNil(); err != nil {
+		return nil, err
+	}
+	var placeholders, quoted []string
+	for _, redaction := range file.Redactions {
 		placeholders, quoted = append(placeholders, redaction.Placeholder), append(quoted, regexp.QuoteMeta(redaction.Placeholder))
 	}
 	for _, redaction := range file.Redactions {
@@ -146,20 +167,23 @@ func DecodeRedactions(text []byte) (r Redactions, err error) {
 	return file.Redactions, nil
 }
 
-func (r *Redaction) validate() error {
+// validate returns all mistakes in a decoded redaction. r is nil for an empty list entry.
+func (r *Redaction) validate() (errs []error) {
 	if r == nil {
-		return errors.New("it is empty")
+		return []error{errors.New("it is empty")}
+	} else if r.decodeErr != nil {
+		return []error{r.decodeErr}
 	}
-	match, err := regexp.Compile(r.Match)
-	switch {
-	case err != nil:
-		return fmt.Errorf("match: %w", err)
-	case match.MatchString(""):
-		return fmt.Errorf("match: %q matches the empty text", r.Match)
-	case strings.TrimSpace(r.Reason) == "":
-		return errors.New("it has no reason: say why the text must not be committed")
-	case strings.TrimSpace(r.Placeholder) == "":
-		return errors.New("it has no placeholder, such as \"[node name]\"")
+	if pattern, err := regexp.Compile(r.Match); err != nil {
+		errs = append(errs, fmt.Errorf("match: %w", err))
+	} else if pattern.MatchString("") {
+		errs = append(errs, fmt.Errorf("match: %q matches the empty text", r.Match))
 	}
-	return nil
+	if strings.TrimSpace(r.Reason) == "" {
+		errs = append(errs, errors.New("it has no reason: say why the text must not be committed"))
+	}
+	if strings.TrimSpace(r.Placeholder) == "" {
+		errs = append(errs, errors.New("it has no placeholder, such as \"[node name]\""))
+	}
+	return errs
 }
