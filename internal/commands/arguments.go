@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/rules/spelling"
@@ -26,6 +27,7 @@ var flagAliases = map[string]string{
 // expands flagAliases, and inserts "check" if the first argument is a capture.
 func reorderArgs(root *cli.Command, words []string) ([]string, error) {
 	var path, commandsAndFlags, positional []string
+	var errs *multierror.Error
 	command, help := root, false
 	isCompletion := len(words) > 0 && words[len(words)-1] == completionFlag && !slices.Contains(words, "--")
 	for len(words) > 0 {
@@ -48,17 +50,22 @@ func reorderArgs(root *cli.Command, words []string) ([]string, error) {
 			path, commandsAndFlags = append(path, word), append(commandsAndFlags, word)
 		case !looksLikeFlag(word) || isCompletion:
 			positional = append(positional, word)
-		case flag == nil:
+		case flag == nil && command.Subcommands != nil:
+			// The flag may take a value, so the subcommand and its flags are unknown.
 			return nil, unknownFlagError(command, path, word)
+		case flag == nil:
+			errs = multierror.Append(errs, unknownFlagError(command, path, word))
 		case !flag.TakesValue() || strings.Contains(word, "="):
 			commandsAndFlags = append(commandsAndFlags, word)
 		case len(words) == 0 || looksLikeFlag(words[0]):
-			return nil, usageErrorf("the flag %s needs a value%s", word, helpHint(Name, path...))
+			errs = multierror.Append(errs, usageErrorf("the flag %s needs a value%s", word, helpHint(Name, path...)))
 		default:
 			commandsAndFlags, words = append(commandsAndFlags, word+"="+words[0]), words[1:]
 		}
 	}
 	switch {
+	case errs != nil:
+		return nil, errs
 	case isCompletion: // drop all other arguments, so that completion never runs the command
 		return append(path, completionFlag), nil
 	case help && (positional == nil || command.Subcommands == nil):

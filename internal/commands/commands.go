@@ -4,6 +4,8 @@
 // Each command has its own file, and its help text is in the directory help. A command writes only
 // its result to Stdout; diagnostics go to Stderr. Commands never call os.Exit: they raise the exit
 // code of the invocation, or return an error that carries an exit code.
+//
+// Independent errors are collected in a *multierror.Error, and each is printed as its own message.
 package commands
 
 import (
@@ -79,6 +81,7 @@ func (c *invocation) buildCommand(parentPath string, spec commandSpec) *cli.Comm
 		Flags:        append(spec.flags, &cli.BoolFlag{Name: "help", Aliases: []string{"h"}, Hidden: true}),
 		OnUsageError: func(_ *cli.Context, err error, _ bool) error { return usageErrorf("%v", err) },
 		BashComplete: func(context *cli.Context) { printCompletions(context, c.commandLine) },
+		Before:       validateFlags,
 		Action: func(context *cli.Context) error {
 			c.Context = context
 			return c.runCommand(spec)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
@@ -46,26 +47,30 @@ func (c *invocation) resolveConfigs(captures []load.Capture) (all []*resolvedCon
 	} else if c.IsSet("config") && explicitPath == "" {
 		return nil, "", usageErrorf("--config: the empty text is not the name of a file")
 	}
-	files := map[string]*config.File{"": {}}
+	var errs *multierror.Error
+	files := map[string]*config.File{"": {}} // nil for an invalid file
 	for _, capture := range captures {
 		path, origin, err := c.findConfigFile(capture)
 		if err != nil {
-			return nil, "", usageErrorf("%v", err)
+			errs = multierror.Append(errs, usageErrorf("%v", err))
+			continue
 		}
 		if _, known := files[path]; !known {
 			if files[path], err = config.Read(path, cmp.Or(explicitPath, relativeToWorkingDir(path))); err != nil {
-				return nil, "", usageErrorf("%s", err.Error()) // a line for each problem
+				// one line per problem
+				errs = multierror.Append(errs, usageErrorf("%s", err.Error()))
 			}
 		}
-		profile, err := c.selectedProfile(files[path])
-		if err != nil {
-			return nil, "", err
+		if files[path] == nil {
+			continue
 		}
+		profile, err := c.selectedProfile(files[path])
+		errs = multierror.Append(errs, err)
 		bundled := explicitPath == "" && capture.Path != "" && path == filepath.Join(capture.Path, config.FileName)
 		all = append(all, &resolvedConfig{files[path], profile, origin, bundled})
 	}
 	today, err = c.currentDate()
-	return all, today, err
+	return all, today, multierror.Append(errs, err).ErrorOrNil()
 }
 
 // findConfigFile returns the path of the configuration file for a capture, or "" if there is none,

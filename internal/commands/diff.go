@@ -1,6 +1,8 @@
 package commands
 
 import (
+	"github.com/hashicorp/go-multierror"
+
 	"restate-lint/analyze"
 	"restate-lint/analyze/format"
 	"restate-lint/analyze/statediff"
@@ -18,21 +20,28 @@ func runDiff(c *invocation) error {
 	} else if len(arguments) != 2 {
 		return usageErrorf("diff takes two captures: BEFORE AFTER")
 	}
-	var results [2]*analyze.Result
-	for i, argument := range arguments {
-		s, err := c.loadCapture(argument, "two captures")
-		if err != nil {
-			return err
-		}
-		// one checker each: the captures may have the same name
-		checker, err := c.newCaptureChecker(c.inputs[i:], cluster.Release{})
-		if err != nil {
-			return err
-		}
-		results[i] = checker.check(s)
-		c.reportIOError(results[i].Locate())
+	before, errBefore := checkDiffInput(c, arguments[0])
+	after, errAfter := checkDiffInput(c, arguments[1])
+	if err := multierror.Append(errBefore, errAfter).ErrorOrNil(); err != nil {
+		return err
 	}
-	d := statediff.NewDiff(Version, results[0], results[1])
+	d := statediff.NewDiff(Version, before, after)
 	c.raiseExitCodeIf(d.Any(), exitFindings)
 	return c.writeAnswer(format.Diff(d))
+}
+
+// checkDiffInput loads and checks one of the two captures of diff. Each gets its own checker,
+// because the captures may have the same name.
+func checkDiffInput(c *invocation, argument string) (*analyze.Result, error) {
+	s, err := c.loadCapture(argument, "two captures")
+	if err != nil {
+		return nil, err
+	}
+	checker, err := c.newCaptureChecker(c.inputs[len(c.inputs)-1:], cluster.Release{})
+	if err != nil {
+		return nil, err
+	}
+	result := checker.check(s)
+	c.reportIOError(result.Locate())
+	return result, nil
 }

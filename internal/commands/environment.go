@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/go-multierror"
 	"golang.org/x/term"
 
 	"restate-lint/analyze"
@@ -106,6 +107,16 @@ func (e *exitError) Error() string { return e.message }
 // usageErrorf returns an error with the exit code exitUsage. It formats as formatMessage does.
 func usageErrorf(text string, args ...any) error {
 	return &exitError{code: exitUsage, message: formatMessage(text, args...)}
+}
+
+// usageErrors converts each error in err to a usage error whose message starts with prefix. It
+// returns nil if err is nil.
+func usageErrors(prefix string, err error) error {
+	var errs *multierror.Error
+	for _, err := range splitErrors(err) {
+		errs = multierror.Append(errs, usageErrorf("%s%v", prefix, err))
+	}
+	return errs.ErrorOrNil()
 }
 
 // formatMessage is fmt.Sprintf, except that it escapes control characters in error arguments, which

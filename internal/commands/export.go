@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/golden/safefile"
@@ -48,10 +49,15 @@ func runExport(c *invocation) error {
 	}
 	defer func() { _ = root.Close() }()
 	names := slices.Sorted(maps.Keys(files))
+	var errs *multierror.Error
 	for _, name := range names {
 		if _, err := root.Lstat(name); err == nil && !c.Bool("overwrite") {
-			return usageErrorf("%s exists: nothing was written; --overwrite replaces files", displayName(filepath.Join(dir, name)))
+			errs = multierror.Append(errs, usageErrorf("%s exists: nothing was written; --overwrite replaces files",
+				displayName(filepath.Join(dir, name))))
 		}
+	}
+	if err := errs.ErrorOrNil(); err != nil {
+		return err
 	}
 	for _, name := range names {
 		d, path := files[name], displayName(filepath.Join(dir, name))

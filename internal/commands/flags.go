@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
@@ -48,6 +49,18 @@ func newEnumFlag(name, usage string, values ...string) cli.Flag {
 		return invalidChoiceError(errorPrefix, word, values)
 	}
 	return enumFlag{flag, values}
+}
+
+// validateFlags runs the actions of all flags that are set, and returns all their errors.
+// urfave/cli runs them again afterwards, but would stop at the first error.
+func validateFlags(c *cli.Context) error {
+	var errs *multierror.Error
+	for _, flag := range c.Command.Flags {
+		if actionable, ok := flag.(cli.ActionableFlag); ok && slices.ContainsFunc(flag.Names(), c.IsSet) {
+			errs = multierror.Append(errs, actionable.RunAction(c))
+		}
+	}
+	return errs.ErrorOrNil()
 }
 
 func invalidChoiceError(prefix, value string, allowed []string) error {
@@ -97,20 +110,21 @@ const maxNodeListBytes = 1 << 20
 // parseNodeSelectors splits comma-separated lists of node selectors and expands each @FILE to the
 // selectors in that file. flagName names the flag or argument in error messages.
 func parseNodeSelectors(flagName string, values []string) (selectors []string, err error) {
+	var errs *multierror.Error
 	for _, value := range values {
 		for word := range strings.SplitSeq(value, ",") {
 			word = strings.TrimSpace(word)
 			file, isFile := strings.CutPrefix(word, "@")
 			if file == "" {
-				return nil, usageErrorf("%s: %q names no node", flagName, text.Untrusted(value))
+				errs = multierror.Append(errs, usageErrorf("%s: %q names no node", flagName, text.Untrusted(value)))
 			} else if !isFile {
 				selectors = append(selectors, word)
 			} else if selectors, err = appendSelectorsFromFile(selectors, file); err != nil {
-				return nil, usageErrorf("%s: %v", flagName, err)
+				errs = multierror.Append(errs, usageErrorf("%s: %v", flagName, err))
 			}
 		}
 	}
-	return selectors, nil
+	return selectors, errs.ErrorOrNil()
 }
 
 // appendSelectorsFromFile appends the node selectors in file, which are separated by commas or line

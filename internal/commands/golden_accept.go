@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
@@ -95,7 +96,7 @@ func isSelectedByKeys(keys []string, key string, verdict *golden.Verdict) bool {
 	return false
 }
 
-// validateKeys returns a usage error if a value of --key matches no change in verdicts.
+// validateKeys returns a usage error for each --key value that matches no change in verdicts.
 func validateKeys(keys []string, verdicts []*golden.Verdict) error {
 	validKeys := []string{golden.ClusterKey}
 	for _, verdict := range verdicts {
@@ -105,10 +106,12 @@ func validateKeys(keys []string, verdicts []*golden.Verdict) error {
 			}
 		}
 	}
+	var errs *multierror.Error
 	for _, key := range keys {
 		if !slices.Contains(validKeys, key) {
-			return usageErrorf("--key: no difference is called %q%s", text.Untrusted(key), spelling.DidYouMean(key, validKeys))
+			errs = multierror.Append(errs, usageErrorf("--key: no difference is called %q%s",
+				text.Untrusted(key), spelling.DidYouMean(key, validKeys)))
 		}
 	}
-	return nil
+	return errs.ErrorOrNil()
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
@@ -103,10 +104,15 @@ func (run *goldenRun) comparePending() error {
 	if err != nil {
 		return err
 	}
+	var errs *multierror.Error
 	for _, name := range run.Args().Slice() {
 		if !slices.Contains(names, name) {
-			return usageErrorf("%s has no pending report for %q%s", displayName(run.pending.Dir), name, spelling.DidYouMean(name, names))
+			errs = multierror.Append(errs, usageErrorf("%s has no pending report for %q%s",
+				displayName(run.pending.Dir), name, spelling.DidYouMean(name, names)))
 		}
+	}
+	if err := errs.ErrorOrNil(); err != nil {
+		return err
 	}
 	if run.Args().Present() {
 		names = run.Args().Slice()
@@ -146,6 +152,7 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		verdict *golden.Verdict
 		crash   *analyze.Outcome // set instead of verdict if a rule panicked
 	}
+	var errs *multierror.Error
 	for capture, outcome := range processCaptures(run.invocation, func(_ load.Capture, s *snapshots.Snapshot) (comparison, error) {
 		result := checker.check(s)
 		if i := slices.IndexFunc(result.Outcomes, func(o analyze.Outcome) bool { return o.State == analyze.Crashed }); i >= 0 {
@@ -157,7 +164,7 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		verdict, crash := outcome.value.verdict, outcome.value.crash
 		switch {
 		case outcome.err != nil:
-			return outcome.err
+			errs = multierror.Append(errs, outcome.err)
 		case outcome.failure != nil:
 			checker.plansByCapture[capture.Name].suppressor.MarkUnreadable(capture.Name)
 			verdict = golden.UnreadableVerdict(capture.Name, "the capture cannot be read")
@@ -171,14 +178,19 @@ func (run *goldenRun) compareCaptures(outputStore *golden.Store) error {
 		}
 		run.verdicts = append(run.verdicts, verdict)
 	}
+	if err := errs.ErrorOrNil(); err != nil {
+		return err
+	}
 	run.allCapturesFound, run.remarks = len(failures) == 0, checker.reportRemarks()
 	// A redaction that matches nothing in any capture of the store is probably mistyped, and the
 	// text that it should hide may end up in the goldens.
 	if unused := run.redactions.Unused(); len(unused) > 0 && run.exitCode == exitOK && len(run.orphanedGoldens()) == 0 {
-		return usageErrorf("%s: match %q: matches nothing in these reports: correct it, or remove it",
-			displayName(filepath.Join(run.store.Dir, golden.RedactionsFile)), unused[0].Match)
+		for _, redaction := range unused {
+			errs = multierror.Append(errs, usageErrorf("%s: match %q: matches nothing in these reports: correct it, or remove it",
+				displayName(filepath.Join(run.store.Dir, golden.RedactionsFile)), redaction.Match))
+		}
 	}
-	return nil
+	return errs.ErrorOrNil()
 }
 
 func (run *goldenRun) compareWithGolden(current *golden.Golden) *golden.Verdict {

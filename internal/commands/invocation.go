@@ -104,7 +104,8 @@ func (c *invocation) reportIOError(err error) {
 }
 
 // finish closes the output files, prints write errors and err, the command's result, and returns
-// the exit code. An error that is not an *exitError counts as an I/O error.
+// the exit code. It prints each distinct error of a *multierror.Error as a message of its own. An
+// error that is not an *exitError counts as an I/O error.
 func (c *invocation) finish(err error) exitCode {
 	for _, file := range c.outputFiles {
 		c.reportIOError(fileError(file.name, cmp.Or(file.err, file.dest.(io.Closer).Close())))
@@ -112,11 +113,13 @@ func (c *invocation) finish(err error) exitCode {
 	if c.stdout.err != nil {
 		c.reportIOError(fmt.Errorf("standard output: %w", safefile.StripPath(c.stdout.err)))
 	}
-	if err != nil {
+	printed := make(map[string]bool)
+	for _, err := range splitErrors(err) {
 		exitErr := &exitError{code: exitUnreadable, message: err.Error()}
 		errors.As(err, &exitErr)
 		c.raiseExitCode(exitErr.code)
-		if exitErr.message != "" {
+		if exitErr.message != "" && !printed[exitErr.message] {
+			printed[exitErr.message] = true
 			c.printError("%s", exitErr.message)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
@@ -60,20 +61,22 @@ func parseOutputs(c *cli.Context) (outputs []*output, err error) {
 			return nil, err
 		}
 	}
+	var errs *multierror.Error
 	for _, w := range requests {
 		i, file := slices.Index(formatNames(formats), w.format), ""
 		if i < 0 {
-			return nil, invalidChoiceError("unknown format", w.format, formatNames(formats))
+			errs = multierror.Append(errs, invalidChoiceError("unknown format", w.format, formatNames(formats)))
+			continue
 		} else if w.file != "" && w.file != "-" {
 			file = filepath.Clean(w.file)
 		}
 		if k := slices.IndexFunc(outputs, func(o *output) bool { return resolvePath(o.path) == resolvePath(file) }); k >= 0 {
-			return nil, usageErrorf("%s and %s cannot both go to %s; name a file: --format %[2]s=FILE",
-				outputs[k].format.Name, w.format, cmp.Or(file, "standard output"))
+			errs = multierror.Append(errs, usageErrorf("%s and %s cannot both go to %s; name a file: --format %[2]s=FILE",
+				outputs[k].format.Name, w.format, cmp.Or(file, "standard output")))
 		}
 		outputs = append(outputs, &output{format: formats[i], path: file})
 	}
-	return outputs, nil
+	return outputs, errs.ErrorOrNil()
 }
 
 // An outputRequest is a format name and a file name from the command line, not yet validated.
@@ -126,32 +129,47 @@ func formatForFile(file string) string {
 	return format.Formats()[0].Name
 }
 
-// openOutputs creates the output files, after checking that none is inside a capture. Files do not
-// inherit the colors and width of a terminal on standard output.
+// openOutputs creates the output files, after checking that none is inside a capture. It reports
+// every file that cannot be opened, and truncates existing files only if all could be opened. Files
+// do not inherit the colors and width of a terminal on standard output.
 func (c *invocation) openOutputs(options format.Options) error {
+	var errs *multierror.Error
 	for _, o := range c.outputs {
 		if o.path != "" {
-			if err := checkOutsideCaptures(c.inputs, o.path); err != nil {
-				return err
-			}
+			errs = multierror.Append(errs, checkOutsideCaptures(c.inputs, o.path))
 		}
 	}
+	if err := errs.ErrorOrNil(); err != nil {
+		return err
+	}
+	var files []*os.File
 	for _, o := range c.outputs {
 		o.writer, o.options = c.stdout, options
 		if o.path == "" {
 			continue
 		}
-		file, err := os.Create(o.path)
+		file, err := os.OpenFile(o.path, os.O_RDWR|os.O_CREATE, 0o666) //nolint:gosec // not secret; the umask applies
 		if err != nil {
-			return fileError(o.path, err)
+			errs = multierror.Append(errs, fileError(o.path, err))
+			continue
 		}
+		files = append(files, file)
 		o.writer = &stickyErrorWriter{name: o.path, dest: file}
 		c.outputFiles = append(c.outputFiles, o.writer)
 		if isTerminal(c.Stdout) {
 			o.options.Text.Palette, o.options.Text.Width = format.Palette{}, 0
 		}
 	}
-	return nil
+	if err := errs.ErrorOrNil(); err != nil {
+		return err
+	}
+	for _, file := range files {
+		// devices and pipes cannot be truncated
+		if info, err := file.Stat(); err != nil || info.Mode().IsRegular() {
+			errs = multierror.Append(errs, fileError(file.Name(), file.Truncate(0)))
+		}
+	}
+	return errs.ErrorOrNil()
 }
 
 // printSummaryIfRedirected prints a summary to standard output if all outputs go to files, so that
@@ -168,12 +186,11 @@ func (c *invocation) writeAnswer(a format.Answer) error {
 		return err
 	}
 	c.printSummaryIfRedirected(a.Gist)
+	var errs *multierror.Error
 	for _, o := range c.outputs {
-		if err := o.format.Answer(o.writer, o.options, a); err != nil {
-			return err
-		}
+		errs = multierror.Append(errs, o.format.Answer(o.writer, o.options, a))
 	}
-	return nil
+	return errs.ErrorOrNil()
 }
 
 // A reportWriter streams the results of captures to all requested outputs, and tallies them for the

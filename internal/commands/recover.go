@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/format"
@@ -108,10 +109,10 @@ func writePlan(capture load.Capture, dir string, plan *recovery.Plan) error {
 	} else if err != nil {
 		return fileError(dir, err)
 	}
+	var errs *multierror.Error
 	for _, name := range slices.Sorted(maps.Keys(plan.Files)) {
-		if err := safefile.WritePath(filepath.Join(dir, name), plan.Files[name], 0o600); err != nil {
-			return fileError(dir, err)
-		}
+		path := filepath.Join(dir, name)
+		errs = multierror.Append(errs, fileError(path, safefile.WritePath(path, plan.Files[name], 0o600)))
 	}
-	return nil
+	return errs.ErrorOrNil()
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/golden/safefile"
@@ -28,10 +29,14 @@ func redactCommand() commandSpec {
 
 func runRedact(c *invocation) error {
 	keep, kinds := strings.FieldsFunc(c.String("keep"), func(r rune) bool { return r == ',' }), []string{redact.Nodes, redact.Services}
+	var errs *multierror.Error
 	for _, kind := range keep {
 		if !slices.Contains(kinds, kind) {
-			return invalidChoiceError("--keep: unknown value", kind, kinds)
+			errs = multierror.Append(errs, invalidChoiceError("--keep: unknown value", kind, kinds))
 		}
+	}
+	if err := errs.ErrorOrNil(); err != nil {
+		return err
 	}
 	output, namesFile := c.String("output"), c.String("names")
 	if output == "" && isTerminal(c.Stdout) {
@@ -44,17 +49,21 @@ func runRedact(c *invocation) error {
 		return err
 	}
 	archive, err := redact.Archive(r.Files)
-	if err == nil && namesFile != "" {
+	if err != nil {
+		return err
+	}
+	if namesFile != "" {
 		var names []byte
 		for _, name := range slices.Sorted(maps.Keys(r.Names)) {
 			names = fmt.Appendf(names, "%s\t%v\n", name, text.Untrusted(r.Names[name]))
 		}
-		err = writePrivateFile(c, namesFile, names)
+		errs = multierror.Append(errs, writePrivateFile(c, namesFile, names))
 	}
-	if err == nil {
-		err = writePrivateFile(c, output, archive)
+	// a failed command prints nothing to standard output
+	if output != "" || errs.ErrorOrNil() == nil {
+		errs = multierror.Append(errs, writePrivateFile(c, output, archive))
 	}
-	if err != nil {
+	if err := errs.ErrorOrNil(); err != nil {
 		return err
 	}
 	text := fmt.Sprintf("%s replaced, %s left out", wording.Count(len(r.Names), "name"), wording.Count(r.LeftOut, "field"))

@@ -55,7 +55,7 @@ func runExplain(c *invocation) error {
 	}
 	matched, err := matchRules(all, c.Args().Slice())
 	if err != nil {
-		return usageErrorf("%v", err)
+		return usageErrors("", err)
 	}
 	return c.writeAnswer(format.Explain(matched...))
 }

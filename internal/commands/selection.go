@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze"
@@ -14,32 +15,29 @@ import (
 )
 
 // matchRules returns the rules in all that match any of the id patterns, without duplicates. A
-// pattern that matches no rule is an error.
+// *multierror.Error lists the patterns that match no rule.
 func matchRules(all []*lint.Rule, patterns []string) (matched []*lint.Rule, err error) {
+	var errs *multierror.Error
 	for _, pattern := range patterns {
 		matches, err := rules.Matching(all, pattern)
-		if err != nil {
-			return nil, err
-		}
+		errs = multierror.Append(errs, err)
 		matched = append(matched, slices.DeleteFunc(slices.Clone(matches), func(rule *lint.Rule) bool {
 			return slices.Contains(matched, rule)
 		})...)
 	}
-	return matched, nil
+	return matched, errs.ErrorOrNil()
 }
 
 // selectedRules returns the rules to run: those matching --rule, or else those enabled by profile
 // and file, minus those matching --skip. profile may be nil. An empty selection is a usage error.
 func (c *invocation) selectedRules(profile *analyze.Profile, file *config.File) ([]*lint.Rule, error) {
-	selected, err := matchRules(rules.All(), c.StringSlice("rule"))
-	if err != nil {
-		return nil, usageErrorf("--rule: %v", err)
-	} else if selected == nil {
-		selected = file.EnabledRules(profile)
+	selected, errRule := matchRules(rules.All(), c.StringSlice("rule"))
+	skipped, errSkip := matchRules(rules.All(), c.StringSlice("skip"))
+	if err := multierror.Append(usageErrors("--rule: ", errRule), usageErrors("--skip: ", errSkip)).ErrorOrNil(); err != nil {
+		return nil, err
 	}
-	skipped, err := matchRules(rules.All(), c.StringSlice("skip"))
-	if err != nil {
-		return nil, usageErrorf("--skip: %v", err)
+	if selected == nil {
+		selected = file.EnabledRules(profile)
 	}
 	selected = slices.DeleteFunc(selected, func(rule *lint.Rule) bool { return slices.Contains(skipped, rule) })
 	if len(selected) == 0 {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/format"
@@ -80,28 +81,30 @@ func parseTimelineSelection(c *cli.Context, timelines []*timeline.Timeline) (s t
 	for _, t := range timelines {
 		end = max(end, t.To)
 	}
-	for name, at := range map[string]*timeline.Time{"since": &s.Since, "until": &s.Until} {
-		if c.IsSet(name) {
-			*at = parseTimeFlag(c.String(name), end)
-			if *at == 0 {
-				return s, usageErrorf("--%s: %q is not a time: use 07:22, 2026-12-22T07:22:21Z or 2h", name, c.String(name))
-			}
+	var errs *multierror.Error
+	timeFlag := func(name string) timeline.Time {
+		parsed := parseTimeFlag(c.String(name), end)
+		if parsed == 0 && c.IsSet(name) {
+			errs = multierror.Append(errs,
+				usageErrorf("--%s: %q is not a time: use 07:22, 2026-12-22T07:22:21Z or 2h", name, c.String(name)))
 		}
+		return parsed
 	}
+	s.Since, s.Until = timeFlag("since"), timeFlag("until")
 	for _, given := range c.StringSlice("partition") {
 		id, err := strconv.ParseUint(given, 10, 32)
 		if err != nil {
-			return s, usageErrorf("--partition: %q is not the number of a partition", given)
+			errs = multierror.Append(errs, usageErrorf("--partition: %q is not the number of a partition", given))
 		}
 		s.Partitions = append(s.Partitions, cluster.PartitionID(id))
 	}
 	s.Nodes = c.StringSlice("node")
 	for _, given := range s.Nodes {
 		if !slices.ContainsFunc(timelines, func(t *timeline.Timeline) bool { return len(t.Called(given)) > 0 }) {
-			return s, usageErrorf("--node: the logs do not mention %q", given)
+			errs = multierror.Append(errs, usageErrorf("--node: the logs do not mention %q", given))
 		}
 	}
-	return s, nil
+	return s, errs.ErrorOrNil()
 }
 
 // parseTimeFlag parses a date with optional time, a time of day in UTC (its last occurrence up to

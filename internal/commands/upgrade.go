@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/go-multierror"
 	"github.com/urfave/cli/v2"
 
 	"restate-lint/analyze/format"
@@ -38,10 +39,14 @@ func upgradeCommand() commandSpec {
 func runUpgrade(c *invocation, request upgrade.Request) error {
 	request.Uses, request.RequireComplete = c.StringSlice("uses"), c.Bool("require-complete")
 	known := append(upgrade.Features(), upgrade.NoFeature)
+	var errs *multierror.Error
 	for _, feature := range request.Uses {
 		if !slices.Contains(known, feature) {
-			return usageErrorf("--uses: %q is not a feature%s", feature, spelling.DidYouMean(feature, known))
+			errs = multierror.Append(errs, usageErrorf("--uses: %q is not a feature%s", feature, spelling.DidYouMean(feature, known)))
 		}
+	}
+	if err := errs.ErrorOrNil(); err != nil {
+		return err
 	}
 	if !c.IsSet("to") && !c.IsSet("rollback-to") {
 		return usageErrorf("upgrade needs --to RELEASE, or --rollback-to RELEASE")
