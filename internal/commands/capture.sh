@@ -1,19 +1,21 @@
 #!/bin/sh
-# Captures the state of a Restate cluster, for restate-lint. Read it before you run it; it needs nothing but restatectl:
+# Captures the state of a Restate cluster for restate-lint. Review this script before you run it. It
+# requires only restatectl:
 #
 #     sh capture.sh > capture.tar
 #     kubectl exec -i POD -- sh < capture.sh > capture.tar
 #
-# It changes nothing. Its only files are in a temporary directory, which it removes. What fails is noted, and the rest goes on.
+# The script is read-only. It writes only to a temporary directory, which it removes. A failed
+# command is recorded in the manifest, and the capture continues.
 
-# The nodes to ask, such as http://10.0.0.1:5122/,http://10.0.0.2:5122/. If empty, restatectl uses RESTATECTL_ADDRESS or
-# http://localhost:5122/. One node is enough, if it runs.
+# The nodes to query, such as http://10.0.0.1:5122/,http://10.0.0.2:5122/. If empty, restatectl uses
+# RESTATECTL_ADDRESS or http://localhost:5122/. One running node is enough.
 address=''
 
-# Files to add. The flags of `restate-lint capture` write these lines:
-#     server_config /etc/restate/restate.toml    the configuration of a server, without secrets and comments
-#     data_dir /restate-data                     the names of what a server keeps in its data directory
-#     snapshots s3://BUCKET/PREFIX               the names of all partition snapshots, and what describes them; a directory works as well
+# Local files to include. The flags of `restate-lint capture` generate these lines:
+#     server_config /etc/restate/restate.toml    a server configuration, without secrets and comments
+#     data_dir /restate-data                     the cluster marker and a file listing
+#     snapshots s3://BUCKET/PREFIX               partition snapshot names and metadata (or a directory)
 #     server_log /var/log/restate.log            the last 2 MB of a log
 files() {
 	:
@@ -21,11 +23,11 @@ files() {
 
 capture() {
 	find_nodes "$RESTATECTL_ADDRESS"
-	if [ ! -s "$work/nodes" ]; then # only nodes with the role admin answer queries. Any other one knows them.
-		find_nodes "$(restatectl $quick metadata get --key nodes_config 2>/dev/null </dev/null | sed -n 's/^ *"address": "\([^"]*\)",*$/\1/p' | head -n 16 | tr '\n' ,)"
+	if [ ! -s "$work/nodes" ]; then # only admin nodes serve SQL; look them up in the nodes configuration
+		find_nodes "$(restatectl $short_timeouts metadata get --key nodes_config 2>/dev/null </dev/null | sed -n 's/^ *"address": "\([^"]*\)",*$/\1/p' | head -n 16 | tr '\n' ,)"
 	fi
 	case $RESTATECTL_ADDRESS in
-	https:* | http://localhost:5122/) # restatectl 1.7 does not speak TLS. The socket in the data directory of a server needs none.
+	https:* | http://localhost:5122/) # restatectl 1.7 has no TLS support; try the server's Unix socket
 		for socket in "${RESTATE_BASE_DIR:-/restate-data}"/*/fabric.sock; do
 			if [ ! -s "$work/nodes" ] && [ -S "$socket" ]; then
 				RESTATECTL_ADDRESS=unix:$socket
@@ -34,264 +36,276 @@ capture() {
 		done
 		;;
 	esac
-	witnesses
-	if unnoticed; then
+	query_all_nodes
+	if has_undetected_failure; then
 		sleep 3
-		rm -f "$work/asked" "$work/stores" "$work"/capture/restatectl/seen-by-*.json
-		witnesses
+		rm -f "$work/requests" "$work/stores" "$work"/capture/restatectl/seen-by-*.json
+		query_all_nodes
 	fi
 	choose_node
-	if [ ! -s "$work/nodes" ]; then # a server that waits for its cluster says how far it came
-		ask restatectl/nodes.txt sh -c 'restatectl "$@" nodes list --extra | grep .' - $quick
+	if [ ! -s "$work/nodes" ]; then # a server that has not joined a cluster still reports its state
+		record restatectl/nodes.txt sh -c 'restatectl "$@" nodes list --extra | grep .' - $short_timeouts
 	fi
 
-	# What the nodes know needs no metadata store.
+	# The SQL tables are available even if the metadata store is down.
 	for name in partitions partition_state partition_replica_set logs loglet_workers; do
-		table "$name" &
+		record_table "$name" &
 	done
-	running_settings &
-	ask restatectl/status.txt restatectl $quick status &
-	ask restatectl/metadata-servers.txt restatectl $quick metadata-server list-servers &
-	metadata bifrost_config &
-	metadata schema_registry &
-	metadata partition_table
-	epochs
+	record_running_settings &
+	record restatectl/status.txt restatectl $short_timeouts status &
+	record restatectl/metadata-servers.txt restatectl $short_timeouts metadata-server list-servers &
+	record_metadata bifrost_config &
+	record_metadata schema_registry &
+	record_metadata partition_table
+	record_epochs
 	wait
 
-	# These go last. Restate registers a node before anything names it, so a name that is missing there is a fault of the cluster and not of
-	# the capture. And a node that does not stay up has started again since the witnesses saw it.
-	metadata nodes_config &
-	table nodes
+	# Fetch the nodes last. Restate registers a node before any other document references it, so an
+	# unknown node is then a fault of the cluster, not a race in the capture. Also, a crash-looping
+	# node has had time to restart since query_all_nodes.
+	record_metadata nodes_config &
+	record_table nodes
 	wait
 	files
 }
 
-# find_nodes ADDRESS,... takes the first node that answers, and writes down the ids and addresses of all nodes that it knows.
+# find_nodes ADDRESS,... selects the first node that responds, and writes the ids and addresses of
+# all nodes that it knows to $work/nodes.
 find_nodes() {
-	answer=$(printf '%s\n' "$1" | tr , '\n' | {
+	response=$(printf '%s\n' "$1" | tr , '\n' | {
 		while read -r RESTATECTL_ADDRESS; do
-			rows=$(restatectl $quick sql --json 'SELECT plain_node_id, address FROM nodes' </dev/null) && printf '%s %s\n' "$RESTATECTL_ADDRESS" "$rows" &
+			rows=$(restatectl $short_timeouts sql --json 'SELECT plain_node_id, address FROM nodes' </dev/null) && printf '%s %s\n' "$RESTATECTL_ADDRESS" "$rows" &
 		done
 	} 2>/dev/null | head -n 1)
-	if [ -n "$answer" ]; then RESTATECTL_ADDRESS=${answer%% *}; fi
-	# An address is a foreign text. What does not look like one is left out.
-	printf '%s\n' "${answer#* }" | tr '{' '\n' |
+	if [ -n "$response" ]; then RESTATECTL_ADDRESS=${response%% *}; fi
+	# Addresses are untrusted input. Drop any that is not a plain HTTP(S) URL.
+	printf '%s\n' "${response#* }" | tr '{' '\n' |
 		sed -n 's/^"plain_node_id":"\(N[0-9]\{1,9\}\)".*"address":"\(https\{0,1\}:[]A-Za-z0-9.:/_%[-]*\)".*/\1 \2/p' | sort | head -n 100 >"$work/nodes"
 }
 
-# witnesses asks all nodes how they see each other, for a setting of all, and for a small document of the metadata store. Who cannot connect to
-# a node misses its setting, and waits for the store. Sixteen at once.
-witnesses() (
-	asked=0
-	while read -r through address; do
+# query_all_nodes asks every node, 16 at a time, for the liveness of its peers, for one setting of
+# every peer, and for a small metadata document. The last two reveal broken links: a node gets no
+# setting from a peer that it cannot reach, and times out if it cannot reach the metadata store.
+query_all_nodes() (
+	queried=0
+	while read -r via_node address; do
 		RESTATECTL_ADDRESS=$address
-		ask "restatectl/seen-by-$through.json" restatectl $quick sql --json "SELECT '$through' AS seen_by, plain_node_id, gen_node_id, state FROM nodes" &
-		ask "witness-$through" restatectl $quick sql --json "SELECT '$through' AS reached_by, count(*) FROM config WHERE key = 'cluster-name'" &
+		record "restatectl/seen-by-$via_node.json" restatectl $short_timeouts sql --json "SELECT '$via_node' AS seen_by, plain_node_id, gen_node_id, state FROM nodes" &
+		record "witness-$via_node" restatectl $short_timeouts sql --json "SELECT '$via_node' AS reached_by, count(*) FROM config WHERE key = 'cluster-name'" &
 		{
-			unset RESTATECTL_ADDRESS # it cannot be used together with a single address
-			ask "witness-$through-store" restatectl $quick $single "$address" metadata get --key nodes_config && echo "$address" >>"$work/stores"
+			unset RESTATECTL_ADDRESS # conflicts with --single-address
+			record "witness-$via_node-store" restatectl $short_timeouts $single_address_flag "$address" metadata get --key nodes_config && echo "$address" >>"$work/stores"
 		} &
-		asked=$((asked + 1))
-		if [ $((asked % 16)) = 0 ]; then wait; fi
+		queried=$((queried + 1))
+		if [ $((queried % 16)) = 0 ]; then wait; fi
 	done <"$work/nodes"
 	wait
 )
 
-# unnoticed says whether a node refused the connection, and another one takes it for alive. Nodes need two seconds to notice that one has ended.
-unnoticed() {
-	sed -n 's/.*"through": "\(N[0-9]*\)".*Connection refused.*/"plain_node_id":"\1"[^}]*"alive"/p' "$work/asked" >"$work/refused" 2>/dev/null
+# has_undetected_failure succeeds if a node refused the connection while a peer still considers it
+# alive. Failure detection takes about two seconds.
+has_undetected_failure() {
+	sed -n 's/.*"through": "\(N[0-9]*\)".*Connection refused.*/"plain_node_id":"\1"[^}]*"alive"/p' "$work/requests" >"$work/refused" 2>/dev/null
 	[ -s "$work/refused" ] && grep -qs -f "$work/refused" "$work"/capture/restatectl/seen-by-*.json
 }
 
-# choose_node goes on with the node that sees most others alive, and asks for metadata through the first one that got some.
+# choose_node selects the node that considers the most peers alive for the remaining queries, and
+# the first node that reached the metadata store for metadata requests.
 choose_node() {
-	most=0
+	max_alive=0
 	case $RESTATECTL_ADDRESS in
 	unix:*) echo "$RESTATECTL_ADDRESS" >>"$work/stores" ;;
 	esac
-	if [ ! -s "$work/nodes" ] && ask witness-store restatectl $quick metadata get --key nodes_config; then
+	if [ ! -s "$work/nodes" ] && record witness-store restatectl $short_timeouts metadata get --key nodes_config; then
 		echo "$RESTATECTL_ADDRESS" >"$work/stores"
-		single=--address
+		single_address_flag=--address
 	fi
 	while read -r id address; do
 		alive=$(cat "$work/capture/restatectl/seen-by-$id.json" 2>/dev/null | tr '{' '\n' | grep -c '"alive"')
-		if [ "$alive" -gt "$most" ]; then most=$alive node=$id RESTATECTL_ADDRESS=$address; fi
+		if [ "$alive" -gt "$max_alive" ]; then max_alive=$alive node=$id RESTATECTL_ADDRESS=$address; fi
 	done <"$work/nodes"
-	store=$(head -n 1 "$work/stores" 2>/dev/null) patience=30
-	rm -f "$work"/capture/witness-* # the manifest has what they said
+	store=$(head -n 1 "$work/stores" 2>/dev/null) timeout_seconds=30
+	rm -f "$work"/capture/witness-* # only their manifest entries are needed
 }
 
-# ask FILE COMMAND... saves what a command prints. The manifest says when it was asked, how long that took, and what went wrong. A query can
-# answer and still miss what some node knows.
-ask() {
+# record FILE COMMAND... saves the output of COMMAND as FILE in the capture, and adds its start
+# time, duration, exit code and error output to the manifest. A query can succeed and still lack the
+# rows of some nodes.
+record() {
 	file=$work/capture/$1 at=$(now) started=$(date +%s) code=0 empty=''
 	shift
 	mkdir -p "${file%/*}"
-	timeout "$patience" "$@" </dev/null >"$file" 2>"$file.error" || code=$?
+	timeout "$timeout_seconds" "$@" </dev/null >"$file" 2>"$file.error" || code=$?
 	error=$(grep -v 'Query took' "$file.error")
 	case $code in
-	124 | 143) error="no answer within $patience seconds" ;;
+	124 | 143) error="no answer within $timeout_seconds seconds" ;;
 	esac
 	rm -f "$file.error"
 	if [ "$code" != 0 ]; then rm -f "$file"; elif [ ! -s "$file" ]; then empty=yes; fi
-	printf '  {"command": %s, "at": "%s", "seconds": %d, "exit": %d%s%s%s},\n' "$(quote "${called:-$*}")" "$at" $(($(date +%s) - started)) "$code" \
-		"${through:+, \"through\": \"$through\"}" "${empty:+, \"empty\": true}" "${error:+, \"error\": $(quote "$error")}" >>"$work/asked"
+	printf '  {"command": %s, "at": "%s", "seconds": %d, "exit": %d%s%s%s},\n' "$(json_string "${manifest_command:-$*}")" "$at" $(($(date +%s) - started)) "$code" \
+		"${via_node:+, \"through\": \"$via_node\"}" "${empty:+, \"empty\": true}" "${error:+, \"error\": $(json_string "$error")}" >>"$work/requests"
 	return "$code"
 }
 
-metadata() (
+record_metadata() (
 	unset RESTATECTL_ADDRESS
-	if [ -n "$store" ]; then ask "metadata/$1.json" restatectl $single "$store" metadata get --key "$1"; fi
+	if [ -n "$store" ]; then record "metadata/$1.json" restatectl $single_address_flag "$store" metadata get --key "$1"; fi
 )
 
-# epochs asks for the epochs of all partitions, sixteen at once. There may be thousands.
-epochs() {
+# record_epochs fetches the epoch metadata of all partitions, 16 at a time: there may be thousands.
+record_epochs() {
 	partitions=$(sed -n 's/^ *"num_partitions": *\([0-9]*\).*/\1/p' "$work/capture/metadata/partition_table.json" 2>/dev/null)
 	partition=0
 	while [ "$partition" -lt "${partitions:-0}" ]; do
 		if [ $((partition % 16)) = 15 ]; then
-			metadata "pp_epoch_$partition" || break # the store does not answer any more
+			record_metadata "pp_epoch_$partition" || break # the metadata store stopped responding
 			wait
 		else
-			metadata "pp_epoch_$partition" &
+			record_metadata "pp_epoch_$partition" &
 		fi
 		partition=$((partition + 1))
 	done
 	wait
 }
 
-table() { ask "restatectl/sql-$1.json" restatectl sql --json "SELECT * FROM $1"; }
+record_table() { record "restatectl/sql-$1.json" restatectl sql --json "SELECT * FROM $1"; }
 
-# safe sets "named" to a path that no command takes for an option.
-safe() {
+# set_safe_path PATH sets safe_path to a form of PATH that no command can mistake for an option.
+set_safe_path() {
 	case $1 in
-	/*) named=$1 ;;
-	*) named=./$1 ;;
+	/*) safe_path=$1 ;;
+	*) safe_path=./$1 ;;
 	esac
 }
 
-# Only the settings with these names keep their values, and addresses lose their users, passwords and queries. All other values become <REDACTED>,
-# but for true and false. `restate-lint capture` writes the names here.
+# Only the settings listed here keep their values, and URLs lose their credentials and query
+# strings. All other values except true and false become <REDACTED>. `restate-lint capture` fills in
+# the list.
 settings=''
-# In these tables people choose the names, so no name counts.
-free='headers|kafka-clusters|datafusion-options'
+# Keys in these TOML tables are chosen by the user, so the list above does not apply to them.
+user_keyed_tables='headers|kafka-clusters|datafusion-options'
 
-# running_settings asks for the settings that the nodes run with. Secrets do not even leave the server.
-running_settings() (
-	called='restatectl sql --json SELECT * FROM config (without secrets)'
-	ask restatectl/sql-config.json restatectl sql --json "SELECT plain_node_id, gen_node_id, key, CASE
+# record_running_settings fetches the effective settings of all nodes. The query redacts secrets, so
+# they never leave the server.
+record_running_settings() (
+	manifest_command='restatectl sql --json SELECT * FROM config (without secrets)'
+	record restatectl/sql-config.json restatectl sql --json "SELECT plain_node_id, gen_node_id, key, CASE
 		WHEN value IS NULL OR value IN ('null', 'true', 'false', '[]') THEN value
-		WHEN key ~ '(^|[.])($(printf %s "$settings" | tr ' \n' '||'))\$' AND key !~ '$free'
+		WHEN key ~ '(^|[.])($(printf %s "$settings" | tr ' \n' '||'))\$' AND key !~ '$user_keyed_tables'
 			THEN regexp_replace(value, '((^|\")([a-z0-9]+://)?)[^\"]*@|[?][^\"]*', '\\1', 'g')
 		ELSE '<REDACTED>' END AS value FROM config"
 )
 
-# without_secrets prints a program that reads TOML, and writes it without secrets and comments. It fails on anything else.
-without_secrets() {
+# print_toml_redactor prints an awk program that copies a TOML file without secrets and comments.
+# The program fails on input that is not TOML.
+print_toml_redactor() {
 	cat <<-'AWK'
-		function take(found) { if (found) { token = substr(rest, 1, RLENGTH); rest = substr(rest, RLENGTH + 1) } return found }
-		function need(found) { if (!take(found)) { print "this is no TOML" >"/dev/stderr"; exit 1 } return token }
-		function skip() { while (take(match(rest, /^([ \t\r\n]+|#[^\n]*)/))); }
+		function consume(found) { if (found) { token = substr(rest, 1, RLENGTH); rest = substr(rest, RLENGTH + 1) } return found }
+		function expect(found) { if (!consume(found)) { print "this is no TOML" >"/dev/stderr"; exit 1 } return token }
+		function skip_blanks() { while (consume(match(rest, /^([ \t\r\n]+|#[^\n]*)/))); }
 		function key(    name) {
-			do name = name need(match(rest, /^[ \t]*([A-Za-z0-9_-]+|"[^"\\\n]*"|'[^'\n]*')[ \t]*[.]?/)); while (name ~ /[.]$/)
+			do name = name expect(match(rest, /^[ \t]*([A-Za-z0-9_-]+|"[^"\\\n]*"|'[^'\n]*')[ \t]*[.]?/)); while (name ~ /[.]$/)
 			return name
 		}
-		function pair(table,    name) { name = key(); need(match(rest, /^=[ \t]*/)); return name token value(table "." name) }
+		function pair(table,    name) { name = key(); expect(match(rest, /^=[ \t]*/)); return name token value(table "." name) }
 		function value(name,    out, list) {
-			if (!take(match(rest, /^[[{]/))) return scalar(name)
+			if (!consume(match(rest, /^[[{]/))) return scalar(name)
 			out = token; list = token == "["
-			for (skip(); !take(match(rest, /^[]}]/)); skip()) {
-				out = out (list ? value(name) : pair(name)); skip()
-				out = out (rest ~ /^[]}]/ ? "" : need(match(rest, /^,/)) " ")
+			for (skip_blanks(); !consume(match(rest, /^[]}]/)); skip_blanks()) {
+				out = out (list ? value(name) : pair(name)); skip_blanks()
+				out = out (rest ~ /^[]}]/ ? "" : expect(match(rest, /^,/)) " ")
 			}
 			return out token
 		}
-		function scalar(name,    text, own) {
-			if (rest ~ /^"""/) need(match(rest, /^"""("?"?([^"\\]|\\.|\\\n))*""""?"?/))
-			else if (rest ~ /^'''/) need(match(rest, /^'''('?'?[^'])*''''?'?/))
-			else need(match(rest, /^("([^"\\\n]|\\.)*"|'[^'\n]*'|[A-Za-z0-9.:+_-]+)/))
-			text = token; own = name; gsub(/.*[.]|["' \t]/, "", own)
+		function scalar(name,    text, last_key) {
+			if (rest ~ /^"""/) expect(match(rest, /^"""("?"?([^"\\]|\\.|\\\n))*""""?"?/))
+			else if (rest ~ /^'''/) expect(match(rest, /^'''('?'?[^'])*''''?'?/))
+			else expect(match(rest, /^("([^"\\\n]|\\.)*"|'[^'\n]*'|[A-Za-z0-9.:+_-]+)/))
+			text = token; last_key = name; gsub(/.*[.]|["' \t]/, "", last_key)
 			if (text ~ /^(true|false)$/) return text
 			sub(/:\/\/.*@/, "://", text)
-			if (!(own in listed) || name ~ ENVIRON["free"] || text ~ /[@\\\n]/) return "\"<REDACTED>\""
+			if (!(last_key in allowed) || name ~ ENVIRON["user_keyed_tables"] || text ~ /[@\\\n]/) return "\"<REDACTED>\""
 			sub(/[?].*/, substr(text, 1, 1), text)
 			return text
 		}
 		{ rest = rest $0 "\n" }
 		END {
-			for (n = split(ENVIRON["settings"], names); n > 0; n--) listed[names[n]] = 1
+			for (n = split(ENVIRON["settings"], names); n > 0; n--) allowed[names[n]] = 1
 			if (index(rest, "\357\273\277") == 1) rest = substr(rest, 4)
-			for (skip(); rest != ""; skip()) {
-				if (take(match(rest, /^[[][[]?/))) { table = token; table = table key(); print table need(match(rest, /^[]][]]?/)) }
+			for (skip_blanks(); rest != ""; skip_blanks()) {
+				if (consume(match(rest, /^[[][[]?/))) { table = token; table = table key(); print table expect(match(rest, /^[]][]]?/)) }
 				else print pair(table)
-				need(match(rest, /^[ \t\r]*(#[^\n]*)?\n/))
+				expect(match(rest, /^[ \t\r]*(#[^\n]*)?\n/))
 			}
 		}
 	AWK
 }
 
-# server_config also saves the names of the variables that win over the file: those of this shell, and of the container's first process.
+# server_config FILE saves a redacted server configuration, and the names of the RESTATE_ variables
+# that override it, from this shell and from process 1 of the container.
 server_config() {
-	without_secrets >"$work/without_secrets.awk"
-	safe "$1"
-	ask "config/$(plain "$1")" awk -f "$work/without_secrets.awk" "$named"
-	ask "config/$(plain "$1").variables" sh -c '{ env; tr "\0" "\n" </proc/1/environ; } 2>/dev/null | sed -n "s/^\(RESTATE_[A-Z0-9_]*\)=.*/\1/p"'
+	print_toml_redactor >"$work/without_secrets.awk"
+	set_safe_path "$1"
+	record "config/$(to_file_name "$1")" awk -f "$work/without_secrets.awk" "$safe_path"
+	record "config/$(to_file_name "$1").variables" sh -c '{ env; tr "\0" "\n" </proc/1/environ; } 2>/dev/null | sed -n "s/^\(RESTATE_[A-Z0-9_]*\)=.*/\1/p"'
 }
 
 data_dir() {
-	safe "$1"
-	for marker in "$named"/.cluster-marker "$named"/*/.cluster-marker; do
+	set_safe_path "$1"
+	for marker in "$safe_path"/.cluster-marker "$safe_path"/*/.cluster-marker; do
 		if [ -f "$marker" ]; then
-			ask "config/$(plain "${marker%/*}")/.cluster-marker" cat "$marker"
-			ask "config/$(plain "${marker%/*}")/data-directory.txt" ls -la "${marker%/*}"
+			record "config/$(to_file_name "${marker%/*}")/.cluster-marker" cat "$marker"
+			record "config/$(to_file_name "${marker%/*}")/data-directory.txt" ls -la "${marker%/*}"
 		fi
 	done
 }
 
-# snapshots lists all files first, then takes over those that describe them: a snapshot that is new by then is not missing.
+# snapshots LOCATION lists a snapshot repository, then copies its metadata files. In this order, a
+# snapshot that is created in between is not reported as missing.
 snapshots() {
-	place=snapshots/$(plain "$1")
+	destination=snapshots/$(to_file_name "$1")
 	case $1 in
 	s3://*)
-		ask "$place.txt" aws s3 ls --recursive "${1%/}/"
+		record "$destination.txt" aws s3 ls --recursive "${1%/}/"
 		for name in latest.json metadata.json; do
-			(cd "$work" && ask copied aws s3 cp --recursive --only-show-errors --exclude '*' --include "*$name" "${1%/}/" bucket)
+			(cd "$work" && record copied aws s3 cp --recursive --only-show-errors --exclude '*' --include "*$name" "${1%/}/" bucket)
 		done
 		rm -f "$work/capture/copied"
-		descriptions "$work/bucket"
+		copy_snapshot_metadata "$work/bucket"
 		rm -rf "$work/bucket"
 		;;
 	*)
-		safe "${1#file://}"
-		ask "$place.txt" find "${named%/}/" -type f -exec ls -ln {} +
-		descriptions "$named"
+		set_safe_path "${1#file://}"
+		record "$destination.txt" find "${safe_path%/}/" -type f -exec ls -ln {} +
+		copy_snapshot_metadata "$safe_path"
 		;;
 	esac
 }
 
-# descriptions takes over the small JSON files in a directory of snapshots, without the keys of users in them. It follows no links, and opens no pipes.
-# A name with a line break could pass for another path.
-descriptions() (
+# copy_snapshot_metadata DIR copies the JSON metadata of partition snapshots, without the fields
+# that hold user keys. It skips symlinks, named pipes, and names with control characters, which
+# could be mistaken for other paths.
+copy_snapshot_metadata() (
 	cd "$1" 2>/dev/null || exit
 	find . -name '*[[:cntrl:]]*' -prune -o -type f \( -name latest.json -o -path '*/lsn_*/metadata.json' \) -print 2>/dev/null | while read -r file; do
-		copy=$work/capture/$place/$file
+		copy=$work/capture/$destination/$file
 		mkdir -p "${copy%/*}"
 		grep -v '_key"' "$file" >"$copy" 2>/dev/null || rm -f "$copy"
 	done
 )
 
 server_log() {
-	safe "$1"
-	ask "logs/$(plain "$1")" tail -c 2000000 "$named"
+	set_safe_path "$1"
+	record "logs/$(to_file_name "$1")" tail -c 2000000 "$safe_path"
 }
 
 now() { date -u +%Y-%m-%dT%H:%M:%SZ; }
 
-# quote makes a JSON string of a text.
-quote() { printf '%s\n' "$1" | tr -cs ' -~' ' ' | sed 's/ *$//; s/[\\"]/\\&/g; s/.*/"&"/'; }
+# json_string TEXT prints TEXT as a JSON string, replacing non-printable characters with spaces.
+json_string() { printf '%s\n' "$1" | tr -cs ' -~' ' ' | sed 's/ *$//; s/[\\"]/\\&/g; s/.*/"&"/'; }
 
-# plain makes the name of a file from a path.
-plain() { printf '%s\n' "$1" | sed 's/[^A-Za-z0-9.-]/_/g; s/^[^A-Za-z0-9]*//'; }
+# to_file_name PATH prints PATH as a single safe file name.
+to_file_name() { printf '%s\n' "$1" | sed 's/[^A-Za-z0-9.-]/_/g; s/^[^A-Za-z0-9]*//'; }
 
 main() {
 	if [ -t 1 ]; then
@@ -307,28 +321,28 @@ main() {
 	trap 'exit 1' HUP INT PIPE TERM
 	mkdir "$work/capture"
 
-	export LC_ALL=C NO_COLOR=1 settings free
+	export LC_ALL=C NO_COLOR=1 settings user_keyed_tables
 	export RESTATECTL_ADDRESS="${address:-${RESTATECTL_ADDRESS:-http://localhost:5122/}}"
-	quick='--connect-timeout 1000 --request-timeout 3000' single=--single-address patience=10 through='' called='' node='' captured_at=$(now)
-	if ! restatectl $quick --version >/dev/null 2>&1; then quick='' patience=5; fi
-	if ! restatectl $single http://localhost --version >/dev/null 2>&1; then single=--address; fi
+	short_timeouts='--connect-timeout 1000 --request-timeout 3000' single_address_flag=--single-address timeout_seconds=10 via_node='' manifest_command='' node='' captured_at=$(now)
+	if ! restatectl $short_timeouts --version >/dev/null 2>&1; then short_timeouts='' timeout_seconds=5; fi
+	if ! restatectl $single_address_flag http://localhost --version >/dev/null 2>&1; then single_address_flag=--address; fi
 	if ! timeout 1 true 2>/dev/null; then timeout() { shift && "$@"; }; fi
 	capture
 
 	cat >"$work/capture/capture.json" <<-END
 		{
 		 "captured_at": "$captured_at",
-		 "restatectl_version": $(quote "$(restatectl --version 2>/dev/null </dev/null)"),
-		 "restate_version": $(quote "$(restate-server --version 2>/dev/null </dev/null)"),
-		 "address": $(quote "$RESTATECTL_ADDRESS"),
+		 "restatectl_version": $(json_string "$(restatectl --version 2>/dev/null </dev/null)"),
+		 "restate_version": $(json_string "$(restate-server --version 2>/dev/null </dev/null)"),
+		 "address": $(json_string "$RESTATECTL_ADDRESS"),
 		 "node": "$node",
 		 "asked": [
-		$(sort "$work/asked" | sed '$s/,$//')
+		$(sort "$work/requests" | sed '$s/,$//')
 		 ]
 		}
 	END
 	tar -cf - -C "$work" capture
-	if ! grep -q '"exit": 0' "$work/asked"; then
+	if ! grep -q '"exit": 0' "$work/requests"; then
 		echo "Nothing answered at $RESTATECTL_ADDRESS. Run this on a node, or name some: restate-lint capture --address http://HOST:5122/,…
 restate-lint check says more of this capture." >&2
 		exit 1
