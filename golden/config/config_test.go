@@ -251,7 +251,7 @@ func TestParse_RejectsMalformedFiles(t *testing.T) {
 	for want, text := range map[string][]byte{
 		"is not UTF-8":          []byte("version: 1 # \xff"),
 		"is larger than":        bytes.Repeat([]byte("#\n"), 200<<10),
-		"must say":              []byte("null\n"),
+		"null was used":         []byte("null\n"),
 		"is empty":              {},
 		"nested too deeply":     bytes.Repeat([]byte("["), 50<<10),
 		"merge-conflict marker": []byte("version: 1\n<<<<<<< HEAD\nprofile: ci\n=======\n>>>>>>> theirs\n"),
