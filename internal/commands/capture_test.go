@@ -297,7 +297,8 @@ exit 1`
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, output, _ := runCLI(t, bytes.NewReader(archive), "check", "-"); !strings.Contains(output, "/n1/fabric.sock runs, and belongs") {
+	_, output, _ := runCLI(t, bytes.NewReader(archive), "check", "-")
+	if unwrapped := strings.Join(strings.Fields(output), " "); !strings.Contains(unwrapped, "/n1/fabric.sock runs, and belongs") {
 		t.Error(output)
 	}
 }
