@@ -42,14 +42,14 @@ func TestCompare_ClassifiesChanges(t *testing.T) {
 		new, gone bool // whether the filters OnlyNew and OnlyGone keep the change
 	}{
 		{"nothing", func(*golden.Golden) {}, "the cluster is as accepted", false, false},
-		{"other words", func(g *golden.Golden) { g.Findings[0].Title = "log 10: ill" }, "the cluster is as accepted", false, false},
+		{"reworded title", func(g *golden.Golden) { g.Findings[0].Title = "log 10: ill" }, "the cluster is as accepted", false, false},
 		{"a finding new", func(g *golden.Golden) {
 			g.Findings = append(g.Findings, lint.Finding{Rule: "passes", Fingerprint: "passes@cluster", Severity: lint.Error})
 		}, "the cluster is as accepted, 1 new", true, false},
 		{"a finding gone", func(g *golden.Golden) { g.Findings = g.Findings[:1] }, "the cluster is as accepted, 1 gone", false, true},
-		{"a finding graver", func(g *golden.Golden) { g.Findings[0].Severity = lint.Error },
+		{"a finding more severe", func(g *golden.Golden) { g.Findings[0].Severity = lint.Error },
 			"the cluster is as accepted, 1 graver", true, false},
-		{"a finding milder", func(g *golden.Golden) { g.Findings[0].Severity = lint.Note },
+		{"a finding less severe", func(g *golden.Golden) { g.Findings[0].Severity = lint.Note },
 			"the cluster is as accepted, 1 milder", false, true},
 		{"a finding suppressed", func(g *golden.Golden) { g.Findings[0].Suppressed = suppressed },
 			"the cluster is as accepted, 1 milder", false, true},
@@ -125,7 +125,7 @@ func TestEncode_UsesNaturalOrder(t *testing.T) {
 	text := string(exampleGolden().Encode())
 	if strings.Index(text, "finds@log/2") > strings.Index(text, "finds@log/10") ||
 		strings.Index(text, "node N2") > strings.Index(text, "node N10") {
-		t.Errorf("10 stands before 2:\n%s", text)
+		t.Errorf("10 sorts before 2:\n%s", text)
 	}
 }
 
@@ -191,7 +191,7 @@ func TestAccept_AppliesOnlySelectedChanges(t *testing.T) {
 		slices.Sort(want)
 		slices.Sort(left)
 		if !slices.Equal(left, want) {
-			t.Fatalf("of %v were accepted %v, and these are left: %v", all, taken, left)
+			t.Fatalf("changes %v, accepted %v, remaining %v", all, taken, left)
 		}
 	})
 }

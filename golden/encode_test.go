@@ -27,10 +27,10 @@ func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 		{"empty", "", analyze.ErrNotReport, "line 1: not a report of restate-lint: unexpected end of JSON input"},
 		{"truncated", good[:len(good)/2], analyze.ErrNotReport, "unexpected end of JSON input"},
 		{"a syntax error", with(`"c"`, `c`), analyze.ErrNotReport, "line 4: not a report of restate-lint: invalid character 'c'"},
-		{"text behind it", good + "{}", analyze.ErrNotReport, "after top-level value"},
+		{"trailing text", good + "{}", analyze.ErrNotReport, "after top-level value"},
 		{"a list", "[]", analyze.ErrNotReport, "it is of the type array"},
 		{"a capture", `{"version": 3, "logs": []}`, analyze.ErrNotReport, "it has no schema_version"},
-		{"a report on nothing", `{"schema_version": 1, "snapshots": []}`, nil, "a report on 0 captures"},
+		{"a report without captures", `{"schema_version": 1, "snapshots": []}`, nil, "a report on 0 captures"},
 		{"a newer schema", with(`"schema_version": 1`, `"schema_version": 2, "more": true`), nil, "schema_version 2 is not known"},
 		{"git's conflict", with(`    "node N2"`, "<<<<<<< HEAD\n    \"node N2\""), golden.ErrConflict,
 			"line 6: holds merge-conflict markers"},
@@ -38,7 +38,7 @@ func TestDecode_RejectsInvalidGoldens(t *testing.T) {
 			"line 6: holds merge-conflict markers"},
 		{"an unknown severity", with(`"warning"`, `"fatal"`), analyze.ErrNotReport, `"fatal" is not a severity`},
 		{"no severity", with(`"severity": "warning",`, ``), analyze.ErrNotReport, "has no severity"},
-		{"a fingerprint of nothing", with(`finds@log/2`, `log/2`), analyze.ErrNotReport, `"log/2" is not the fingerprint of a finding`},
+		{"a fingerprint without a rule", with(`finds@log/2`, `log/2`), analyze.ErrNotReport, `"log/2" is not the fingerprint of a finding`},
 		{"a finding twice", with(`finds@log/10`, `finds@log/2`), analyze.ErrNotReport, `the finding "finds@log/2" is there twice`},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -69,7 +69,7 @@ func TestFromResult_IgnoresDocumentLayoutAndOrder(t *testing.T) {
 		}},
 		{"CRLF", func(document []byte) []byte { return bytes.ReplaceAll(document, []byte("\n"), []byte("\r\n")) }},
 		{"keys sorted", func(document []byte) []byte { return rewriteJSON(document, "  ", func(any) {}) }},
-		{"logs, nodes and partitions the other way round",
+		{"logs, nodes and partitions reversed",
 			func(document []byte) []byte { return rewriteJSON(document, "", reverseEntries) }},
 	} {
 		t.Run(variant.name, func(t *testing.T) {
@@ -93,7 +93,7 @@ func TestFromResult_IgnoresDocumentLayoutAndOrder(t *testing.T) {
 				}
 				capture.FS = files
 				if got := goldenOf(t, capture).Encode(); !bytes.Equal(got, want) {
-					t.Errorf("%s: the golden is another one:\n%s", capture.Name, diffEncoded(t, want, got))
+					t.Errorf("%s: the golden differs:\n%s", capture.Name, diffEncoded(t, want, got))
 				}
 			}
 			if changed == 0 {
@@ -192,7 +192,7 @@ func TestStore_RoundTripsHostileText(t *testing.T) {
 		t.Fatal(err)
 	}
 	if d := golden.Compare(accepted, current); d.HasChanges() {
-		t.Errorf("a report is not what was written of it: %s", d.Summary())
+		t.Errorf("the golden changed in a write and read round trip: %s", d.Summary())
 	}
 	other := golden.FromResult(&analyze.Result{Name: hostile})
 	verdict := store.CompareWithBaseline(other, "")

@@ -98,7 +98,7 @@ func assertSameGolden(t *testing.T, what string, want, got *golden.Golden) {
 	t.Helper()
 	got.Capture = want.Capture
 	if !bytes.Equal(want.Encode(), got.Encode()) {
-		t.Errorf("%s: the golden is another one:\n%s", what, unifiedDiff(want, got))
+		t.Errorf("%s: the golden differs:\n%s", what, unifiedDiff(want, got))
 	}
 }
 

@@ -42,7 +42,7 @@ func TestFromResult_StableAcrossRecaptures(t *testing.T) {
 		want[i] = encodeState(capture)
 		for seed := range uint64(2) { // cover every capture, before the random sampling below
 			if got := encodeState(simulateRecapture(t, capture, rand.New(rand.NewPCG(seed, uint64(i))))); !bytes.Equal(got, want[i]) {
-				t.Errorf("%s, seed %d: the golden is another one:\n%s", capture.Name, seed, diffEncoded(t, want[i], got))
+				t.Errorf("%s, seed %d: the golden differs:\n%s", capture.Name, seed, diffEncoded(t, want[i], got))
 			}
 		}
 	}
@@ -53,7 +53,7 @@ func TestFromResult_StableAcrossRecaptures(t *testing.T) {
 		i := rapid.IntRange(0, len(all)-1).Draw(rt, "capture")
 		seed := rapid.Uint64().Draw(rt, "seed")
 		if got := encodeState(simulateRecapture(t, all[i], rand.New(rand.NewPCG(seed, 0)))); !bytes.Equal(got, want[i]) {
-			rt.Fatalf("%s: the golden is another one:\n%s", all[i].Name, diffEncoded(t, want[i], got))
+			rt.Fatalf("%s: the golden differs:\n%s", all[i].Name, diffEncoded(t, want[i], got))
 		}
 	})
 }

@@ -66,7 +66,7 @@ func TestRedactions_PlaceholderInGoldenCountsAsUse(t *testing.T) {
 	r := mustDecodeRedactions(t, golden.Redaction{Match: "acme", Placeholder: "[customer]"})
 	r.Apply(exampleGolden())
 	if len(r.Unused()) != 1 {
-		t.Error("a golden without the placeholder makes it useful")
+		t.Error("a golden without the placeholder marks the redaction as used")
 	}
 	accepted := exampleGolden()
 	accepted.Findings[0].Title = "[customer] said so"

@@ -217,6 +217,6 @@ func TestCompareWithBaseline_WritesNothing(t *testing.T) {
 		t.Error(verdict)
 	}
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
-		t.Error("the store was made by looking at it")
+		t.Error("comparing created the store directory")
 	}
 }

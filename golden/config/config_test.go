@@ -142,7 +142,7 @@ func TestParse_IgnoresLineEndingsAndBOM(t *testing.T) {
 func TestFile_ZeroValueChangesNothing(t *testing.T) {
 	var none config.File
 	if none.IsRuleDisabled("trim-gap") || len(none.RuleSettings()) != 0 || none.FindProfile("ci") == nil {
-		t.Error("no file is not the same as an empty one")
+		t.Error("the zero File changes defaults")
 	}
 	for name, text := range map[string][]byte{
 		"starter":        config.StarterFile,
@@ -199,7 +199,7 @@ func TestParse_ReportsProblemsWithPositions(t *testing.T) {
 			}
 			_, err = config.Parse("my.yaml", archive.Files[0].Data)
 			if err == nil {
-				t.Fatal("it is accepted")
+				t.Fatal("Parse accepted an invalid file")
 			}
 			if shouldUpdate() {
 				archive.Files = append(archive.Files[:1], txtar.File{Name: "problems", Data: []byte(err.Error() + "\n")})

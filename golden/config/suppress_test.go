@@ -186,7 +186,7 @@ s nodeset-removed-node@log/0/segment/7/node/N4: first
 s nodeset-removed-node@log/0/segment/7/node/N5: second
 unused third
 expired fifth: 0`},
-		{"an expired one does not, and says how many count", "2027-02-01",
+		{"an expired entry reports its reactivated findings", "2027-02-01",
 			[]*analyze.Result{newResult("s", analyze.Passed, findings()...)}, `
 s nodeset-removed-node@log/0/segment/7/node/N4: second
 s nodeset-removed-node@log/0/segment/7/node/N5: second
@@ -201,7 +201,7 @@ unused first
 unused second
 unused third
 unused fifth`},
-		{"one capture of two has it", "2025-01-01",
+		{"an entry matches in one of two captures", "2025-01-01",
 			[]*analyze.Result{newResult("s", analyze.Passed), newResult("elsewhere", analyze.Passed, newFinding("trim-gap", 1, ""))}, `
 elsewhere trim-gap@log/0/segment/1: fourth
 unused first
@@ -222,7 +222,7 @@ unused third`},
 		t.Errorf("%s, although a capture could not be read", remark.Message)
 	}
 	if got := suppressionTranscript(new(config.File), "", newResult("s", analyze.Passed, findings()...)); got != "" {
-		t.Errorf("no file says %s", got)
+		t.Errorf("the zero File gives %s", got)
 	}
 }
 

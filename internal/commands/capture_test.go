@@ -220,7 +220,7 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 			for _, folder := range []string{"metadata", "restatectl"} {
 				known, err := filepath.Glob(filepath.Join(original, folder, "*"))
 				if err != nil || len(known) == 0 {
-					t.Fatalf("the stand-in knows nothing: %v", err)
+					t.Fatalf("the fake restatectl has no data: %v", err)
 				}
 				for _, file := range known {
 					want, _ := os.ReadFile(file)
@@ -235,7 +235,7 @@ func TestCaptureScript_RunsInEveryShell(t *testing.T) {
 				t.Errorf("restatectl was asked (%v)\n%s", err, calls)
 			}
 			if _, err := os.Stat(filepath.Join(tools, "run")); err == nil {
-				t.Error("an address was run")
+				t.Error("a node address was executed")
 			}
 			_, piped, _ := runCLI(t, bytes.NewReader(archive), "check", "-")
 			_, unpacked, _ := runCLI(t, nil, "check", filepath.Join(dir, "capture"))
@@ -337,10 +337,10 @@ esac`
 			t.Fatal(err)
 		}
 		if _, err := os.Stat(filepath.Join(dir, "waited")); (err == nil) != waits {
-			t.Errorf("N2 is taken for %s, and the script waited: %v", state, err == nil)
+			t.Errorf("N2 is considered %s, and the script waited: %v", state, err == nil)
 		}
 		if !bytes.Contains(archive, []byte(`"N2","state":"dead"`)) || bytes.Count(archive, []byte("'N1' AS seen_by")) != 1 {
-			t.Errorf("N2 was taken for %s, and the capture has not just the last answers", state)
+			t.Errorf("N2 was considered %s, and the capture contains more than the last responses", state)
 		}
 	}
 }

@@ -223,7 +223,7 @@ func TestMan_ListsEveryCommandAndFlag(t *testing.T) {
 	})
 	groff, err := exec.LookPath("groff")
 	if err != nil {
-		t.Log("no groff on this machine: the page cannot be set here")
+		t.Log("no groff on this machine: the page cannot be rendered")
 		return
 	}
 	cmd := exec.Command(groff, "-man", "-Tascii", "-ww", "-z")
@@ -237,6 +237,6 @@ func TestRuleSetDigest_DependsOnRules(t *testing.T) {
 	a, b := lint.Rule{ID: "a", Severity: lint.Error}, lint.Rule{ID: "a", Severity: lint.Note}
 	if ruleSetDigest([]*lint.Rule{&a}) == ruleSetDigest([]*lint.Rule{&b}) ||
 		ruleSetDigest(nil) == ruleSetDigest([]*lint.Rule{&a}) || !strings.HasPrefix(ruleSetDigest([]*lint.Rule{&a}), "1, ") {
-		t.Error("other rules have the same rule set")
+		t.Error("different rules have the same digest")
 	}
 }

@@ -109,7 +109,7 @@ func TestCheck_ReportsDamagedDocumentInEveryFormat(t *testing.T) {
 			for _, name := range formatNames(format.Formats()) {
 				report, err := os.ReadFile(filepath.Join(reports, name))
 				if err != nil || !regexp.MustCompile(damagePatternByFormat[name]).Match(report) {
-					t.Errorf("%s says nothing of the damage in %s: %v\n%.3000s", name, file, err, report)
+					t.Errorf("%s does not report the damage in %s: %v\n%.3000s", name, file, err, report)
 				}
 			}
 			return os.WriteFile(file, whole, 0o600)

@@ -178,7 +178,7 @@ func TestRun_HostileArchiveMembersAreContained(t *testing.T) {
 			t.Errorf("%s: exit code %d: %s", form, code, text)
 		}
 		if after := readTree(t, root); !maps.Equal(after, before) {
-			t.Errorf("%s: it was written all the same: %v", form, slices.Sorted(maps.Keys(after)))
+			t.Errorf("%s: files were written despite the error: %v", form, slices.Sorted(maps.Keys(after)))
 		}
 		if _, text := check("export", "--overwrite", "--to", out, archive); !strings.Contains(text, "is not a regular file") {
 			t.Errorf("%s: the link was written to, or replaced: %s", form, text)

@@ -51,10 +51,10 @@ func TestProcessCaptures_PreservesInputOrder(t *testing.T) {
 			return capture.Name, nil
 		}) {
 			if used++; int(started.Load()) > used+cores {
-				t.Errorf("%d captures were begun with %d cores, and %d used", started.Load(), cores, used)
+				t.Errorf("%d captures started on %d cores, but only %d consumed", started.Load(), cores, used)
 			}
 			if read.failure == nil && read.value != capture.Name {
-				t.Errorf("%s came of %s", read.value, capture.Name)
+				t.Errorf("got the result of %s for %s", read.value, capture.Name)
 			}
 			fmt.Fprintln(got, capture.Name, read.failure, read.err)
 		}

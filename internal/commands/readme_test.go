@@ -55,11 +55,11 @@ func TestReadme_IsShortAndLinksResolve(t *testing.T) {
 		t.Fatal(err)
 	}
 	if lines := bytes.Count(text, []byte{'\n'}); lines > 200 {
-		t.Errorf("it has %d lines, and may have 200: move reference to the README of a room", lines)
+		t.Errorf("it has %d lines, and may have 200: move reference material to a package's README", lines)
 	}
 	for _, link := range regexp.MustCompile(`\]\(([^):#]+)[)#]`).FindAllSubmatch(text, -1) {
 		if _, err := os.Stat("../../" + string(link[1])); err != nil {
-			t.Errorf("a link leads nowhere: %v", err)
+			t.Errorf("broken link: %v", err)
 		}
 	}
 }
@@ -263,7 +263,7 @@ func TestReadme_GoCodeComesFromExamples(t *testing.T) {
 	}
 	for _, b := range readmeCodeBlocks(t) {
 		if b.language == "go" && !strings.Contains(examples, unindent(strings.Join(b.lines, "\n"))) {
-			t.Errorf("%s: this code stands in no example", b.pos)
+			t.Errorf("%s: this code is not in any example", b.pos)
 		}
 	}
 }

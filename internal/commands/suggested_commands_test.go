@@ -146,7 +146,7 @@ func (w *shellSandbox) assertFilesUnchanged(allowedPaths ...string) {
 		return slices.ContainsFunc(allowedPaths, func(place string) bool { return strings.HasPrefix(file, filepath.Join("/home", place)) })
 	})
 	if !maps.Equal(after, w.initialFiles) {
-		w.Errorf("of %q\nwas left %q", slices.Sorted(maps.Keys(w.initialFiles)), slices.Sorted(maps.Keys(after)))
+		w.Errorf("files before: %q\nfiles after: %q", slices.Sorted(maps.Keys(w.initialFiles)), slices.Sorted(maps.Keys(after)))
 	}
 }
 

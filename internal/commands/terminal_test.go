@@ -260,7 +260,7 @@ func TestGoldenReview_OnTerminal(t *testing.T) {
 	}
 	if golden := term.readGolden("a"); !strings.Contains(golden, "removed-too-early@") ||
 		strings.Contains(golden, "nodeset-removed-node@") {
-		t.Errorf("accepted is\n%s", golden)
+		t.Errorf("goldens:\n%s", golden)
 	}
 	if strings.Contains(term.fullOutput(), "\x1b") {
 		t.Errorf("a dumb terminal got escapes: %q", term.fullOutput())
@@ -287,7 +287,7 @@ func TestGoldenReview_QuitsOnEOF(t *testing.T) {
 		t.Errorf("exit code %d, signal %v", code, signal)
 	}
 	if !strings.Contains(term.readGolden("a"), "removed-too-early@") || strings.Contains(term.readGolden("b"), "removed-too-early@") {
-		t.Errorf("accepted is\n%s\n%s", term.readGolden("a"), term.readGolden("b"))
+		t.Errorf("goldens:\n%s\n%s", term.readGolden("a"), term.readGolden("b"))
 	}
 	if !strings.Contains(term.fullOutput(), "\x1b[") {
 		t.Error("there are no colours on a terminal")
@@ -313,7 +313,7 @@ func TestGoldenReview_InterruptKeepsCurrentGolden(t *testing.T) {
 		t.Errorf("exit code %d, signal %v", code, signal)
 	}
 	if term.readGolden("b") != before || !strings.Contains(term.readGolden("a"), "removed-too-early@") {
-		t.Errorf("accepted is\n%s\n%s", term.readGolden("a"), term.readGolden("b"))
+		t.Errorf("goldens:\n%s\n%s", term.readGolden("a"), term.readGolden("b"))
 	}
 	left, err := os.ReadDir(filepath.Join(dir, "goldens"))
 	if err != nil || len(left) != 2 {
