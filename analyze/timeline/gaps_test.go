@@ -47,8 +47,9 @@ var gapErrorRates = map[gapClass]float64{
 //	older     one log    9000    1.6 %      0.3 %      0.4 %   2.1 %
 //	older     all logs   9000   17.6 %      1.6 %      0.5 %  18.9 %
 //
-// An outage counts as missed only if the timeline has no caveat. After adding an incident, measure
-// the rates again with -v.
+// An outage counts as missed only if the timeline has no caveat. The two requirements are
+// empirical: neither failed in 40,000 gaps from the seeds 77 and 4242. After adding an incident,
+// measure the rates again with -v.
 func TestNew_RandomLogGaps(t *testing.T) {
 	tallies := make(map[gapClass]gapTally)
 	forEachIncident(t, func(t *testing.T, incident string) {
